@@ -40,6 +40,8 @@ class Harm(Struct):
     """How many of the latest losses have that `cause`."""
     allowed_stale: int = 0
     """How many of the `stale` reads the service's settings allow. They are its price for staying up, and no alarm."""
+    misses_losses: bool = False
+    """Whether some writes may be lost unnoticed, so that a count of 0 proves nothing."""
     example: StaleRead | None = None
     """A recent stale read, if the watcher knows the values."""
 

@@ -7,7 +7,7 @@ A `meter.ServiceMeter` observes the clients of one service, live or in a run wit
 what `diagnosis` reads from the servers' state. `latencies` has the percentiles. For a report, `experience` keeps the
 requests and adds what only the checkers know, and `recovery` counts the servers' work. For the screen, `recent` and
 `trend` keep the same requests in slices of time, and `history` the times of trouble. `wording` puts the figures into
-words.
+words, and `cost` those that a tile and a walk give for one episode.
 
 Start with `record`, then read `meter`.
 """

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -16,6 +17,7 @@ from algorithms.units import SECOND
 from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Turn
 from playground.checks.stale_reads import READS, WRITES, StaleReads
+from playground.figures.cost import Cost
 from playground.figures.diagnosis import Diagnosis, Symptoms
 from playground.figures.downtimes import Downtimes
 from playground.figures.latencies import Latencies, Percentile
@@ -25,6 +27,7 @@ from playground.figures.requests import DEADLINE, End, Kind, OpenRequest, Reques
 from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import LONG_UNREAD, Unread, time_behind
+from playground.status.patience import PAUSE
 from playground.status.state import WHOLE
 from playground.status.timeline import Timeline
 from playground.status.values import Health
@@ -36,6 +39,14 @@ READING = frozenset((*READS, "read", "exists", "stat", "ls", "poll"))
 MOST_ERRORS = 100
 """How many different reasons of failures are counted. Some name a key, so there may be any number."""
 ENDS = {"ok": End.OK, "refused": End.REFUSED, "fail": End.FAILED, "info": End.UNKNOWN}
+
+
+class Mark(NamedTuple):
+    """What a meter had counted at one instant (us)."""
+
+    at: int
+    ends: Counter[End]
+    slow: int
 
 
 class ServiceMeter:
@@ -291,21 +302,75 @@ class ServiceMeter:
         """Of the latency so far; None if no request has one."""
         return self._latencies.percentiles(percents, (request.took for request in self.overdue(now)))
 
-    def figures(self, now: int) -> ServiceFigures:
-        """What the clients have got until now. Lost writes, stale reads and recovery are for the run to add."""
-        ends = self.ends
-        outages = self.outages
+    @property
+    def troubled(self) -> int:
+        """How many requests have ended late, or without a proper answer."""
+        return self._slow + self.ends[End.FAILED] + self.ends[End.UNKNOWN] + self.ends[End.WAITING]
+
+    def behind_by(self, now: int) -> int:
+        """How long the oldest unread record has waited, if that is longer than a healthy group takes."""
+        unread = self.backlog.waits(now) if self.backlog else ()
+        return max((wait.length for wait in unread if wait.is_open and wait.length >= PAUSE * self.patience), default=0)
+
+    def mark(self, now: int) -> Mark:
+        """The counts at this instant, for `cost`."""
+        return Mark(now, self.ends.copy(), self._slow)
+
+    def cost(self, mark: Mark, now: int) -> Cost:
+        """What the clients have paid since the mark. It has no latencies, so it is cheap enough for every frame."""
+        return Cost(
+            since=mark.at,
+            figures=self._figures_since(mark, now),
+            wholly_down=self.outages.wholly_down(now, mark.at),
+            extent=self.outages.as_one(now, mark.at),
+            still_waiting=len(self.overdue(now)),
+            behind_by=self.behind_by(now),
+        )
+
+    def _figures_since(self, mark: Mark, now: int) -> ServiceFigures:
+        """The counts of requests, and the times of trouble. A request belongs to the time in which it has ended."""
+        ends = self.ends - mark.ends
         served = ends[End.OK] + ends[End.REFUSED]
         failed = ends[End.FAILED] + ends[End.UNKNOWN]
-        overdue = self.overdue(now)
-        waiting = ends[End.WAITING] + len(overdue)
+        waiting = ends[End.WAITING] + len(self.overdue(now))
         requests = served + failed + waiting
-        p50, p99 = self.percentiles(now, 50, 99) or (None, None)
-        outage = outages.longest(now)
+        outage = self.outages.longest(now, mark.at)
         longest_outage = outage.length if outage else 0
+        times = self.outages.times(now, mark.at)
+        clients = sorted(self.client_outages.items())
+        apart = {client: own.not_shared_with(self.outages, now, mark.at) for client, own in clients}
+        return ServiceFigures(
+            requests=requests,
+            served=served,
+            availability=100 * served / requests if requests else None,
+            longest_outage=longest_outage if requests else None,
+            latency_p50=None,
+            latency_p99=None,
+            failed=failed,
+            unknown=ends[End.UNKNOWN],
+            waiting=waiting,
+            slow=self._slow - mark.slow,
+            outage=outage,
+            shard_noun=self.shard_noun,
+            cut_off={client: own for client, own in apart.items() if own},
+            unread_for=self._unread_for(mark.at, now),
+            outage_count=len(times) if requests else None,
+            total_outage=sum(map(len, times)) if requests else None,
+        )
+
+    def _unread_for(self, since: int, now: int) -> int | None:
+        if self.backlog is None or not self.backlog.peak_lags:
+            return None
+        return max([0, *(wait.until - max(wait.since, since) for wait in self.backlog.waits(now))])
+
+    def figures(self, now: int) -> ServiceFigures:
+        """What the clients have got until now. Lost writes, stale reads and recovery are for the run to add."""
+        counts = self._figures_since(Mark(at=0, ends=Counter(), slow=0), now)
+        outages = self.outages
+        overdue = self.overdue(now)
+        p50, p99 = self.percentiles(now, 50, 99) or (None, None)
         full = outages.full.longest(now)
-        apart = {client: own.not_shared_with(outages, now) for client, own in sorted(self.client_outages.items())}
-        of_clients = {client: self.client_outages[client].longest(now) for client in apart}
+        of_clients = {client: own.longest(now) for client, own in sorted(self.client_outages.items())}
         # A client that retries has many short requests in one long wait, so its outages count as waits too.
         under_way = (*self.open.values(), *self.lengthy.values())
         waits = [now - request.began for request in under_way if request.kind is not Kind.UNCOUNTED]
@@ -313,38 +378,24 @@ class ServiceMeter:
         longest_ended = max([self._longest_wait, *(own.length for own in of_clients.values() if own)])
         unread = self.backlog.waits(now) if self.backlog else []
         groups = self._groups(unread)
-        times = outages.times(now)
         decided = self._in_time + self._too_late + sum(one.meets(DEADLINE) is False for one in overdue)
-        figures = ServiceFigures(
-            requests=requests,
-            served=served,
-            availability=100 * served / requests if requests else None,
-            longest_outage=longest_outage if requests else None,
+        figures = replace(
+            counts,
             latency_p50=p50.value if p50 else None,
             latency_p99=p99.value if p99 else None,
-            failed=failed,
-            unknown=ends[End.UNKNOWN],
-            waiting=waiting,
-            slow=self._slow,
             hindrance=self._hindrances.main.cause,
             hindered_for=self._hindered_for,
             error=max(self._errors, key=self._errors.__getitem__, default=""),
-            longest_wait=max([longest_ended, *waits]) if requests or waits else None,
-            longest_full_outage=full if requests else None,
-            outage=outage,
+            longest_wait=max([longest_ended, *waits]) if counts.requests or waits else None,
+            longest_full_outage=full if counts.requests else None,
             wider_outage=outages.widest(now),
-            shard_noun=self.shard_noun,
             client_outages=of_clients,
-            cut_off={client: own for client, own in apart.items() if own},
-            unread_for=max((group.unread_for for group in groups.values()), default=None),
             peak_lag=max((group.peak_lag for group in groups.values()), default=None),
             groups=groups,
-            outage_count=len(times) if requests else None,
-            total_outage=sum(map(len, times)) if requests else None,
             served_in_time=100 * self._in_time / decided if decided else None,
         )
         is_lower_bound = {
-            "longest_outage": outage and outage.is_open,
+            "longest_outage": counts.outage and counts.outage.is_open,
             "total_outage": any(one.is_open for one in outages.all(now)),
             "longest_full_outage": full and full == len(outages.full.unfinished(now)),
             "latency_p50": p50 and p50.is_lower_bound,

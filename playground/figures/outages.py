@@ -305,13 +305,41 @@ class Outages:
 
     # ------------------------------------------------------------ reading
 
-    def all(self, now: int) -> list[Outage]:
-        """All outages so far. Those of different shards overlap."""
-        return [found.outage for found in self._found(now)]
+    def all(self, now: int, since: int = 0) -> list[Outage]:
+        """All outages so far, as far as they lie after `since`. Those of different shards overlap."""
+        return [found.outage for found in self._found(now, since)]
 
-    def times(self, now: int) -> list[range]:
+    def times(self, now: int, since: int = 0) -> list[range]:
         """The times in which anything was down. Outages of several shards at once are one, as people count them."""
-        return self._joined(self.all(now))
+        joined = self._joined(self.all(now, since))
+        return [range(max(time.start, since), time.stop) for time in joined if time.stop > since]
+
+    def wholly_down(self, now: int, since: int) -> int:
+        """How long everything was down. One shard's outage proves nothing, since it may outlast those of the others."""
+        whole = [one.outage for one in self._found(now, since) if one.shard == WHOLE and not one.outage.is_partial]
+        total = 0
+        reached = since
+        for outage in sorted(whole, key=lambda outage: outage.since):
+            total += outage.overlap(reached, now)
+            reached = max(reached, outage.until)
+        return total
+
+    def as_one(self, now: int, since: int) -> Outage | None:
+        """An outage with every shard, and every kind of request, that has been down at some time."""
+        found = self._found(now, since)
+        if not found:
+            return None
+        shards = {shard for one in found for shard in (one.shard, *one.outage.shards)} - {WHOLE}
+        kinds = {one.outage.only for one in found}
+        # After a change of the shards, such as a ring's new ranges, their names cannot be counted together.
+        is_countable = all(one.outage.shards and one.outage.shard_count == self._shard_count for one in found)
+        return Outage(
+            since=min(one.outage.since for one in found),
+            until=max(one.outage.until for one in found),
+            shards=self._extent(sorted(shards)) if is_countable else (),
+            shard_count=self._shard_count,
+            only=kinds.pop() if len(kinds) == 1 else "",
+        )
 
     def _joined(self, outages: Iterable[Outage]) -> list[range]:
         """Their times and the forgotten ones. A pause that is shorter than a slow request ends no outage."""
@@ -339,9 +367,9 @@ class Outages:
         still_open = [replace(outage, is_open=True) for outage in _waits_in(unfinished)]
         return [*_waits_in(self._ended), *self._revoked, *still_open]
 
-    def longest(self, now: int) -> Outage | None:
+    def longest(self, now: int, since: int = 0) -> Outage | None:
         """The longest outage so far, with all shards that were down with it."""
-        return _longest_of(self._found(now))
+        return _longest_of(self._found(now, since))
 
     def present(self, now: int) -> Outage | None:
         """What is down now, and since when all of that has been. None if nothing is, or if nobody asks any more."""
@@ -367,13 +395,13 @@ class Outages:
         most = max((_width(one.outage) for one in wider), default=0)
         return _longest_of([one for one in wider if _width(one.outage) == most])
 
-    def not_shared_with(self, service: Outages, now: int) -> Outage | None:
+    def not_shared_with(self, service: Outages, now: int, since: int = 0) -> Outage | None:
         """The longest of these outages of one client, among those that the service's own do not explain."""
         explained = sorted(service.all(now), key=lambda outage: outage.since)
-        return _longest_of([found for found in self._found(now) if self._is_apart(found, explained)])
+        return _longest_of([found for found in self._found(now, since) if self._is_apart(found, explained)])
 
-    def _found(self, now: int) -> list[Found]:
-        return [*self._ended, *self._unfinished(now)]
+    def _found(self, now: int, since: int = 0) -> list[Found]:
+        return [_from(since, found) for found in (*self._ended, *self._unfinished(now)) if found.outage.until > since]
 
     def _unfinished(self, now: int) -> Iterator[Found]:
         of_parts = (self._outage_of(part, stretch, now) for part, stretch in self._stretches.items())
@@ -397,6 +425,12 @@ class Outages:
         alone = outage.length - covered
         # A client's retries may outlast the service's outage, but hardly by more than the outage itself.
         return alone >= VERY_LONG * self._patience or (alone >= LONG * self._patience and alone > covered)
+
+
+def _from(since: int, found: Found) -> Found:
+    if found.outage.since >= since:
+        return found
+    return found._replace(outage=replace(found.outage, since=since))
 
 
 def _waits_in(found: Iterable[Found | None]) -> list[Outage]:

@@ -8,7 +8,7 @@ from itertools import takewhile
 from algorithms.machine import counted
 from playground.figures.meter import ServiceMeter
 from playground.figures.requests import End, Kind, Request
-from playground.status.patience import SILENCE
+from playground.status.patience import PAUSE, SILENCE
 from playground.status.values import RequestCounts
 from playground.status.words import lasting
 
@@ -82,6 +82,15 @@ class RecentRequests:
     @property
     def clients(self) -> set[str]:
         return {client for client, _ in self._meter.open}
+
+    def are_suffering(self, now: int) -> bool:
+        """Whether an outage goes on, a request has waited for long, or requests fail although no outage does."""
+        outages = self._meter.outages
+        if outages.present(now) or any(request.took >= PAUSE * self._patience for request in self._meter.overdue(now)):
+            return True
+        recently = now - SILENCE
+        quiet_since = max((outage.until for outage in outages.all(now, recently)), default=recently)
+        return any(at > quiet_since for at in self._failed.values())
 
     def unserved(self, now: int) -> list[str]:
         """The clients that wait, or whose request has failed since the last one began that succeeded."""

@@ -14,6 +14,9 @@ HOPS = 15
 LONG, VERY_LONG = 3, 10
 """So many times the patience: trouble that is worth a sentence, and a wait that no retry explains."""
 
+PAUSE = 5
+"""So many times the patience: a wait of one request, or of the consumers, that is trouble of its own."""
+
 SILENCE = 1_000_000
 """A client that has had no open request for this long does not use the service."""
 

@@ -17,10 +17,9 @@ from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.travel import Travel
 from tui.control.voice import Voice
-from tui.dashboard.narrative import last_action
 from tui.input.key_commands import CannotNow
 from tui.live.following import FIRST_VALUE, Following, Present
-from tui.live.replaying import last_change, reacting
+from tui.live.replaying import reacting
 from tui.live.step_count import count_steps
 from tui.live.story import Remembered
 
@@ -199,7 +198,9 @@ class FollowControl:
         run.arrive()
         following = run.following
         if following is None or following.follower is None:
-            began = self._last_action()
+            began = run.monitor.episode.acted_at
+            if not began:
+                raise CannotNow("Nothing has happened yet that could be replayed.")
             services = sorted(reacting(run, run.watched, began), key=lambda name: name != selected)
             self._replay(began, services or [selected], run.paused)
         elif following.service in ("", selected):
@@ -208,16 +209,6 @@ class FollowControl:
         else:
             others = [name for name in following.next_services if name != selected]
             self._replay(following.follower.began, [selected, *others], run.paused)
-
-    def _last_action(self) -> int:
-        """Its instant."""
-        run = self._playback.run
-        action = last_action(run)
-        at = action.at if action is not None else 0
-        at = last_change(run, since=at) or at
-        if not at:
-            raise CannotNow("Nothing has happened yet that could be replayed.")
-        return at
 
     def _replay(self, began: int, services: Sequence[str], was_paused: bool) -> None:
         """Go back to the action of this instant, and follow the first of the services from there."""

@@ -118,7 +118,7 @@ class Board:
                 lines=log.lines,
                 followed=request,
                 sentence=run.monitor.status(service).sentence,
-                before=run.monitor.services[service].since_action.before,
+                before=run.monitor.services[service].account.before,
             )
 
         return Picture(

@@ -1,4 +1,4 @@
-"""The dashboard's first line: what is running, the worst news, the time and the pace."""
+"""The dashboard's first line: what is running, the worst news, what the figures count, the time and the pace."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from rich.cells import cell_len
 
 from tui.dashboard.followed import SIGNS
 from tui.dashboard.layout import RESULT, ROOMY
+from tui.dashboard.narrative import action_at, actor_of
 from tui.dashboard.picture import Picture, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
@@ -44,16 +45,39 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     elif harm := _harm(picture):
         sign, color, words, checks = SIGNS["bad"], colors.vermilion, harm, ""
     words, checks = ("", "") if "status" in picture.view.hidden else (words, checks)
+    spans = _spans(picture)
     title = picture.view.title or "cluster playground"
+    reserved = len(spans[-2]) if spans and not picture.view.title else 0
     for name in (title, "what if" if title.startswith("what if ") else "playground"):
-        if x + len(name) + len(words) + 4 <= left.width:
+        if x + len(name) + len(words) + reserved + 4 <= left.width:
             x = left.text(x, 0, name, colors.bright, bold=True) + 2
             break
     if words:
         x = left.fitted(x, 0, f"{sign} {words}", color, bold=True) + 2
-    for fact in (checks, "" if is_calm else f"seed {run.session.seed}"):
-        if fact and x + len(fact) <= left.width:
+    facts = [fact for fact in (checks, "" if is_calm else f"seed {run.session.seed}") if fact]
+    room = left.width - x - sum(len(fact) + 2 for fact in facts)
+    span = [each for each in spans if len(each) <= room][:1] or spans[-1:]
+    for fact in (*span, *facts):
+        if x + len(fact) <= left.width:
             x = left.text(x, 0, fact) + 2
+
+
+def _spans(picture: Picture) -> list[str]:
+    """The time that the tiles' figures count, in wordings from long to short. There is none before the first action."""
+    run = picture.run
+    episode = run.monitor.episode
+    if episode.since is None or picture.view.hidden & {"status", "captions"}:
+        return []
+    if all(picture.outcome(service).cost is None for service in picture.view.tiles):
+        return []
+    since = f"{episode.since / 1e6:.1f} s"
+    until = "" if episode.until is None else f", until {episode.until / 1e6:.1f} s"
+    spans = [f"figures since {since}{until}", f"figures since {since}", f"since {since}"]
+    line = action_at(run, episode.since)
+    if line is not None and actor_of(run, line) == "you":
+        did = line.text[0].lower() + line.text[1:].removesuffix(".")
+        spans.insert(0, f"figures since you {did} at {since}{until}")
+    return spans
 
 
 def _is_calm(canvas: Canvas, picture: Picture) -> bool:

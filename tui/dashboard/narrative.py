@@ -6,7 +6,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
 from functools import lru_cache, partial
 from heapq import merge
-from itertools import groupby, islice
+from itertools import islice, takewhile
 from operator import attrgetter
 
 from playground.runs.narration.story.actions import action_lines
@@ -34,10 +34,11 @@ def is_action(line: Line) -> bool:
     return not line.service and line.kind is not LineKind.REQUEST
 
 
-def last_action(run: LiveRun) -> Line | None:
-    """The latest action after the start, up to the present. Of several in one instant, it is the first."""
-    actions = (line for line in lines_of(run, ()) if is_action(line) and line.at > 0)
-    return next((list(same)[-1] for _, same in groupby(actions, attrgetter("at"))), None)
+def action_at(run: LiveRun, at: int) -> Line | None:
+    """The line for the action of this instant, or for the first of several; None if the story has dropped it."""
+    recent = takewhile(lambda line: line.at >= at, lines_of(run, ()))
+    lines = [line for line in recent if line.at == at]
+    return max(reversed(lines), key=is_action, default=None)
 
 
 def _commands(run: LiveRun) -> Iterator[tuple[Line, int]]:

@@ -1,71 +1,93 @@
-"""The rows below a tile's picture: what the system did about the latest action, what its clients got, and a remedy."""
+"""The rows below a tile's picture: what the system did in the latest episode, and what its clients paid."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import product
 from typing import NamedTuple
 
-from playground.runs.narration.story.outcome import Got
+from playground.figures.cost import Cost, Figure, Weight, further_figures, main_figures, partial_outage
 from tui.dashboard.about import wrapped
+from tui.dashboard.cost import TABLE_ROWS, TABLE_WIDTH, draw_phrases, draw_table, fitted_phrases, rows_of
 from tui.dashboard.picture import Picture, outcome_badge
 from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import wrap
-from tui.input.remedies import remedy_for
 
 WIDE = 72
-"""In so many columns, each sentence fits into one row."""
-GAP = 2
-"""The least room between a sentence and the remedy in its row."""
+"""In so many columns, a sentence fits into one row."""
+WITH_TABLE = 5
+"""The rows of an outcome that has the table of figures below its sentence."""
+GAP = 3
+"""The columns between a sentence and a table beside it."""
+MOST_BORROWED = 2
+"""The rows that the picture gives up if the figures would be hidden otherwise."""
+LEAST_PICTURE = 8
+"""The rows that it keeps even then."""
 
 
-class Part(NamedTuple):
-    """One statement, in wordings from long to short. A click on it presses the `key`."""
+class Sentence(NamedTuple):
+    """One statement, in wordings from long to short."""
 
     wordings: Sequence[str]
     color: str
-    is_bold: bool = False
-    key: str = ""
 
 
 def rows_of_outcome(width: int, height: int, is_lesson: bool) -> int:
-    """The rows for the outcome inside a tile. They depend on its size alone, so that the picture never jumps."""
+    """The rows that a tile keeps for the outcome. They depend on its size alone, so that the picture stands still."""
     if height < 6:
         return 1
     if width >= WIDE or height < 10:
         return 2
     if is_lesson and height < 24:  # Its picture has details that need the rows.
         return 3 if width < 34 or height >= 20 else 2
+    if height >= 18 and width >= TABLE_WIDTH and not is_lesson:
+        return WITH_TABLE
     return 4 if height >= 13 else 3
 
 
-def draw_outcome(canvas: Canvas, picture: Picture, service: str) -> None:
-    """Draw the longest wordings that fit together. If rows are short, the remedy and then the clients are left out."""
-    parts = [part for part in _parts(canvas, picture, service) if part.wordings]
-    remedy = parts.pop() if parts and parts[-1].key and canvas.width >= WIDE else None
-    last_width = canvas.width
-    if remedy is not None:
-        x = canvas.right(canvas.height - 1, remedy.wordings[0], remedy.color)
-        canvas.target(x, canvas.height - 1, canvas.width - x, "key", remedy.key)
-        last_width = x - GAP
-    y = 0
-    for part, lines in zip(parts, _fitted(parts, canvas.width, canvas.height, last_width), strict=False):
-        for line in lines:
-            end = canvas.text(0, y, line, part.color, part.is_bold)
-            if part.key:
-                canvas.target(0, y, end, "key", part.key)
-            y += 1
+def draw_outcome(tile: Canvas, picture: Picture, service: str) -> int:
+    """Draw the sentence and the figures at the bottom of a tile's inside. Returns how many rows that has taken."""
+    view = picture.view
+    rows = rows_of_outcome(tile.width, tile.height, view.is_lesson)
+    is_shown = "status" not in view.hidden
+    cost = picture.outcome(service).cost if is_shown else None
+    figures = _alarm(picture, service, cost) if is_shown else []
+    rest = tile
+    if cost is not None:
+        table, rest = _room_for_table(tile, rows, view.is_lesson)
+        if table is not None:
+            draw_table(table, main_figures(cost))
+            figures += partial_outage(cost)
+        else:
+            figures += (each for each in main_figures(cost) if each.weight is not Weight.NOTHING)
+        figures += further_figures(cost)
+    below = tile.height - rest.height
+    spare = 0 if view.is_lesson else max(0, min(MOST_BORROWED, tile.height - rows - LEAST_PICTURE))
+    return below + _draw_text(rest, _response(tile, picture, service), figures, rows - below, spare)
 
 
-def _fitted(parts: Sequence[Part], width: int, rows: int, last_width: int) -> list[Sequence[str]]:
-    """The rows of each part that has room. The last row may be shorter than the others."""
-    for count in range(len(parts), 0, -1):
-        for wordings in product(*(part.wordings for part in parts[:count])):
-            lines = [_rows(each, width) for each in wordings]
-            used = sum(map(len, lines))
-            if used < rows or (used == rows and len(lines[-1][-1]) <= last_width):
-                return [*lines]
-    return [wrapped(part.wordings[-1], last_width, rows) for part in parts[:1]]
+def _room_for_table(tile: Canvas, rows: int, is_lesson: bool) -> tuple[Canvas | None, Canvas]:
+    """The place of the table, if it has one, and what is left of the tile."""
+    top = tile.height - TABLE_ROWS
+    if rows == WITH_TABLE:
+        return tile.part(0, top, tile.width, TABLE_ROWS), tile.part(0, 0, tile.width, top)
+    left = tile.width - TABLE_WIDTH - GAP
+    if left >= WIDE and rows >= TABLE_ROWS and not is_lesson:
+        return tile.part(left + GAP, top, TABLE_WIDTH, TABLE_ROWS), tile.part(0, 0, left, tile.height)
+    return None, tile
+
+
+def _draw_text(canvas: Canvas, sentence: Sentence, figures: Sequence[Figure], rows: int, spare: int) -> int:
+    """Draw into the last rows, and into `spare` ones above them if need be. Returns how many it has taken."""
+    least = rows_of(fitted_phrases(figures, canvas.width, rows=0))
+    choices = [_rows(wording, canvas.width) for wording in sentence.wordings]
+    rows = max(rows, min(rows + spare, min(map(len, choices)) + least))
+    lines = next((each for each in choices if len(each) + least <= rows), None)
+    lines = lines or wrapped(sentence.wordings[-1], canvas.width, rows)
+    for y, line in enumerate(lines, canvas.height - rows):
+        canvas.text(0, y, line, sentence.color, bold=True)
+    left = rows - len(lines)
+    draw_phrases(canvas.part(0, canvas.height - left, canvas.width, left), fitted_phrases(figures, canvas.width, left))
+    return rows
 
 
 def _rows(text: str, width: int) -> Sequence[str]:
@@ -75,19 +97,12 @@ def _rows(text: str, width: int) -> Sequence[str]:
     return apart if len(apart) <= len(flowing) else flowing
 
 
-def _parts(canvas: Canvas, picture: Picture, service: str) -> list[Part]:
-    parts = [_response(canvas, picture, service)]
-    if "status" not in picture.view.hidden:
-        parts += [_clients(canvas, picture, service), _remedy(canvas, picture, service)]
-    return parts
-
-
-def _response(canvas: Canvas, picture: Picture, service: str) -> Part:
+def _response(canvas: Canvas, picture: Picture, service: str) -> Sentence:
     colors = canvas.colors
     followed = picture.followed
     step = followed.latest if followed is not None and followed.service == service else None
     if step is not None and not step.is_outcome:
-        return Part([step.text], colors.vermilion if step.tone == "bad" else colors.bright, is_bold=True)
+        return Sentence([step.text], colors.vermilion if step.tone == "bad" else colors.bright)
     response = picture.outcome(service).response
     wordings = response.wordings
     if picture.view.is_lesson:  # It teaches the terms and the timers that the status speaks of.
@@ -95,30 +110,17 @@ def _response(canvas: Canvas, picture: Picture, service: str) -> Part:
     elif offered := picture.offered(service, response.offer):
         wordings = (offered, *wordings)
     if "status" in picture.view.hidden:
-        return Part(wordings, colors.bright, is_bold=True)
+        return Sentence(wordings, colors.bright)
     sign, color = outcome_badge(canvas, picture, service)
-    return Part([f"{sign} {each}" for each in wordings], color, is_bold=True)
+    return Sentence([f"{sign} {each}" for each in wordings], color)
 
 
-def _clients(canvas: Canvas, picture: Picture, service: str) -> Part:
-    colors = canvas.colors
-    clients = picture.outcome(service).clients
-    if harm := picture.harm(service):
-        return Part(clients.with_harm(harm), colors.vermilion)
-    color = {Got.SERVED: colors.dim, Got.RECOVERED: colors.text, Got.SUFFERING: colors.gold}[clients.got]
-    return Part(clients.wordings, color)
-
-
-def _remedy(canvas: Canvas, picture: Picture, service: str) -> Part:
-    """The key that ends the faults on the service's machines. An exported page has no keys."""
-    nothing = Part((), "")
-    if not picture.outcome(service).needs_help:
-        return nothing
-    world = picture.run.session.world
-    nodes = [name for name in picture.machines if service in world.node(name).factories]
-    remedy = remedy_for(world, nodes, picture.view.node)
-    if remedy is None or remedy.action not in picture.view.keys:
-        return nothing
-    key = picture.view.keys[remedy.action]
-    wordings = [f"Press {key} to {words}." for words in remedy.wordings]
-    return Part([*wordings, f"{key}: {remedy.wordings[-1]}"], canvas.colors.bright, key=key)
+def _alarm(picture: Picture, service: str, cost: Cost | None) -> list[Figure]:
+    """Why the tile has its cross, unless the figures say so: a failed check, or harm outside of this episode."""
+    words = picture.harm(service)
+    harm = picture.run.monitor.services[service].harm
+    counted = (cost.figures.lost_writes or 0, cost.figures.stale_reads or 0) if cost is not None else (0, 0)
+    is_in_figures = words == harm.alarm and counted == (harm.lost, harm.stale)
+    if not words or is_in_figures:
+        return []
+    return [Figure(Weight.GRAVE, (f"in this run: {words}", words))]

@@ -185,7 +185,7 @@ class Picture(Struct, frozen=True):
         return replace(status, sentence=offered) if offered else status
 
     def outcome(self, service: str) -> Outcome:
-        """The service's answer to the latest action."""
+        """What the service did in the latest episode, and what its clients paid."""
         if service not in self.outcomes:
             self.outcomes[service] = self.run.monitor.services[service].outcome()
         return self.outcomes[service]
@@ -253,7 +253,7 @@ def tone_color(canvas: Canvas, tone: Tone) -> str:
 
 
 MEANINGS = {
-    "✓": "the system has done what it can about the latest action, and serves its clients",
+    "✓": "the system has done what it can about the faults, and serves its clients",
     "…": "the system is still at work",
     "!": "something is wrong, or some clients wait",
     "✕": "the system serves nobody, or has lost or falsified data",
@@ -276,8 +276,8 @@ def _badge(canvas: Canvas, picture: Picture, service: str) -> tuple[str, str]:
     if picture.harm(service) or (stage is Stage.STUCK and picture.run.monitor.status(service).health is Health.DOWN):
         return "✕", colors.vermilion
     if stage is Stage.WORKING:
-        return "…", colors.gold if outcome.needs_help else colors.sky
-    return ("!", colors.gold) if outcome.needs_help else ("✓", colors.mint)
+        return "…", colors.gold if outcome.is_unwell else colors.sky
+    return ("!", colors.gold) if outcome.is_unwell else ("✓", colors.mint)
 
 
 def draw_box(canvas: Canvas, title: str, color: str = "", is_selected: bool = False) -> int:
@@ -289,7 +289,7 @@ def draw_box(canvas: Canvas, title: str, color: str = "", is_selected: bool = Fa
     return canvas.text(1, 0, f" {clip(title, canvas.width - 4)} ", colors.bright, bold=True) if title else 1
 
 
-def draw_hint(canvas: Canvas, y: int, *hints: str, after: int = 12) -> None:
+def draw_hint(canvas: Canvas, y: int, *hints: str, after: int = 12, color: str = "") -> None:
     """Write as many of the hints as fit at the right end of a border, whose title ends at the column `after`.
 
     A click on one of the form `key: words` presses that key.
@@ -298,7 +298,7 @@ def draw_hint(canvas: Canvas, y: int, *hints: str, after: int = 12) -> None:
     while shown and len("  ".join(shown)) > canvas.width - after - 4:
         shown.pop()
     if shown:
-        x = canvas.part(0, y, canvas.width - 2, 1).right(0, f" {'  '.join(shown)} ")
+        x = canvas.part(0, y, canvas.width - 2, 1).right(0, f" {'  '.join(shown)} ", color)
         for hint in shown:
             if ": " in hint:
                 canvas.target(x, y, len(hint) + 2, "key", hint.partition(": ")[0].split()[-1])

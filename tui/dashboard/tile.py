@@ -7,11 +7,12 @@ from dataclasses import replace
 from tui.dashboard.about import wrapped
 from tui.dashboard.layout import ROOMY
 from tui.dashboard.modulo import draw_modulo
-from tui.dashboard.outcome import WIDE, draw_outcome, rows_of_outcome
+from tui.dashboard.outcome import WIDE, draw_outcome
 from tui.dashboard.picture import Picture, draw_box, draw_hint, gateways_of, outcome_badge
 from tui.dashboard.request_strip import draw_tile_strip
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
+from tui.input.remedies import remedy_for
 
 
 def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
@@ -23,9 +24,7 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     _frame(canvas, picture, service)
     margin = 1 if canvas.width < 34 else 2
     inner = canvas.part(margin, 1, canvas.width - 2 * margin, canvas.height - 2)
-    rows = 0 if "captions" in view.hidden else rows_of_outcome(inner.width, inner.height, view.is_lesson)
-    if rows:
-        draw_outcome(inner.part(0, inner.height - rows, inner.width, rows), picture, service)
+    rows = 0 if "captions" in view.hidden else draw_outcome(inner, picture, service)
     if rows and (more := _rows_of_detail(inner, picture)):
         rows += more
         _detail(inner.part(0, inner.height - rows, inner.width, more), picture, service)
@@ -40,20 +39,36 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
 
 
 def _frame(canvas: Canvas, picture: Picture, service: str) -> None:
-    """The border has the outcome's colour while the service needs help."""
+    """The border has the outcome's colour while the service is unwell."""
     view = picture.view
     has_status = "status" not in view.hidden
-    is_unwell = has_status and (picture.outcome(service).needs_help or picture.harm(service))
+    is_unwell = has_status and (picture.outcome(service).is_unwell or picture.harm(service))
     color = outcome_badge(canvas, picture, service)[1] if is_unwell else ""
     title, model = _heading(picture, service)
     end = draw_box(canvas, title, color, is_selected=service == view.service and view.shows_several)
-    if model and end + len(model) + 2 < canvas.width:
-        end = canvas.text(end, 0, f"{model} ")
+    hints = _remedy(picture, service, room=canvas.width - end - 4) if has_status else []
     zooms_out = view.zoom and view.focus != "node" and picture.followed is None  # The key ends a walk first.
     if zooms_out and view.keys and len(picture.run.log.services) > 1:
-        draw_hint(canvas, 0, f"{view.keys['out']}: zoom out", after=end)
+        hints.append(f"{view.keys['out']}: zoom out")
+    if model and end + len(model) + sum(len(hint) + 3 for hint in hints) + 2 < canvas.width:
+        end = canvas.text(end, 0, f"{model} ")
+    draw_hint(canvas, 0, *hints, after=end, color=canvas.colors.bright if is_unwell else "")
     if has_status:
         draw_tile_strip(canvas.part(1, canvas.height - 1, canvas.width - 2, 1), picture, service)
+
+
+def _remedy(picture: Picture, service: str, room: int) -> list[str]:
+    """The hint for the key that ends the faults, if the service cannot recover by itself. A page has no keys."""
+    if not picture.outcome(service).needs_help:
+        return []
+    world = picture.run.session.world
+    nodes = [name for name in picture.machines if service in world.node(name).factories]
+    remedy = remedy_for(world, nodes, picture.view.node)
+    if remedy is None or remedy.action not in picture.view.keys:
+        return []
+    key = picture.view.keys[remedy.action]
+    hints = (f"{press}{key}: {words}" for words in remedy.wordings for press in ("press ", ""))
+    return [hint for hint in hints if len(hint) <= room][:1]
 
 
 def _rows_of_detail(inner: Canvas, picture: Picture) -> int:

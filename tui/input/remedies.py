@@ -35,4 +35,4 @@ def remedy_for(world: World, names: Sequence[str], selected: str) -> Remedy | No
         return Remedy("kill", (f"restart {selected}", "restart"))
     if is_selected and not is_cut and faulty[0].paused:
         return Remedy("freeze", (f"resume {selected}", "resume"))
-    return Remedy("calm", ("end all faults",))
+    return Remedy("calm", ("end all faults", "end faults", "repair"))

@@ -1,4 +1,4 @@
-"""What a replay is about: the last action, and the services that have reacted to it."""
+"""What a replay is about: the services that have reacted to an action."""
 
 from __future__ import annotations
 
@@ -8,21 +8,6 @@ from playground.session.language import Ask, parse
 from playground.session.language.sockets import is_socket_line
 from playground.session.recording import Intervention
 from tui.live.live import LiveRun
-
-PROMPTLY = 300_000
-"""An episode that begins so soon after a request to its service is taken for the reaction to it (us)."""
-
-
-def last_change(run: LiveRun, since: int) -> int | None:
-    """The instant of the last request after `since` that gave its service something to work out, as a removal does."""
-    for command in reversed(run.session.interventions):
-        if command.at <= since:
-            break
-        if service := _addressee(command):
-            episodes = run.session.timelines[service].episodes
-            if any(command.at <= began <= command.at + PROMPTLY for began, _ in episodes):
-                return command.at
-    return None
 
 
 def reacting(run: LiveRun, services: Sequence[str], at: int) -> list[str]:

@@ -54,7 +54,7 @@ class BaseFollower:
         self.is_only_watching = False
         """Whether the reaction has finished or come to rest, so that the next step may well be the outcome."""
         self._session, self._trail, self._tracer = session, trail, tracer
-        self._ending = Ending(session, monitor.services[trail.service]) if monitor is not None else None
+        self._ending = Ending(session, monitor, trail.service) if monitor is not None else None
         self._faults: dict[Fault, bool] = {}
         self._exits: list[Fault] = []
         """The `_faults` by which a node ends its own shutdown. Nobody has given them as commands."""

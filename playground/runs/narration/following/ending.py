@@ -7,9 +7,10 @@ its cost only over many requests. So a walk watches on until the outcome has set
 from __future__ import annotations
 
 from algorithms.units import SECOND
+from playground.figures.cost import cost_sentence
 from playground.runs.commands.shortfalls import trouble_of
-from playground.runs.narration.story.monitor import ServiceMonitor
-from playground.runs.narration.story.outcome import Got, Outcome
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.narration.story.outcome import Outcome
 from playground.session.plugin.followed import Step, Tone
 from playground.session.session import Session
 from playground.status.response import Stage
@@ -18,7 +19,7 @@ from playground.status.words import listed
 GRID = 50_000
 """An outcome is costly, so it is looked at once in so much time."""
 SHORTEST = SECOND
-"""The least time from an action to its outcome. Before that, "no client had to wait" would be a guess."""
+"""The least time from an action to its outcome. Before that, "no outage" would be a guess."""
 SHORTEST_WHILE_HINDERED = 3 * SECOND
 """The same beside a fault that strikes only now and then, such as a lossy link."""
 PATIENCE = 3 * SECOND
@@ -34,18 +35,18 @@ MOST_NAMES = 5
 class Ending:
     """Decides when a walk has watched for long enough, and words its last step. All times are microseconds."""
 
-    def __init__(self, session: Session, watched: ServiceMonitor) -> None:
+    def __init__(self, session: Session, monitor: Monitor, service: str) -> None:
+        watched = monitor.services[service]
+        self._episode = monitor.episode
         self._world = session.world
         self._watched = watched
         self._servers = watched.timeline.servers
-        real = watched.system.production if session.spec.production else None
-        self._slowest = real.longest_reaction if real is not None else 0
-        """With real timeouts, the service's last step may come this long after the action."""
+        self._slowest = watched.longest_reaction
         self._next_look = 0
 
     def answers(self, at: int) -> bool:
         """Whether the outcome is about a command of this instant or a later one. A usual request has none."""
-        return self._watched.since_action.at >= at
+        return self._episode.acted_at >= at
 
     def is_due(self, acted_at: int, last_step_at: int, is_finished: bool, is_resting: bool) -> bool:
         """The reaction `is_finished` if it has nothing left to do, and `is_resting` if it has said what it awaits."""
@@ -63,7 +64,7 @@ class Ending:
             return watched_for >= LONGEST_AT_WORK + self._slowest
         if watched_for >= LONGEST + self._slowest:
             return True
-        if is_finished and stage is Stage.DONE and not outcome.needs_help:
+        if is_finished and stage is Stage.DONE and not outcome.is_unwell:
             return True
         patience = PATIENCE_WHILE_STUCK if stage is Stage.STUCK else PATIENCE
         if watched_for < self._slowest and not (is_finished and stage is Stage.STUCK):
@@ -71,12 +72,17 @@ class Ending:
         return (is_finished or is_resting) and now - last_step_at >= patience
 
     def step(self, safety: str) -> Step:
-        """What the service did, what its clients got, and which faults go on. `safety` says that nothing was lost."""
+        """What the service did, what its clients paid, and which faults go on. `safety` says that nothing was lost."""
         watched = self._watched
         outcome = watched.outcome()
         harm = watched.harm_words()
-        sentences = [outcome.response.wordings[0], *outcome.clients.with_harm(harm)[:1]]
-        if watched.is_checked and not harm:
+        sentences = [outcome.response.wordings[0]]
+        if outcome.cost is not None:
+            goes_on = outcome.is_unwell or outcome.cost.still_waiting > 0 or outcome.response.stage is Stage.WORKING
+            sentences.append(cost_sentence(outcome.cost, goes_on))
+        if harm:
+            sentences.append(f"In this run: {harm}.")
+        elif watched.is_checked:
             sentences.append(safety)
         sentences.append(self._faults_in_force())
         return Step(self._world.now, " ".join(sentences), _tone(outcome, harm), is_outcome=True)
@@ -111,8 +117,8 @@ def _clause(names: list[str], trouble: str) -> str:
 
 
 def _tone(outcome: Outcome, harm: str) -> Tone:
-    if harm or (outcome.response.stage is Stage.STUCK and outcome.clients.got is Got.SUFFERING):
+    if harm or (outcome.response.stage is Stage.STUCK and outcome.is_suffering):
         return "bad"
-    if outcome.needs_help or outcome.response.stage is Stage.WORKING:
+    if outcome.is_unwell or outcome.response.stage is Stage.WORKING:
         return "waiting"
     return "good"

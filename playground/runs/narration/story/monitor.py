@@ -18,6 +18,7 @@ from nodes.faults import Fault, Kill, LinkFault, Pause, PowerLoss, Restart, Stop
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
+from playground.figures.cost import Cost
 from playground.figures.history import HistoryRecorder
 from playground.figures.meter import ServiceMeter
 from playground.figures.recent import RecentRequests
@@ -26,8 +27,9 @@ from playground.figures.trend import Trend
 from playground.figures.wording import what_is_down
 from playground.runs.commands.no_effect import ends_partition, is_void, worth_telling
 from playground.runs.narration.story.actions import action_line, continues, fired
+from playground.runs.narration.story.episode import Episode
 from playground.runs.narration.story.losses import Losses
-from playground.runs.narration.story.outcome import Got, Outcome, SinceAction
+from playground.runs.narration.story.outcome import Account, Outcome
 from playground.session.load import load_of
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
@@ -53,6 +55,9 @@ TALLIED = 1_000_000
 START = 3_000_000
 """A service that has not become healthy by then has failed to start (us)."""
 
+RECOVERY = {Stage.DONE: 3_000_000, Stage.WORKING: 10_000_000}
+"""By the stage of its servers: how long after an action a service that recovers may leave clients unserved (us)."""
+
 CALM_LOOK, CLOSE_LOOK = 100_000, 20_000
 """The time between two routine looks at a service (us), and that during an episode or soon after a fault."""
 
@@ -63,6 +68,7 @@ class Monitor:
     def __init__(self, world: World, spec: Spec, watchers: Sequence[object] = ()) -> None:
         """`watchers` are those of the spec's services, if any observe the world. Only they notice lost writes."""
         self._world, self._spec = world, spec
+        self.is_production = spec.production
         self._load = load_of(world, spec)
         self._clients = list(spec.clients)
         self._lines: deque[Line] = deque(maxlen=MAX_LINES)
@@ -78,6 +84,7 @@ class Monitor:
             each.name: ServiceMonitor(self, Timeline.of(world, each.name), spec.work(each.name), by_name.get(each.name))
             for each in spec.services
         }
+        self.episode: Episode = Episode(world, tuple(self.services.values()))
         self.attach()
 
     def attach(self) -> None:
@@ -142,14 +149,9 @@ class Monitor:
         self._faults = []
         self.told += 1
 
-    def note_action(self, at: int) -> None:
-        """From now on, each service's outcome answers this action. What happens at time 0 is part of the start."""
-        for service in self.services.values() if at > 0 else ():
-            service.note_action(at)
-
     def _notice(self, seen: Observation) -> None:
-        if type(seen) is Crashed or (type(seen) is Injected and not self._world.is_exiting):
-            self.note_action(seen.at)
+        if type(seen) is Crashed or (type(seen) is Injected and self._is_action(seen.fault)):
+            self.episode.note_action(seen.at)
         if type(seen) is Injected and self._world.is_exiting:
             if type(seen.fault) is Kill:
                 self.tell(Line(seen.at, "", f"{seen.fault.node} has shut down.", (seen.fault.node,), actor="node"))
@@ -163,10 +165,14 @@ class Monitor:
             text = f"{seen.node} crashed: {seen.reason}."
             self.tell(Line(seen.at, "", text, (seen.node,), Health.DOWN, actor="node"))
         elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
-            self.note_action(seen.at)
+            self.episode.note_action(seen.at)
             is_cut = any(link.blocked for link in self._world.network.links())
             text = f"Added the node {seen.node}{', with links to all' * is_cut}."
             self.tell(Line(seen.at, "", text, (seen.node,), kind=LineKind.MACHINE_ADDED))
+
+    def _is_action(self, fault: Fault) -> bool:
+        """A command that changes nothing is none, so a needless `heal` leaves the figures on the screen."""
+        return not self._world.is_exiting and not is_void(fault, self._world)
 
     def _end_command(self) -> None:
         links, self._links = worth_telling(self._links), {}
@@ -174,7 +180,7 @@ class Monitor:
             self.tell(action_line(self._world.now, links, self._servers()))
         before, self._load = self._load, load_of(self._world, self._spec)
         if self._load != before:
-            self.note_action(self._world.now)
+            self.episode.note_action(self._world.now)
             level = "the usual level" if self._load == 1 else f"{self._load:g} times the usual"
             verb = "Raised" if self._load > before else "Lowered"
             self.tell(Line(self._world.now, "", f"{verb} the load to {level}."))
@@ -204,11 +210,13 @@ class ServiceMonitor:
         self.meter = ServiceMeter(timeline, workload)
         self.requests, self.trend = RecentRequests(self.meter), Trend(self.meter)
         self.past = HistoryRecorder(self.meter)
-        self.since_action = SinceAction(self.meter)
         self._monitor = monitor
         self._watcher = watcher
         self.harm: Harm = getattr(watcher, "harm", None) or Harm()
         self.losses = Losses(self.harm, self.narrator)
+        self.account = Account(self.meter, self.harm, self._world.now)
+        self.has_recovered = True
+        """Whether the service was well at the last look, and its consumers had caught up."""
         self.latest = Status(Health.DOWN, "starting", "The servers are starting.", is_starting=True)
         """The status at the last look, which costs nothing to read."""
         self._cues = frozenset(rule.id for rule in self.narrator.cues)
@@ -257,9 +265,8 @@ class ServiceMonitor:
             self.requests.add(request)
             self.trend.add(request)
             self.past.add(request)
-            self.since_action.add(request)
         if type(seen) is Turn and type(seen.event) is Asked and not self.meter.is_request(seen.event.command):
-            self._monitor.note_action(seen.at)
+            self._monitor.episode.note_action(seen.at)
         if type(seen) is Turn and not self.harm.counts_reads:
             for _ in range(self.meter.stale_reads - stale):
                 self.harm.read_stale(seen.node)
@@ -291,12 +298,14 @@ class ServiceMonitor:
         self.narrator.is_expecting, self._leader = False, self.timeline.leader
         self.narrator.narrate(state, turn)
         status = self.latest = self._assess(state)
-        if not (self._has_started or status.is_starting or self.since_action.at):
-            self.since_action = SinceAction(self.meter, now)
+        if not (self._has_started or status.is_starting) and self._monitor.episode.since is None:
+            self.account = Account(self.meter, self.harm, now)  # The start is no outage.
         self._has_started = not status.is_starting
         self._tell_outage(status)
         self.losses.tell(now)
-        self.since_action.look(now)
+        is_well = status.health is Health.OK and not status.episode
+        self.has_recovered = is_well and not self.meter.behind_by(now)
+        self._monitor.episode.look()
         self.timeline.sample(state)
         since = now if self._disturbed_at is None else self._disturbed_at
         self.timeline.note_health(since, status.health)
@@ -342,23 +351,53 @@ class ServiceMonitor:
         health = Health.DOWN if status.health is Health.DOWN else Health.DEGRADED
         return Status(health, fault, sentence, stalled=status.stalled, is_uncertain=True)
 
-    def note_action(self, at: int) -> None:
-        """The commands of one instant are one action."""
-        if at > self.since_action.at or self.since_action.before is None:
-            self.since_action = SinceAction(self.meter, at, self.narrator.note_standing(self.state()))
+    def open_account(self, at: int) -> None:
+        """An episode begins."""
+        self.account = Account(self.meter, self.harm, at, self.narrator.note_standing(self.state()))
 
     def outcome(self) -> Outcome:
-        """What the servers have done about the latest action, and what the clients have got."""
+        """What the servers have done in the latest episode, and what the clients have paid."""
         status = self.status()
-        response = None if status.is_starting else self.narrator.response(self.state(), self.since_action.before)
+        response = None if status.is_starting else self.narrator.response(self.state(), self.account.before)
         response = response or response_of(self.told())
-        clients = self.since_action.clients(self._world.now, response.stage)
+        is_unserved = not status.is_starting and self.requests.are_suffering(self._world.now)
+        is_suffering = is_unserved or (not status.is_starting and self.meter.behind_by(self._world.now) > 0)
         # Beside a lossy or slow link, the servers suspect and repair all the time, and their state explains nothing.
         is_guess = response.stage is Stage.WORKING and status.episode not in PLANNED
-        is_unexplained = response.stage is Stage.DONE and clients.got is Got.SUFFERING
+        is_unexplained = response.stage is Stage.DONE and is_suffering
         if (is_guess or is_unexplained) and (fault := self.timeline.servers.weak_links()):
-            response = stuck(f"The network has {fault}.")
-        return Outcome(response, clients)
+            response = stuck(f"The network has {fault}.", f"It has {fault}.")
+        needs_help = response.stage is Stage.STUCK or (is_unserved and self._has_had_time(response.stage))
+        return Outcome(response, None if status.is_starting else self._cost(), is_suffering, needs_help)
+
+    def _has_had_time(self, stage: Stage) -> bool:
+        """Whether the clients would be served again by now, if the service could see to that by itself."""
+        return self._world.now - self._monitor.episode.acted_at >= RECOVERY[stage] + self.longest_reaction
+
+    @property
+    def longest_reaction(self) -> int:
+        """How much later the service's last step may come because it has real timeouts (us)."""
+        real = self.system.production if self._monitor.is_production else None
+        return real.longest_reaction if real is not None else 0
+
+    def _cost(self) -> Cost | None:
+        if not self.meter.client_outages and not self.meter.ends:
+            return None
+        cost = self.account.cost(self._world.now)
+        if cost.figures.lost_writes or self._sees_losses:
+            return cost
+        return replace(cost, figures=replace(cost.figures, lost_writes=None))
+
+    @property
+    def _sees_losses(self) -> bool:
+        """Whether the watcher counts lost writes, or has seen the rules hold that rule them out."""
+        if hasattr(self._watcher, "harm"):
+            return not self.harm.misses_losses
+        return self.is_checked and bool(self.system.checking.durability) and not self._has_violations
+
+    @property
+    def _has_violations(self) -> bool:
+        return bool(getattr(self._watcher, "violations", ()))
 
     @property
     def is_checked(self) -> bool:
@@ -367,7 +406,7 @@ class ServiceMonitor:
 
     def harm_words(self) -> str:
         """What the service has lost or falsified so far, in a few words; empty for nothing."""
-        return self.harm.alarm or ("a check has failed" if getattr(self._watcher, "violations", ()) else "")
+        return self.harm.alarm or ("a check has failed" if self._has_violations else "")
 
     def state(self) -> ServiceState:
         """The service's state at this instant."""

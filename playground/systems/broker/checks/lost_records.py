@@ -79,6 +79,8 @@ class LostRecords:
             receipts = self._partitions.get(place.partition) or _Receipts()
             receipts.new.append(_Receipt(place.offset, record.value, place.topic_id))
             self._partitions[place.partition], self.has_news = receipts, True
+        else:  # With acks=0 nobody learns the offset.
+            self._harm.misses_losses = True
 
     def look(self) -> None:
         """Ask each leader for the new records, and a new leader for the earlier ones too."""

@@ -1,0 +1,156 @@
+"""What faults have cost the clients of one service, and the words for it on a tile and at the end of a walk.
+
+The numbers are the report's own, taken from a `meter.Mark` on. Times are microseconds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from enum import Enum
+from typing import NamedTuple
+
+from algorithms.machine import Record, counted
+from playground.figures.record import Outage, ServiceFigures
+from playground.figures.wording import extent_of
+from playground.status.backlog import LONG_UNREAD
+from playground.status.words import in_tenths, listed
+
+WHOLLY = 0.9
+"""The shards of a service fail and return one by one, so it counts as wholly down from this share of the time on."""
+
+
+class Cost(Record, frozen=True):
+    """The `figures` from the instant `since` on, and what still goes on."""
+
+    since: int
+    figures: ServiceFigures
+    wholly_down: int
+    """The part of the total outage in which everything was down."""
+    extent: Outage | None
+    """All outages as one: it has each shard that was down at some time."""
+    still_waiting: int
+    """How many requests are slow by now, and have not ended."""
+    behind_by: int
+    """How long the oldest unread record has waited; 0 if the consumers keep up."""
+
+    @property
+    def is_partial(self) -> bool:
+        """Whether some requests were served for much of the time that counts as down."""
+        return self.wholly_down < WHOLLY * (self.figures.total_outage or 0)
+
+
+class Weight(Enum):
+    """How bad a figure is."""
+
+    NOTHING = "nothing"
+    SOME = "some"
+    """Some requests have suffered."""
+    GRAVE = "grave"
+    """No request was served, or data is gone."""
+
+
+class Figure(NamedTuple):
+    """One figure in words, each from long to short. `cells` stand below its `label`, and `phrases` stand alone."""
+
+    weight: Weight
+    phrases: tuple[str, ...]
+    label: str = ""
+    cells: tuple[str, ...] = ()
+
+
+def main_figures(cost: Cost) -> tuple[Figure, ...]:
+    """The four by which systems are compared: time down, failed requests, stale reads and lost writes."""
+    stale = cost.figures.stale_reads
+    lost = cost.figures.lost_writes
+    return (
+        _down(cost),
+        _failed(cost.figures),
+        _count("stale", "read", stale, Weight.SOME),
+        _count("lost", "write", lost, Weight.GRAVE),
+    )
+
+
+def _down(cost: Cost) -> Figure:
+    if not cost.figures.total_outage:
+        return Figure(Weight.NOTHING, ("down 0 s",), "down", ("0 s",))
+    time = in_tenths(cost.figures.total_outage)
+    cells = (time, f"{cost.figures.total_outage / 1e6:.0f} s")
+    if not cost.is_partial:
+        return Figure(Weight.GRAVE, (f"down for {time}", f"down {time}"), "down", cells)
+    phrases = [f"partly down for {time}", f"partly down {time}"]
+    if cost.wholly_down:
+        wholly = in_tenths(cost.wholly_down)
+        phrases[:1] = [f"down for {time} (wholly for {wholly})", f"down {time}, wholly {wholly}"]
+    elif extent := _extent(cost):
+        phrases.insert(0, f"{extent.removesuffix(' only')} down for {time}")
+    return Figure(Weight.SOME, tuple(phrases), "down", cells)
+
+
+def _extent(cost: Cost) -> str:
+    return extent_of(cost.extent, cost.figures.shard_noun) if cost.extent is not None else ""
+
+
+def _failed(figures: ServiceFigures) -> Figure:
+    failed = f"{figures.failed:,}"
+    share = f"{failed} of {figures.requests:,}"
+    phrases = (f"{failed} of {counted(figures.requests, 'request')} failed", f"{share} failed", f"{failed} failed")
+    return Figure(Weight.SOME if figures.failed else Weight.NOTHING, phrases, "failed", (share, failed))
+
+
+def _count(label: str, noun: str, count: int | None, weight: Weight) -> Figure:
+    if count is None:
+        return Figure(Weight.NOTHING, (), label, ("-",))
+    phrases = (counted(count, f"{label} {noun}"), f"{count:,} {label}")
+    return Figure(weight if count else Weight.NOTHING, phrases, label, (counted(count, noun), f"{count:,}"))
+
+
+def partial_outage(cost: Cost) -> Iterator[Figure]:
+    """What was down, unless all was. The cell of the time down has no room for that."""
+    if not cost.is_partial:
+        return
+    if cost.wholly_down:
+        time = in_tenths(cost.wholly_down)
+        yield Figure(Weight.GRAVE, (f"wholly down for only {time}", f"wholly down {time}"))
+    elif extent := _extent(cost):
+        yield Figure(Weight.SOME, (f"the outage hit {extent}", f"outage: {extent}", "partial outage"))
+    else:
+        yield Figure(Weight.SOME, ("the outage was partial", "partial outage"))
+
+
+def further_figures(cost: Cost) -> Iterator[Figure]:
+    """What the main ones would hide: clients that fared worse, requests that wait, and consumers that are behind."""
+    figures = cost.figures
+    if figures.cut_off:
+        yield _unserved(figures.cut_off)
+    if waiting := cost.still_waiting:
+        verb = "waits" if waiting == 1 else "wait"
+        phrases = (f"{counted(waiting, 'request')} still {verb}", f"{waiting:,} still {verb}", f"{waiting:,} waiting")
+        yield Figure(Weight.SOME, phrases)
+    if cost.behind_by:
+        time = in_tenths(cost.behind_by)
+        yield Figure(Weight.SOME, (f"consumers are {time} behind", f"consumers lag {time}"))
+    elif figures.unread_for is not None and figures.unread_for >= LONG_UNREAD:
+        time = in_tenths(figures.unread_for)
+        yield Figure(Weight.SOME, (f"consumers were {time} behind", f"consumers lagged {time}"))
+    if figures.slow and not (figures.total_outage or figures.cut_off):  # Either says already that requests waited.
+        yield Figure(Weight.SOME, (counted(figures.slow, "slow request"), f"{figures.slow:,} slow"))
+
+
+def _unserved(cut_off: dict[str, Outage]) -> Figure:
+    longest = max(cut_off.values(), key=lambda outage: outage.length)
+    time = in_tenths(longest.length)
+    unserved = "partly unserved" if longest.is_partial else "unserved"
+    names = listed(list(cut_off), 2)
+    if len(cut_off) == 1:
+        phrases = (f"{names} {unserved} for {time}", f"{names} unserved {time}")
+    else:
+        clients = counted(len(cut_off), "client")
+        phrases = (f"{names} {unserved} for up to {time}", f"{clients} unserved {time}")
+    return Figure(Weight.SOME, phrases)
+
+
+def cost_sentence(cost: Cost, goes_on: bool) -> str:
+    """All figures that are not zero, as one sentence. It says "so far" if the cost `goes_on`."""
+    paid = [each for each in (*main_figures(cost), *further_figures(cost)) if each.weight is not Weight.NOTHING]
+    phrases = ", ".join(each.phrases[0] for each in paid) or "no outage, and no failed request"
+    return f"The cost since {cost.since / 1e6:.1f} s{', so far' if goes_on else ''}: {phrases}."
