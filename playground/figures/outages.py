@@ -110,6 +110,8 @@ class Outages:
         self._shard_count = 0
         self._down: tuple[str, ...] = ()
         """The shards that were down at the last look."""
+        self._last_down: dict[str, int] = {}
+        """By shard: the last look at which it was down."""
         self._spread_at = 0
         """When an outage has last spread to further shards."""
 
@@ -181,6 +183,7 @@ class Outages:
         self._looked_at = now
         self._shard_count = diagnosis.shard_count
         self._down = diagnosis.down
+        self._last_down |= dict.fromkeys(self._down, now)
         if self.full.unserved_for(now):
             symptom = diagnosis.of_service(self.full.unserved)
             self._full_symptoms.add(symptom, diagnosis, now)
@@ -329,14 +332,15 @@ class Outages:
         found = self._found(now, since)
         if not found:
             return None
-        shards = {shard for one in found for shard in (one.shard, *one.outage.shards)} - {WHOLE}
+        shards = {shard for one in found for shard in (one.shard, *one.outage.shards)}
+        shards |= {shard for shard, at in self._last_down.items() if at > since}
         kinds = {one.outage.only for one in found}
         # After a change of the shards, such as a ring's new ranges, their names cannot be counted together.
         is_countable = all(one.outage.shards and one.outage.shard_count == self._shard_count for one in found)
         return Outage(
             since=min(one.outage.since for one in found),
             until=max(one.outage.until for one in found),
-            shards=self._extent(sorted(shards)) if is_countable else (),
+            shards=self._extent(sorted(shards - {WHOLE})) if is_countable else (),
             shard_count=self._shard_count,
             only=kinds.pop() if len(kinds) == 1 else "",
         )

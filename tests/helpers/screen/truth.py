@@ -252,7 +252,7 @@ class Truth:
             if row and len(self.reach(each.leader, each.in_sync_replicas)) < len(each.in_sync_replicas):
                 self.claim("stuck", re.search("wait|needs|stuck|paused", row[0]), row[0])
         stuck = sum(map(self.takes_no_writes, partitions))
-        for count, whole in re.findall(r"(?:(\d+) of|All) (\d+) partitions", said):
+        for count, whole in re.findall(r"(?:(\d+) of|All) (\d+) partitions", said.partition(". ")[0]):
             self.claim("count", (int(count or whole), int(whole)) == (stuck, len(partitions)), said)
         if health_of(text) == "✓":
             self.claim("health", not stuck, said)

@@ -63,7 +63,8 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
     assert in_junit["broker.outage_extent"] == extent
     outcome = monitor.services["broker"].outcome()
     assert outcome.response.wordings[0].startswith(extent)
-    assert f"waited for {broker.longest_outage / SECOND:.1f} s" in outcome.clients.wordings[0]
+    paid = outcome.cost.figures
+    assert (paid.outage, paid.failed, paid.waiting) == (broker.outage, broker.failed, broker.waiting)
 
 
 @pytest.mark.slow

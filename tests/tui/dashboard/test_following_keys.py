@@ -143,7 +143,7 @@ async def test_a_typed_walk_gets_the_keys_and_ends_on_the_words_of_the_tile_with
         assert not app.main.run.paused, "Between two steps, the key skips the wait."
         await walk(app, pilot, "The fault goes on")
         outcome = app.main.run.monitor.services["raft"].outcome()
-        assert newest(app).text.startswith(f"{outcome.response.wordings[0]} {outcome.clients.wordings[0]}")
+        assert newest(app).text.startswith(f"{outcome.response.wordings[0]} The cost since ")
         assert "next" not in shown(app).lower()
         assert "is still down" in " ".join(shown(app).replace("│", " ").split())
 

@@ -1,4 +1,4 @@
-"""A tile answers the latest action: what the system did, what its clients got, and which key mends it."""
+"""A tile tells of the latest episode: what the system did, what its clients paid, and which key mends it."""
 
 import random
 import re
@@ -7,14 +7,20 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import LOOK, Watched, alone
 from helpers.screen.hunting import MS, spec_of
-from helpers.screen.pictures import outcome_of
+from helpers.screen.pictures import figures_of, outcome_of
 from helpers.tiers import cases
 
+from algorithms.machine import Unknown
+from playground.figures import cost
+from playground.figures.cost import main_figures
 from playground.figures.history import Quality, RequestHistory, Spans
-from playground.runs.narration.story import outcome
+from playground.session.spec import Spec
 from tui.input.keys import KEYS
+from tui.live.pace import AUTOMATIC
+from tui.live.runs import fresh
 
-WIDE = (60, 20)
+WIDE = (60, 24)
+SMALL = (26, 16)
 
 
 @pytest.fixture
@@ -30,21 +36,70 @@ def said(board, service="raft", size=WIDE):
     return outcome_of(board.text(service, size))
 
 
+def figures(board):
+    return figures_of(board.text("raft", WIDE))
+
+
+def border(board, size=WIDE):
+    return board.text("raft", size).splitlines()[0]
+
+
 def test_a_healthy_tile_has_no_colour_of_trouble(board):
     inks = {style.color.name for row in board.canvas("raft", WIDE).page.styles for style in row}
     assert not inks & {LOOK.palette.gold, LOOK.palette.vermilion}
-    assert said(board) == f"✓ {board.run.session.leader('raft')} is the leader. No client has to wait."
+    assert said(board) == f"✓ {board.run.session.leader('raft')} is the leader."
 
 
-def test_after_an_election_the_tile_has_both_leaders_and_the_outage_of_the_figures(board):
+def test_the_figures_count_from_the_first_fault_to_the_recovery_and_stay_until_the_next(board):
     old = board.run.session.leader("raft")
+    killed_at = board.run.now
     board.do(f"kill {old}", then=900 * MS)
     outage = board.run.monitor.services["raft"].meter.figures(board.run.now).longest_outage
     new = board.run.session.leader("raft")
-    assert said(board).startswith(f"✓ {new} was elected in {old}'s place. All clients waited for {outage / 1e6:.1f} s.")
+    assert said(board) == f"✓ {new} was elected in {old}'s place."
     assert "░" in board.text("raft", WIDE).splitlines()[-1]
-    board.do(f"restart {old}", then=400 * MS)
-    assert said(board) == f"✓ {old} follows the leader {new} again. No client had to wait."
+    board.do(f"restart {old}", then=1_000 * MS)
+    paid = figures(board)
+    assert paid["down"] == f"{outage / 1e6:.1f} s"
+    board.do("heal", "calm", then=500 * MS)
+    assert figures(board) == paid
+    assert f"since you killed {old} at {killed_at / 1e6:.1f} s, until " in board.text("header", (120, 1))
+    board.do(f"kill {old}")
+    assert (figures(board)["down"], figures(board)["failed"]) == ("0 s", "0 of 0")
+
+
+def test_a_fault_at_the_very_start_is_counted_beyond_its_repair():
+    with closing(Watched(run=fresh(spec_of("raft", ()), 1, AUTOMATIC, paused=True))) as board:
+        board.do("kill n1 n2 n3", then=1_500 * MS)
+        board.do("calm", then=500 * MS)
+        assert float(figures(board)["down"].split()[0]) > 1
+
+
+def test_requests_whose_outcome_is_unknown_count_as_failed():
+    with closing(Watched(Spec())) as board:
+        board.do("put x 0", then=200 * MS)
+        board.do("cut * -> c1")  # The write is carried out, and its answer is lost.
+        number = board.run.do("put x 1 on c1").request_id
+        while (result := board.run.session.outcome(number)) is None:
+            board.do(then=500 * MS)
+        assert isinstance(result, Unknown)
+        assert figures(board)["failed"] == "1 of 1"
+
+
+@pytest.mark.parametrize("size", [WIDE, SMALL])
+def test_an_outage_of_some_partitions_is_not_shown_as_a_full_one(size):
+    with alone("broker") as board:
+        board.do("kill n3", then=500 * MS)
+        assert re.search(r"the outage hit [1-5] of 6 partitions|partly down", said(board, "broker", size))
+
+
+def test_a_zero_is_dim_and_a_small_tile_leaves_it_out(board):
+    board.do("kill n1 n2 n3", then=500 * MS)
+    page = board.canvas("raft", WIDE).page
+    row = page.plain().splitlines()[-2]
+    inks = [page.styles[-2][row.index(cell)].color.name for cell in (figures(board)["down"], "0 writes")]
+    assert inks == [LOOK.palette.vermilion, LOOK.palette.dim]
+    assert re.findall("down|failed|stale|lost", said(board, size=SMALL)) == ["down"]
 
 
 @pytest.mark.parametrize(
@@ -57,39 +112,52 @@ def test_after_an_election_the_tile_has_both_leaders_and_the_outage_of_the_figur
 )
 def test_a_system_that_suffers_names_the_key_that_mends_it_at_any_size(board, faults, key, repair):
     board.do(*faults, then=500 * MS)
-    for size in (WIDE, (27, 16), (120, 20)):
-        assert re.search(rf"✕ No (leader|majority).* 0\.[45] s.* (Press {key} to|{key}:) ", said(board, size=size))
+    for size in (WIDE, SMALL, (120, 20)):
+        assert re.match(r"✕ No (leader|majority)", said(board, size=size))
+        assert f" {key}: " in border(board, size=size)
         assert ("key", key) in [target[3:] for target in board.canvas("raft", size).marks.targets]
     board.do(repair, then=900 * MS)
-    assert re.fullmatch(r"✓ .* All clients waited for .* All are served now\.", said(board))
+    assert said(board).startswith("✓")
+    assert ":" not in border(board)
 
 
-@pytest.mark.parametrize(("fault", "words"), [("kill", "Press x to restart"), ("pause", "Press z to resume")])
+@pytest.mark.parametrize(("fault", "words"), [("kill", "press x: restart n1"), ("pause", "press z: resume n1")])
 def test_one_key_mends_the_selected_node(board, fault, words):
-    board.view.node = leader = board.run.session.leader("raft")
-    board.do(f"{fault} {leader}")
-    while "have waited" not in said(board):
-        board.do(then=10 * MS)
-        assert not board.run.session.state("raft").leader
-    assert f"{words} {leader}." in said(board)
+    board.do("members n1 n3", then=800 * MS)
+    board.do(f"{fault} n1", then=500 * MS)
+    assert words in border(board)
 
 
-def test_a_long_sentence_about_the_clients_leaves_the_remedy_whole(board, monkeypatch):
-    wordings = ("Clients have waited for a very long time, and there is no end to that in sight.", "Clients wait.")
-    monkeypatch.setattr(outcome.SinceAction, "clients", lambda *_: outcome.Clients(outcome.Got.SUFFERING, wordings))
-    board.do("kill n1 n2 n3", then=200 * MS)
-    assert re.search(r"Clients wait\. +Press C to ", board.text("raft", (90, 20)))
+SYSTEMS = ("ring", "raft", "broker")
+
+
+@pytest.mark.parametrize(
+    ("service", "fault"),
+    cases(
+        quick=[("raft", "kill leader")],
+        slow=[("ring", "kill n3"), ("broker", "kill controller"), ("broker", "pause n2"), ("broker", "kill c1")],
+        long=[(service, f"{verb} n{number}") for service in SYSTEMS for verb in ("kill", "pause") for number in (1, 4)],
+    ),
+)
+def test_no_key_is_advised_while_a_system_recovers_by_itself(service, fault):
+    with alone(service) as board:
+        board.do(fault)
+        for _ in range(100):
+            assert not board.run.monitor.services[service].outcome().needs_help
+            board.do(then=50 * MS)
 
 
 def test_a_page_without_keys_names_none(board):
     board.view.keys = {}
     board.do("kill n1 n2 n3", then=200 * MS)
-    assert "Press" not in said(board)
+    assert ":" not in border(board)
 
 
-def test_a_client_that_is_cut_off_is_named(board):
-    board.do("isolate app1", then=900 * MS)
-    assert re.search(r"! n\d still leads\. app1 has waited for 0\.\d s", said(board))
+def test_a_client_that_is_cut_off_is_named_and_gets_help(board):
+    board.do("isolate app1", then=3_500 * MS)
+    assert re.search(r"! n\d still leads\. app1 unserved for 3\.\d s", said(board))
+    assert figures(board)["down"] == "0 s"
+    assert "H: heal" in border(board)
 
 
 @pytest.mark.slow
@@ -107,7 +175,7 @@ def test_the_ring_names_the_nodes_that_have_got_a_dead_nodes_keys():
 def test_the_broker_names_the_partitions_of_a_new_consumer():
     with alone("broker") as board:
         board.do("add consumer", then=1_600 * MS)
-        assert said(board, "broker").startswith("✓ c3 reads p4 and p5 now, in place of c2. No write had to wait.")
+        assert said(board, "broker").startswith("✓ c3 reads p4 and p5 now, in place of c2.")
 
 
 @pytest.mark.slow
@@ -115,15 +183,13 @@ def test_a_request_that_outlasts_the_outage_is_not_called_served():
     with alone("broker") as board:
         board.do("cut n3 n1")  # n3 is fenced, but does not learn it, and producers keep asking it.
         service = board.run.monitor.services["broker"]
-        longest = 0
+        outlasted = 0
         for _ in range(30):
             board.do(then=60 * MS)
-            overdue = [request.took for request in service.meter.overdue(board.run.now)]
-            longest = max([longest, *overdue])
-            words = service.outcome().clients.wordings[0]
-            assert not (overdue and "All are served" in words)
-        assert longest > max(outage.length for outage in service.meter.outages.certain(board.run.now)) + 100 * MS
-        assert float(re.search(r"waited for ([\d.]+) s", words)[1]) >= round(longest / 1e6, 1)
+            overdue = service.meter.overdue(board.run.now)
+            outlasted += bool(overdue) and service.meter.outages.present(board.run.now) is None
+            assert bool(re.search(rf"{len(overdue)} requests? still wait", said(board, "broker"))) == bool(overdue)
+        assert outlasted
 
 
 def test_a_short_outage_does_not_vanish_from_a_long_strip():
@@ -143,27 +209,21 @@ FAULTS = ("kill {0}", "kill {0} {1}", "pause {0}", "cut {0} -- {1}", "partition 
 
 
 def times_that_fell(service, seed, actions):
-    """The outcomes of consecutive frames in which clients have waited less than before, without an action between."""
+    """The frames in which the time down is less than in the one before, without an action between."""
     chance = random.Random(seed)
     fallen = []
-    waits = 0
     with alone(service) as board:
         for _ in range(actions):
             board.do(chance.choice(FAULTS).format(*chance.sample(board.run.session.spec.nodes, 2)))
-            longest = {}
+            longest = 0
             for _ in range(40):
                 board.do(then=30 * MS)
-                words = " ".join(board.run.monitor.services[service].outcome().clients.wordings[:1])
-                for kind, time in re.findall(r"(waited for|waited, up to|Consumers) \D*([\d.]+) s", words):
-                    waits += 1
-                    if float(time) < longest.get(kind, 0):
-                        fallen.append((board.run.now, longest[kind], words))
-                    longest[kind] = float(time)
-    assert waits
+                down = main_figures(board.run.monitor.services[service].outcome().cost)[0]
+                time = float(down.cells[0].split()[0])
+                if time < longest:
+                    fallen.append((board.run.now, longest, time))
+                longest = time
     return fallen
-
-
-SYSTEMS = ("ring", "raft", "broker")
 
 
 @pytest.mark.parametrize(
@@ -176,5 +236,5 @@ def test_a_duration_only_grows(service, seed, actions):
 
 @pytest.mark.slow
 def test_a_duration_that_falls_is_noticed(monkeypatch):
-    monkeypatch.setattr(outcome, "in_tenths", lambda time: f"{time % 300_000 / 1e6:.1f} s")
+    monkeypatch.setattr(cost, "in_tenths", lambda time: f"{time % 300_000 / 1e6:.1f} s")
     assert times_that_fell("broker", 1, 2)

@@ -282,7 +282,8 @@ def test_nobody_waits_once_a_slow_request_has_its_answer():
         board.do("kill leader(raft)", "put x 1")
         while not board.run.monitor.services["raft"].requests.succeeded:
             board.do(then=10 * MS)
-        assert "All are served now." in board.text("raft")
+        assert "wait" not in board.text("raft")
+        assert not board.run.monitor.services["raft"].outcome().is_suffering
 
 
 def test_a_server_that_has_restarted_does_not_vote_in_an_election_that_is_over(board):

@@ -1,9 +1,13 @@
 """A walk through a reaction ends with what the service did, what its clients got, and whether the fault goes on."""
 
+import re
+
 import pytest
+from helpers.releases import playground
 from helpers.tiers import cases
 from helpers.walks import Walk, monitored, started
 
+from playground.figures.cost import cost_sentence
 from playground.runs.narration.following.ending import SHORTEST_WHILE_HINDERED
 from playground.runs.narration.following.follower import Follower
 from playground.session.language.values import Named, OnNodes
@@ -46,13 +50,33 @@ def test_the_last_step_and_no_other_is_the_outcome_of_the_tile_and_names_what_is
     assert last.is_outcome
     assert not any(each.is_outcome for each in earlier)
     assert last.text.startswith(outcome.response.wordings[0])
-    assert outcome.clients.with_harm(watched.harm_words())[0] in last.text
+    assert any(cost_sentence(outcome.cost, goes_on) in last.text for goes_on in (False, True))
     assert last.text.endswith(f"{FAULTS[fault]}.")
 
 
 def test_a_fail_over_ends_only_once_the_clients_are_served_again():
     walk, _ = ended("raft", "kill leader")
-    assert "All are served now. The checks have found no lost write." in walk.texts[-1]
+    assert re.search(r"The cost since \S+ s: down for 0\.\d s\. The checks have found no lost write\.", walk.texts[-1])
+
+
+def last_step_of(script, folder):
+    (folder / "walk.chaos").write_text(script, encoding="utf-8")
+    report = " ".join(playground("run", folder / "walk.chaos").out.split())
+    return report.rpartition("The cost ")[2]
+
+
+def test_a_walk_through_a_fault_and_its_repair_ends_with_the_cost_of_both(tmp_path):
+    step = last_step_of('set services=["raft"]\nwait 1s\nfollow kill leader for 2s\nwait 2s', tmp_path)
+    assert re.match(r"since \S+ s: down for 0\.\d s.* No fault is in force\.", step)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("wait", "words"), [(4, r", so far: .* \d+ requests still wait"), (12, r": .* requests failed")]
+)
+def test_a_walk_counts_the_requests_that_hang_after_a_new_leader_serves(tmp_path, wait, words):
+    step = last_step_of(f'use production\nset services=["raft"]\nwait 1s\nfollow kill leader\nwait {wait}s', tmp_path)
+    assert re.match(rf"since \S+ s{words}\. The checks", step)
 
 
 @pytest.mark.slow
