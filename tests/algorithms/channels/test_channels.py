@@ -88,6 +88,29 @@ def test_a_lost_payload_is_sent_again_by_a_timer_and_then_less_often() -> None:
     assert SetTimer(timer.name, 2 * timer.shortest, 2 * timer.shortest) in effects
 
 
+def test_a_new_payload_gets_the_first_wait_however_long_the_last_one_took() -> None:
+    one, other = End("c1"), End("n1")
+    retry = one.channels.settings.retry
+    connection = one.channels.connect("n1")
+    one.send("n1", connection, "a")
+    other.hear("c1", one.ring("retry", retry)[0])
+    one.hear("n1", other.ring("acknowledge", 0)[0], now=2 * retry)
+    one.send("n1", connection, "b", now=2 * retry)
+    assert [each.carried for each in one.ring("retry", 3 * retry)] == [word("b")]
+
+
+def test_a_prompt_acknowledgement_gives_the_payloads_behind_it_the_first_wait_again() -> None:
+    one, other = End("c1"), End("n1")
+    retry = one.channels.settings.retry
+    connection = one.channels.connect("n1")
+    one.send("n1", connection, "a")
+    other.hear("c1", one.ring("retry", retry)[0])
+    other.hear("c1", one.send("n1", connection, "b", now=retry)[0])
+    one.send("n1", connection, "c", now=retry)
+    one.hear("n1", other.ring("acknowledge", 0)[0], now=retry)
+    assert [each.carried for each in one.ring("retry", 2 * retry)] == [word("c")]
+
+
 def test_an_acknowledgement_travels_with_a_payload() -> None:
     one, other = End("c1"), End("n1")
     other.hear("c1", one.send("n1", one.channels.connect("n1"), "a")[0])

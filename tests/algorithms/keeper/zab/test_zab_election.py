@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from helpers.keeper.zab_talk import Said, Talk, saved
 
+from algorithms.keeper.zab import election
 from algorithms.keeper.zab.messages import FollowerInfo, Notification, Vote
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import SetTimer
@@ -63,6 +64,19 @@ def test_which_vote_is_better(better: Vote, why: str) -> None:
     talk = Talk("n2", saved=saved((1, 1), (1, 2)))
     talk.hear("n3", Notification(1, "looking", better, ("n2",)))
     assert talk.state.vote == better, why
+
+
+@pytest.mark.parametrize("news", ["a better vote", "another election"])
+def test_the_wait_before_a_vote_is_repeated_is_short_again_after(news: str) -> None:
+    talk = Talk("n1", voters=5)
+    first = talk.state.electing.backoff
+    talk.fire("zab notification")
+    assert talk.state.electing.backoff > first
+    if news == "a better vote":
+        talk.hear("n2", everybody(1, "n2"))
+    else:
+        election.look(talk.state)
+    assert talk.state.electing.backoff == first
 
 
 def test_a_worse_vote_changes_nothing_and_is_not_answered() -> None:
