@@ -55,8 +55,8 @@ class ServiceMeter:
     What it records depends on the observations alone, and reading it changes nothing. So the screen and a report have
     the same figures for the same run. It keeps no list of requests, so it can run for any time.
 
-    With `skips_start`, it begins anew when the service is ready, if clients have had to wait for that. A fault or a
-    command before that ends the start, so that nothing hides what it does.
+    The number and the total time of outages leave out the wait until the service is first ready. With `skips_start`,
+    all figures do. A fault or a command before that ends the start, so that nothing hides what it does.
     """
 
     def __init__(self, timeline: Timeline, workload: WorkloadSpec | None, skips_start: bool = False) -> None:
@@ -65,7 +65,10 @@ class ServiceMeter:
         self._kind = timeline.kind
         self._reading = self._system.requests.reading
         self._regulars = workload.clients if workload else ()
-        self._is_starting = skips_start
+        self._skips_start = skips_start
+        self._is_starting = True
+        self._ready_at = 0
+        """When an undisturbed start has ended."""
         self.patience = timeline.patience
         self.shard_noun = self._kind.shard_noun
         self.lengthy: dict[tuple[str, int], OpenRequest] = {}
@@ -137,7 +140,8 @@ class ServiceMeter:
             self._is_starting = False
         elif seen.at >= self._next_look and self._is_ready(seen.at):
             self._is_starting = False
-            if self.outages.all(seen.at):
+            self._ready_at = seen.at
+            if self._skips_start and self.outages.all(seen.at):
                 self._paused |= {key: request.command for key, request in self.open.items()}
                 self._measure_from(seen.at)
 
@@ -336,7 +340,7 @@ class ServiceMeter:
         requests = served + failed + waiting
         outage = self.outages.longest(now, mark.at)
         longest_outage = outage.length if outage else 0
-        times = self.outages.times(now, mark.at)
+        times = self.outages.times(now, max(mark.at, self._ready_at))
         clients = sorted(self.client_outages.items())
         apart = {client: own.not_shared_with(self.outages, now, mark.at) for client, own in clients}
         return ServiceFigures(
