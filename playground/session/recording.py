@@ -28,6 +28,7 @@ from playground.session.language.draws import write_draw
 from playground.session.origin import Origin
 from playground.session.own_code import ONLY_READING, hosting, is_hosted, programs_of
 from playground.session.planted_bugs.mutation import planted_now
+from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ClientSpec, NetworkSpec, PresetSpec, ServiceSpec, Spec
 from playground.session.spec_tables import read_spec, with_workloads
@@ -381,23 +382,33 @@ def differences(spec: Spec, base: Spec) -> dict[str, Any]:
 def changed(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
     """The cluster with lines like `raft.pre_vote=false` or `workload.raft.rate=50`. Raises BadInput."""
     tables = {"cluster": cluster_table(spec), "workload": workload_table(spec)}
-    first = _first_service(spec, settings)
+    services = _listed_services(spec, settings)
     for each in settings:
-        _set(tables, each, first, where)
+        _set(tables, each, spec, services, where)
     _drop_unlisted(tables, spec, settings)
     return spec_of(tables, where)
 
 
-def _first_service(spec: Spec, settings: Sequence[str]) -> str:
-    """The service that comes first once the settings apply. A setting such as `workload.rate` is for that one."""
-    first = spec.services[0].name
+def _listed_services(spec: Spec, settings: Sequence[str]) -> list[str]:
+    """The names of the services once the settings apply."""
+    names = [each.name for each in spec.services]
     for setting in settings:
         key, _, text = setting.partition("=")
         if key.strip().removeprefix("cluster.") == "services":
             match value_of(text):
-                case [str(name), *_]:
-                    first = name
-    return first
+                case [str(), *_] as listed:
+                    names = list(map(str, listed))
+    return names
+
+
+def services_with(key: str, spec: Spec, names: Sequence[str]) -> list[str]:
+    """Those of these services whose workloads have this key, or may have it because their system is not known yet."""
+    kinds = {name: name for name in BUILT_IN} | {each.name: each.kind for each in spec.services}
+
+    def has_key(name: str) -> bool:
+        return name not in kinds or key in system_of(kinds[name]).workloads.default.__struct_fields__
+
+    return list(filter(has_key, names))
 
 
 def _drop_unlisted(tables: dict[str, Any], spec: Spec, settings: Sequence[str]) -> None:
@@ -417,11 +428,11 @@ def spec_of(tables: dict[str, Any], where: str) -> Spec:
     return with_workloads(spec, root.table("workload")) if tables["workload"] else spec
 
 
-def _set(tables: dict[str, Any], setting: str, first: str, where: str) -> None:
+def _set(tables: dict[str, Any], setting: str, spec: Spec, services: Sequence[str], where: str) -> None:
     key, equals, text = setting.partition("=")
     *path, name = key.strip().split(".")
-    if path == ["workload"]:  # As in a file, that is the workload of the first service.
-        path.append(first)
+    if path == ["workload"]:  # It is for the first service that has it. If none has, the first one refuses it.
+        path.append((services_with(name, spec, services) or services)[0])
     table: Any = tables if path and path[0] in tables else tables["cluster"]
     for part in path:
         table = table.setdefault(part, {}) if isinstance(table, dict) else None

@@ -22,7 +22,7 @@ from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
 from playground.session.production import head_start_for
 from playground.session.real_timings import timing_settings
-from playground.session.recording import changed, value_of
+from playground.session.recording import changed, services_with, value_of
 from playground.session.spec import ServiceSpec, Spec
 from playground.session.spec_tables import read_names
 
@@ -71,13 +71,14 @@ def _for_every_workload(spec: Spec, setting: str, settings: Sequence[str]) -> li
 
 def remarks_on(spec: Spec, settings: Sequence[str]) -> Iterator[str]:
     """A sentence without its full stop for each of these settings that does less in `spec` than it seems to."""
-    first = spec.services[0].name
+    services = [each.name for each in spec.services]
     for key in asked_by(settings):
         table, *path, name = key.split(".") if "." in key else ("", key)
         if table != "workload":
             continue
-        if not path and len(spec.services) > 1 and not spec.production:
-            other = f"workload.{spec.services[1].name}.{name}"
+        first, *others = services_with(name, spec, services) or services
+        if not path and others and not spec.production:
+            other = f"workload.{others[0]}.{name}"
             yield f"{key} changes only the service {first}. The others have their own, as in {other}"
         for service in (each for each in spec.services if each.name == (path[0] if path else first)):
             if remark := system_of(service.kind).workloads.why_ineffective(spec.work(service.name), name):

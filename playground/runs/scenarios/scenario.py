@@ -325,24 +325,31 @@ def _fill_in_cluster(root: Table) -> list[str]:
     """Give [cluster] and [workload] the values of the cluster that `use` names, where they have none of their own.
 
     Returns the file's settings that have switched others. The named cluster states all its values, so these would have
-    no effect if they only chose defaults: `nodes` changes the controllers, and `real_timings` the timeouts.
+    no effect if they only chose defaults: `nodes` changes the controllers, `services` the workloads, and `real_timings`
+    the timeouts.
     """
     base = named_cluster(root.one_of("use", CLUSTERS), root.where)
     cluster = root.table("cluster")
     switches = []
     if cluster.has("nodes"):
         switches.append(f"nodes={write_list(read_names(cluster, 'nodes', 'n', 0, NODES))}")
+    if cluster.has("services"):
+        services = cluster.texts("services", ())
+        switches.append(f"services={write_list(services)}")
+        renamed = (name for name in services if cluster.table(name).has("kind"))
+        switches += [f"{name}.kind={cluster.table(name).text('kind', name)}" for name in renamed]
     if cluster.flag("real_timings", False):
         switches.append("real_timings=true")
     if switches:
         base = varied(base, switches, root.where)
-    if cluster.has("services"):
-        raise cluster.wrong("services", '"use" has chosen the services already; leave out one of the two')
     workload = root.table("workload")
     if plain := next((key for key, value in workload.values.items() if not isinstance(value, dict)), None):
         where = f"[workload.{base.services[0].name}]"
         raise workload.wrong(plain, f'with "use", each service has its own workload; set this in one such as {where}')
-    root.values = merged({"cluster": cluster_table(base), "workload": workload_table(base)}, root.values)
+    tables = {"cluster": cluster_table(base)}
+    if workloads := workload_table(base):  # An empty table would ask for the default workload.
+        tables["workload"] = workloads
+    root.values = merged(tables, root.values)
     return switches
 
 
