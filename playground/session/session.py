@@ -36,14 +36,16 @@ from playground.session.language import (
     write,
     write_who,
 )
-from playground.session.language.names import IT, Names
+from playground.session.language.grammar import parser
+from playground.session.language.names import IT
 from playground.session.language.requests import nodes_of, request_of
 from playground.session.language.sockets import SocketData, SocketEvent, as_request, data_line
-from playground.session.language.validity import is_left_to_cluster
+from playground.session.language.validity import bare_names, is_left_to_cluster
 from playground.session.language.values import Group, Named, SetLoad
 from playground.session.load import set_load
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.planted_bugs.mutation import planted_now
+from playground.session.plugin.catalogue import plugins_in_use
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.running import Done
 from playground.session.plugin.system import AtServer, Ledger, System, Unanswered
@@ -134,7 +136,7 @@ class Session:
 
         `names` has the nodes that the names of `let`, and `it`, denote.
         """
-        given = parse(command, where) if isinstance(command, str) else command
+        given = self._read(command, where, names or {}) if isinstance(command, str) else command
         if isinstance(command, str):
             # The grammar alone would take a word such as "and" for the name of a node.
             meant = self._among_nodes(command, names or {})
@@ -150,20 +152,26 @@ class Session:
             known = ()
         return self._carry_out(bound, typed, known)
 
+    def _read(self, line: str, where: str, names: Mapping[str, Group]) -> Command:
+        """Parse a line. Beside a plug-in, the meaning of a word can depend on the cluster's services."""
+        if not any(service.kind in plugins_in_use() for service in self.spec.services):
+            return parse(line, where)
+        parser()  # It raises if a plug-in does not fit in, which `_among_nodes` would hide.
+        return self._among_nodes(line, names) or parse(line, where)
+
     def _among_nodes(self, line: str, names: Mapping[str, Group]) -> Command | None:
         """Parse the line again, knowing the cluster's names: a word such as `and` or `the` is then taken for no node.
 
         Returns None if the line has no such reading.
         """
-        services = tuple(service.name for service in self.spec.services)
         try:
-            return parse(line, names=Names((*self.world.names, *names), services))
+            return parse(line, names=bare_names(self.spec, (*self.world.names, *names)))
         except BadInput:
             return None
 
     def repeat(self, recorded: Intervention, where: str) -> Done:
         """Carry out a recorded command now, and keep how it was typed. Raises BadInput like `do`."""
-        return self._carry_out(parse(recorded.text, where), recorded.typed, recorded.names)
+        return self._carry_out(self._read(recorded.text, where, {}), recorded.typed, recorded.names)
 
     def note_name(self, name: str, who: Who, node: str) -> None:
         """Note that `name` denotes `node` from now on because `who` did, for the commands that use the name."""

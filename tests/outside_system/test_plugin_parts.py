@@ -20,7 +20,7 @@ from playground.runs.scenarios.scenario import read_scenario
 from playground.runs.status.monitor import Monitor
 from playground.session import recording
 from playground.session.default_cluster import side_by_side
-from playground.session.language import Form, Question, complete, names_of, parse, parse_condition, write
+from playground.session.language import Form, complete, names_of, parse, parse_condition, write
 from playground.session.language.table import language
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import planted
@@ -205,9 +205,8 @@ def test_a_cluster_without_it_keeps_the_built_in_language():
 @pytest.mark.parametrize(
     ("changes", "sentence"),
     [
-        ({"commands": (Form("bump", "", "", "", '"bump" key -> put'),)}, 'there already is a rule or alias "put"'),
         ({"commands": (Form("bump", "", "", "", '"bump" nowhere -> bump'),)}, "nowhere"),
-        ({"questions": (Question("term", 1, 1, "", "", ""),)}, 'there already is a question or selector "term"'),
+        ({"answers": ""}, "name no module as `answers`"),
         ({"verbs": ""}, "name no module as `verbs`"),
     ],
 )

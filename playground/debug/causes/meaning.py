@@ -54,7 +54,7 @@ def _able(call: Call, session: Session) -> list[str]:
     question = question_for(call.function, [each.text for each in call.arguments if isinstance(each, Word)])
     if question is None:
         for name, each in readers:
-            if Word(name) in call.arguments and call.function not in (*each.roles, *each.stand_ins, *each.questions):
+            if Word(name) in call.arguments and call.name not in (*each.roles, *each.stand_ins, *each.questions):
                 roles = f"; its roles are {', '.join(each.roles)}" if each.roles else ""
                 raise BadInput(f"{call.function}() is not a question about {name}{roles}")
         return []

@@ -10,6 +10,7 @@ from playground.io.errors import BadInput
 from playground.session.language import Ask, Command, Names, bind, parse, resolve, write
 from playground.session.language.requests import request_of
 from playground.session.language.table import language
+from playground.session.language.validity import bare_names
 from playground.session.language.values import Group, InRole, OnNodes
 from playground.session.own_code import is_hosted
 from playground.session.session import Session
@@ -37,7 +38,7 @@ def in_view(session: Session, line: str, service: str) -> str:
 
 def read(session: Session, line: str) -> Command | None:
     """The line as it reads once it is known that `from` or `the` is no machine; None if it is no command."""
-    names = Names(tuple(session.world.names), tuple(each.name for each in session.spec.services))
+    names = bare_names(session.spec, tuple(session.world.names))
     return _parsed(line, names) or _parsed(line, None)
 
 

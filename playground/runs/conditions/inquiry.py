@@ -14,6 +14,7 @@ from algorithms import kv
 from algorithms.machine import Failed, Record
 from playground.runs.conditions.history_questions import ANSWERS as OF_THE_HISTORY
 from playground.runs.conditions.subjects import Subjects
+from playground.session.language.namesakes import question_meant
 from playground.session.language.table import language, question_for
 from playground.session.language.values import Ask
 from playground.session.plugin.catalogue import answer_to, cached_per_language
@@ -56,16 +57,17 @@ class Inquiry(Subjects):
 
     def answer(self, function: str, arguments: list[Value]) -> Value:
         """The current answer, or None if there is none. Raises BadInput."""
+        words = [tell(each) for each in arguments]
+        function = question_meant(function, words, self._kinds)  # The parser may not have known the cluster.
         if function == "count":
             counted = arguments[0]
             return len(counted.names) if isinstance(counted, Nodes) else None
         if function in EXTREMES:
             numbers = [each for each in arguments if isinstance(each, int | float)]
             return EXTREMES[function](numbers) if len(numbers) == len(arguments) else None
-        words = [tell(each) for each in arguments]
         question = question_for(function, words)
         if question is None:
-            return self._of_service(function, *words)
+            return self._of_service(function.rpartition(":")[2], *words)
         if not _is_of_a_system(question):
             return (ANSWERS.get(function) or OF_THE_HISTORY[function])(self, *words)
         names_one = len(words) > question.most or (len(words) > question.least and words[-1] in self._kinds)

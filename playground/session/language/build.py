@@ -20,7 +20,8 @@ from playground.session.language import conditions, steps, values
 from playground.session.language.faults import BY_RULE, undoing
 from playground.session.language.faults.description import Description
 from playground.session.language.keywords import RESERVED
-from playground.session.language.names import IT, Names, no_such
+from playground.session.language.names import IT, Names, kinds_in, no_such
+from playground.session.language.namesakes import OWN_RULE, question_meant
 from playground.session.language.parser_tables import owners
 from playground.session.language.requests import whole_shutdown
 from playground.session.language.steps import HOLDINGS
@@ -56,7 +57,7 @@ class Builder(Words):
             return self._fault(BY_RULE[data], children)
         verbs = self._verbs(owners()[str(data)])
         verbs.meta = meta
-        return getattr(verbs, str(data))(*children)
+        return getattr(verbs, data.removeprefix(OWN_RULE))(*children)
 
     def _verbs(self, package: str) -> Words:
         if package not in self._packages:
@@ -195,8 +196,10 @@ class Builder(Words):
 
     def call(self, function: Token, *given: conditions.Term | None) -> conditions.Term:
         arguments = tuple(each for each in given if each is not None)
-        question = question_for(function, [each.text for each in arguments if isinstance(each, conditions.Word)])
-        if question is None and function not in language().roles:
+        words = [each.text if isinstance(each, conditions.Word) else "" for each in arguments]
+        meant = question_meant(str(function), words, kinds_in(self._names))
+        question = question_for(meant, [word for word in words if word])
+        if question is None and meant == function and function not in language().roles:
             questions = tuple(each.name for each in language().questions)
             self._known(function, "question", asked_of_services(), (*asked_of_services(), *questions), questions)
         least, most = (question.least, question.most) if question else (1, 1)
@@ -211,7 +214,7 @@ class Builder(Words):
         for argument, kind in zip(own, _ARGUMENT.findall(form.partition("(")[2]), strict=False):
             if isinstance(argument, conditions.Word):
                 self._must_be(function, argument.text, kind)
-        return conditions.Call(str(function), arguments)
+        return conditions.Call(meant, arguments)
 
     def _is_service(self, word: str) -> bool:
         return self._names is not None and word in self._names.services

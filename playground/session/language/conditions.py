@@ -27,7 +27,13 @@ class Call(Record, frozen=True):
     """A question such as `leader(raft)` or `value(x)`."""
 
     function: str
+    """Its name; `PLUGIN:NAME` for a plug-in's question that has the name of a built-in one."""
     arguments: tuple[Term, ...]
+
+    @property
+    def name(self) -> str:
+        """The name as people write it."""
+        return self.function.rpartition(":")[2]
 
 
 class Sum(Record, frozen=True):

@@ -22,7 +22,8 @@ from playground.io.problems import Problem, problem_of
 from playground.session.language.build import Builder
 from playground.session.language.conditions import Condition
 from playground.session.language.keywords import NAME, RESERVED, Reading, read
-from playground.session.language.names import IT, Names, typo_of
+from playground.session.language.names import IT, Names, kinds_in, typo_of
+from playground.session.language.namesakes import verbs_of_plugins
 from playground.session.language.parser_tables import load_parser
 from playground.session.language.steps import Step
 from playground.session.language.table import STEPS, language
@@ -128,8 +129,14 @@ def _parse(text: str, start: str, where: str, line: int, names: Names | None):  
 
 def _built(text: str, start: str, names: Names | None) -> Any:
     """The value of a line as it is written. Raises UnexpectedInput or GrammarError."""
-    tree = _remembered_tree(parser(), text, start) if len(text) <= SHORT_SENTENCE else _tree(text, start)
-    return _value_of(tree, names)
+    if len(text) > SHORT_SENTENCE or _depends_on_the_cluster(text):
+        return _value_of(_tree(text, start, names), names)
+    return _value_of(_remembered_tree(parser(), text, start), names)
+
+
+def _depends_on_the_cluster(text: str) -> bool:
+    """Whether the line may have a plug-in's verb that is also a keyword of the built-in language."""
+    return any(word in keywords() and word in re.findall(r"[\w-]+", text) for word in verbs_of_plugins())
 
 
 def _value_of(tree: Tree[Token], names: Names | None) -> Any:
@@ -143,7 +150,9 @@ def _as_meant(text: str, start: str, names: Names | None) -> Any:
     """The value of a line, also if it is spelt in another way that has only one meaning."""
     try:
         return _built(text, start, names)
-    except (UnexpectedInput, GrammarError):
+    except (UnexpectedInput, GrammarError) as mistake:
+        if isinstance(mistake, GrammarError) and _depends_on_the_cluster(text):
+            raise  # Spelt otherwise, a command that a plug-in refuses might become the built-in one.
         meant = _respelt(text, start, names, "certain") or _respelt(text, start, None, "syntax")
         if meant is None:
             raise
@@ -167,7 +176,7 @@ def _respelt(text: str, start: str, names: Names | None, goal: Literal["syntax",
             return 0
         own = line.removeprefix(prefix)
         try:
-            tree = _tree(own, start)
+            tree = _tree(own, start, names)
             _refuse_added_keywords_as_names(tree, own, text)
             if goal != "syntax":
                 _value_of(tree, names)
@@ -203,12 +212,15 @@ def _remembered_tree(_: Lark, text: str, start: str) -> Tree[Token]:
     return _tree(text, start)
 
 
-def _tree(text: str, start: str) -> Tree[Token]:
+def _tree(text: str, start: str, names: Names | None = None) -> Tree[Token]:
     """Parse `text`, and refuse trees so deeply nested that recursive visitors would overflow the stack."""
-    try:
-        tree = parser().parse(text, start=start)
-    except UnexpectedToken:
-        tree = _tree_with_names(text, start)
+    if _depends_on_the_cluster(text):
+        tree = _tree_with_names(text, start, names)
+    else:
+        try:
+            tree = parser().parse(text, start=start)
+        except UnexpectedToken:
+            tree = _tree_with_names(text, start, names)
     level: list[Tree[Token]] = [tree]
     for _ in range(DEEPEST):
         level = [child for each in level for child in each.children if isinstance(child, Tree)]
@@ -217,12 +229,12 @@ def _tree(text: str, start: str) -> Tree[Token]:
     raise GrammarError(Token("", "", column=1), f"this is nested too deeply; the limit is {DEEPEST} levels")
 
 
-def _tree_with_names(text: str, start: str) -> Tree[Token]:
+def _tree_with_names(text: str, start: str, names: Names | None) -> Tree[Token]:
     """Parse a line in which some keywords may be names."""
     tokens, unreadable = lexed(text)
     interactive = parser().parse_interactive("", start=start)
     try:
-        for token in read(parser(), tokens, start, whole=unreadable is None).tokens:
+        for token in read(parser(), tokens, start, whole=unreadable is None, kinds=kinds_in(names)).tokens:
             interactive.feed_token(token)
         if unreadable is not None:
             raise unreadable
@@ -250,7 +262,7 @@ def _explain(error: UnexpectedInput, text: str, start: str, names: Names | None)
     """The column (1-based), and what is wrong there."""
     match error:
         case UnexpectedToken():
-            reading = read(parser(), lexed(text)[0], start)
+            reading = read(parser(), lexed(text)[0], start, kinds=kinds_in(names))
             column, problem = _unexpected(error, reading, text, names)
             return column, replace(problem, hint=problem.hint + _quoting_hint(reading, text, start, names))
         case UnexpectedCharacters():

@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 from lark import Lark, Token
 from lark.parsers.lalr_analysis import Shift
 
+from playground.session.language.namesakes import Kinds, terminals_of_verb, verbs_of_plugins
 from playground.session.plugin.catalogue import plugins
 
 NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(-[A-Za-z0-9_]+)*")
@@ -61,7 +62,9 @@ class Reading(NamedTuple):
     """How many of them, from the first on, the grammar accepts."""
 
 
-def read(parser: Lark, tokens: Sequence[Token], start: str, *, whole: bool = True) -> Reading:
+def read(
+    parser: Lark, tokens: Sequence[Token], start: str, *, whole: bool = True, kinds: Kinds | None = None
+) -> Reading:
     """The first reading that is a sentence, or else the one that gets furthest. Keywords are tried before names.
 
     Without `whole`, the beginning of a sentence is enough.
@@ -83,7 +86,11 @@ def read(parser: Lark, tokens: Sequence[Token], start: str, *, whole: bool = Tru
             seen.add((index, stack))
             names_a_zone = taken is not None and taken[0].type == "ZONE"
             # `kill zone random` kills a node called zone, and another one.
-            ways = [] if names_a_zone and tokens[index] in RESERVED else list(_ways(automaton, stack, tokens, index))
+            if names_a_zone and tokens[index] in RESERVED:
+                continue
+            ways = list(_ways(automaton, stack, tokens, index))
+            if tokens[index] in verbs_of_plugins():
+                ways = _with_plugins(ways, automaton, stack, tokens[: index + 1], kinds or {})
             waiting += [(index + 1, after, (token, taken)) for token, after in reversed(ways)]
     fitting = []
     while best is not None:
@@ -108,6 +115,21 @@ def _ways(automaton: _Automaton, stack: _Stack, tokens: Sequence[Token], index: 
         return
     if as_name := automaton.after(stack, "NAME"):
         yield token.update("NAME", word), as_name
+
+
+def _with_plugins(
+    usual: list[tuple[Token, _Stack]], automaton: _Automaton, stack: _Stack, tokens: Sequence[Token], kinds: Kinds
+) -> list[tuple[Token, _Stack]]:
+    """The `usual` meanings of the last token, and those as the verb of a plug-in."""
+    *before, token = tokens
+    service = before[-2].strip('"') if len(before) > 1 and before[-1].type == "COLON" else ""
+    ways = []
+    for terminal in terminals_of_verb(str(token), token.type, service, kinds):
+        if terminal == token.type:
+            ways += usual
+        elif after := automaton.after(stack, terminal):
+            ways.append((token.update(terminal), after))
+    return ways
 
 
 class _Automaton:

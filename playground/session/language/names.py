@@ -47,9 +47,16 @@ class Names(Record, frozen=True):
     added: tuple[str, ...] = ()
     """The nodes that earlier steps create."""
     zones: tuple[str, ...] = ()
+    kinds: tuple[str, ...] = ()
+    """The system of each of the `services`."""
 
     def and_nodes(self, names: Iterable[str]) -> Names:
         return replace(self, nodes=(*self.nodes, *names))
+
+
+def kinds_in(names: Names | None) -> dict[str, str]:
+    """The system of each service, as far as it is known."""
+    return dict(zip(names.services, names.kinds, strict=False)) if names else {}
 
 
 def no_such(what: str, word: str, words: Iterable[str], known: Iterable[str]) -> str:

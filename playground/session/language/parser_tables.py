@@ -22,17 +22,34 @@ from lark.lexer import TerminalDef
 
 from playground.io.errors import BadInput
 from playground.session.language.faults import BY_RULE
-from playground.session.language.table import Language
-from playground.session.plugin.catalogue import all_forms, cached_per_language, forget_plugins, forms
+from playground.session.language.namesakes import set_apart
+from playground.session.plugin.catalogue import (
+    all_forms,
+    cached_per_language,
+    forget_plugins,
+    forms,
+    package_of,
+    plugins_in_use,
+)
 from playground.session.plugin.forms import Forms
 
 GRAMMAR, TABLES = Path(__file__).with_name("language.lark"), Path(__file__).with_name("language.json")
 
 
 @cached_per_language
+def _grammars() -> dict[str, Forms]:
+    """`all_forms`, with the plug-ins' grammars set apart from the built-in one."""
+    found = all_forms()
+    for plugin in plugins_in_use():
+        taken = {*_rules(_common()), *(rule for each in forms().values() for rule in _rules_of(each))}
+        found[package_of(plugin)] = set_apart(plugin, found[package_of(plugin)], taken)
+    return found
+
+
+@cached_per_language
 def grammar() -> str:
     """The whole grammar, in Lark's notation."""
-    systems = all_forms().values()
+    systems = _grammars().values()
     requests = "\n     | ".join(form.grammar for system in systems for form in system.commands if form.grammar)
     rules = "\n".join(system.rules for system in systems if system.rules)
     return f"{_common().replace('%REQUESTS%', requests)}\n{rules}"
@@ -41,7 +58,7 @@ def grammar() -> str:
 @cached_per_language
 def owners() -> dict[str, str]:
     """The package that builds each rule which the common grammar does not have, by the rule's name or alias."""
-    return {rule: name for name, own in all_forms().items() for rule in _rules_of(own)}
+    return {rule: name for name, own in _grammars().items() for rule in _rules_of(own)}
 
 
 def _rules_of(own: Forms) -> list[str]:
@@ -77,12 +94,12 @@ def load_parser() -> Lark:
 
 
 def _misfit(plugin: str) -> str:
-    """What Lark would not notice: a name that another part of the language has, or a form that nothing implements."""
+    """What Lark would not notice: a name that another plug-in has, or a form that nothing implements."""
     own = all_forms()[plugin]
-    others = [each for name, each in all_forms().items() if name != plugin]
-    rest = Language(others)
-    rules = {*_rules(_common()), *(rule for each in others for rule in _rules_of(each))}
-    functions = {*(each.name for each in rest.questions), *rest.places, *rest.roles}
+    others = [each for name, each in all_forms().items() if name != plugin and name not in forms()]
+    rules = {rule for each in others for rule in _rules_of(each)}
+    functions = {question.name for each in others for question in each.questions}
+    functions |= {name for each in others for name in (*each.places, *each.roles)}
     if taken := next((each for each in _rules_of(own) if each in rules), ""):
         return f'there already is a rule or alias "{taken}"; choose another name'
     if taken := next((name for name in (*(each.name for each in own.questions), *own.places) if name in functions), ""):

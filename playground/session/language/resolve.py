@@ -405,7 +405,8 @@ class Resolution:
         """A role by itself, as in `kill leader`, is that of the first service that has such a role."""
         if not isinstance(who, Named) or who.name in self.world.names:
             return who
-        if who.name in language().places_of_services:
+        is_role = any(who.name in system_of(each.kind).requests.forms.roles for each in self.spec.services)
+        if who.name in language().places_of_services and not is_role:
             having = (each.name for each in self.spec.services if who.name in system_of(each.kind).inspection.selectors)
             return PlaceSelector(who.name, next(having, ""), 1)
         if who.name not in language().roles:
@@ -472,9 +473,12 @@ class Resolution:
         return free[0] if role == "leader" else self._any(free)
 
     def _placed(self, placed: PlaceSelector) -> str:
-        """Ask the first service whose kind has such places."""
+        """Ask the first service whose kind has such places. A plug-in's own selector comes before a built-in one."""
         self._must_be_possible(placed)
-        service = next(each for each in self.spec.services if placed.place in system_of(each.kind).inspection.selectors)
+        having = [each for each in self.spec.services if placed.place in system_of(each.kind).inspection.selectors]
+        own = [each for each in having if placed.place in system_of(each.kind).requests.forms.places]
+        named = [each for each in having if each.name == placed.key and placed.place in language().places_of_services]
+        service = (named or own)[0] if own else having[0]
         return system_of(service.kind).inspection.select(placed, service.name, self.world, self.rng, self.taken)
 
     def _in_zone(self, zone: str) -> tuple[str, ...]:

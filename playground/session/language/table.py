@@ -12,7 +12,7 @@ from playground.io.problems import Problem
 from playground.session.language import wire
 from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.names import no_such
-from playground.session.plugin.catalogue import all_forms, cached_per_language, forms, plugins
+from playground.session.plugin.catalogue import all_forms, cached_per_language, forms, package_of, plugins
 from playground.session.plugin.forms import NUMBER, TRUTH, Form, Forms, Gives, Question
 
 _FAULTS: tuple[Form, ...] = (
@@ -388,6 +388,10 @@ class Language:
         for each in self.questions:
             self.questions_by_name.setdefault(each.name, []).append(each)
 
+    def has_function(self, name: str) -> bool:
+        """Whether a condition can ask `name(...)`."""
+        return name in self.questions_by_name or name in self.roles
+
 
 _ROLES = ("leader", "follower", "candidate", "pre_candidate")
 
@@ -414,7 +418,11 @@ def no_such_node(word: str, nodes: tuple[str, ...], listed: tuple[str, ...]) -> 
 
 def question_for(name: str, words: Sequence[str]) -> Question | None:
     """The question that is meant by this name with these arguments; None if there is none."""
-    for each in language().questions_by_name.get(name, ()):
+    plugin, _, own_name = name.rpartition(":")  # See `namesakes.question_meant`.
+    if plugin:
+        return next((each for each in all_forms()[package_of(plugin)].questions if each.name == own_name), None)
+    known = BUILT_IN if BUILT_IN.has_function(name) else language()
+    for each in known.questions_by_name.get(name, ()):
         if not each.only or ", ".join(words) in each.only:
             return each
     return None

@@ -29,7 +29,13 @@ def names_of(spec: Spec) -> Names:
     """The names that sentences about this cluster may mention."""
     names = (*spec.nodes, *spec.clients), tuple(each.name for each in spec.services)
     taken, refuses = (IT, *chain(*names)), partial(_refusal_in, spec)
-    return Names(*names, refuses, taken, messages_of(spec), checks_of(spec), zones=zone_names(spec))
+    kinds = tuple(each.kind for each in spec.services)
+    return Names(*names, refuses, taken, messages_of(spec), checks_of(spec), zones=zone_names(spec), kinds=kinds)
+
+
+def bare_names(spec: Spec, nodes: tuple[str, ...]) -> Names:
+    """Only the nodes and the services: enough to read a line, and too little to refuse what it asks for."""
+    return Names(nodes, tuple(each.name for each in spec.services), kinds=tuple(each.kind for each in spec.services))
 
 
 def checks_of(spec: Spec) -> tuple[str, ...]:

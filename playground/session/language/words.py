@@ -17,7 +17,8 @@ from playground.io.amounts import read_drift, read_duration, read_share, read_si
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.session.language import values
-from playground.session.language.names import IT, Names, no_such, no_such_zone
+from playground.session.language.names import IT, Names, kinds_in, no_such, no_such_zone
+from playground.session.language.namesakes import is_role_of
 from playground.session.language.table import language, no_such_node, roles
 
 if TYPE_CHECKING:
@@ -147,7 +148,7 @@ class Words(Transformer[Token, Any]):
 
     def picked(self, what: Token, whose: Token, number: Token | None) -> values.Who:
         """A role in a service, or the node responsible for a key."""
-        if what in language().places:
+        if what in language().places and not is_role_of(whose, what, kinds_in(self._names)):
             return self._placed(what, whose, number)
         known = (*(language().roles if what in language().roles else roles()), *language().places)
         role = self._known(what, "role", known, known)
@@ -159,7 +160,9 @@ class Words(Transformer[Token, Any]):
 
     def _placed(self, place: Token, key: Token, number: Token | None) -> values.Who:
         is_numbered = place in language().numbered
-        if is_numbered != (number is not None):
+        has_plain_form = any(each.verb == place and "NUMBER" not in each.form for each in language().selectors)
+        is_either = is_numbered and has_plain_form  # A plug-in's selector has the name of a built-in one.
+        if is_numbered != (number is not None) and not is_either:
             form = f"{place}(KEY, NUMBER), where the owner is number 1" if is_numbered else f"{place}(KEY)"
             raise GrammarError(number or place, f"{place} takes other arguments; write {form}")
         if number is not None and int(number) < 1:

@@ -114,8 +114,8 @@ def write_term(term: conditions.Term) -> str:
             return text
         case conditions.Constant(value, with_unit):
             return with_unit or write_value(value)
-        case conditions.Call(function, arguments):
-            return f"{function}({', '.join(write_term(each) for each in arguments)})"
+        case conditions.Call(_, arguments):
+            return f"{term.name}({', '.join(write_term(each) for each in arguments)})"
         case conditions.Sum(left, sign, right):
             return f"{write_term(left)} {'+' if sign > 0 else '-'} {write_term(right)}"
         case _:

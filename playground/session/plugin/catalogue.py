@@ -13,7 +13,7 @@ The language and the spec, in whose terms a `System` is defined, look systems up
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import cache
 from importlib import import_module
@@ -164,7 +164,8 @@ def in_use(name: str) -> Installed:
     """The system of this name, ready for use: the command language now has its forms. Raises BadInput."""
     system = load(name)
     if name not in (*BUILT_IN, *HOSTS):
-        _JOINED[f"the plug-in {name}"] = system.requests.language(name)
+        _IN_USE[name] = system
+        _JOINED[package_of(name)] = system.requests.language(name)
         _language_changed()
     return system
 
@@ -207,6 +208,7 @@ def _loaded(entry: EntryPoint) -> Installed:
 
 Function = TypeVar("Function", bound=Callable[..., Any])
 
+_IN_USE: dict[str, Installed] = {}
 _JOINED: dict[str, Forms] = {}
 _CACHES: list[Any] = []
 
@@ -220,6 +222,16 @@ def forms() -> dict[str, Forms]:
 def all_forms() -> dict[str, Forms]:
     """`forms`, and those of the plug-ins that are in use."""
     return forms() | _JOINED
+
+
+def plugins_in_use() -> Mapping[str, Installed]:
+    """The plug-ins whose forms the language has, by name."""
+    return _IN_USE
+
+
+def package_of(plugin: str) -> str:
+    """The key of a plug-in in `all_forms`."""
+    return f"the plug-in {plugin}"
 
 
 def command_packages() -> tuple[str, ...]:
@@ -236,12 +248,15 @@ def cached_per_language(function: Function) -> Function:
 @cached_per_language
 def answer_to(question: str) -> Any:
     """The function that answers a question of one system's forms. Its module is loaded when it is first asked."""
-    module = next(own.answers for own in all_forms().values() if any(each.name == question for each in own.questions))
-    return import_module(module).ANSWERS[question]
+    plugin, _, name = question.rpartition(":")
+    packages = [all_forms()[package_of(plugin)]] if plugin else all_forms().values()
+    module = next(own.answers for own in packages if any(each.name == name for each in own.questions))
+    return import_module(module).ANSWERS[name]
 
 
 def forget_plugins() -> None:
     """Take the plug-ins' forms out of the language, until they are used again."""
+    _IN_USE.clear()
     _JOINED.clear()
     in_use.cache_clear()
     _language_changed()

@@ -19,6 +19,7 @@ from cluster_playground.flat_systems import AcceptsFlatKeywords
 from playground.io.errors import BadInput, closest, how_to_install
 from playground.io.problems import unsupported
 from playground.io.release import Release
+from playground.session.language.namesakes import is_namesake_for
 from playground.session.language.requests import verb_of
 from playground.session.language.sockets import SOCKET_COMMANDS
 from playground.session.language.values import Ask, PluginRequest
@@ -127,6 +128,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
         if self.adapter and get_close_matches(verb, WIRE_COMMANDS, cutoff=0.8):
             return unsupported(service, verb, meant=closest(verb, WIRE_COMMANDS))
         refusal = self.requests.refusal(ask, service)
+        if not refusal and is_namesake_for(self.name, ask.request):
+            return f'"{verb_of(ask.request)}" takes other arguments for {service}; see its form under help'
         word, _, kind = verb_of(ask.request).partition(" ")
         if refusal and kind == "PATH" and word in self.requests.verbs:
             return f'{service} has keys, not paths; quote a key that begins with a slash, as in {word} "/a"'
