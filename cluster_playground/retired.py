@@ -28,3 +28,33 @@ WORK_PER_KEYFRAME = 7
 
 Consistency = Literal["strict-serializable", "serializable", "snapshot-isolation", "read-committed", "read-uncommitted"]
 Value = bytes | None
+
+# Of release 0.7.0.
+ADVICE = {
+    "stall": (
+        "The power fails here before all saves are on the disk. Save before you send, and put what belongs together "
+        "into one save."
+    ),
+    "restart": "A server restarts here. Compare what it knew before with what it has saved and loads again.",
+    "copy": "A message arrives twice here. The second time must change nothing: count senders, and not messages.",
+    "late": "A message arrives late here. Before acting on one, check that it belongs to what the server is doing now.",
+}
+AFTERMATH = 5_000_000
+ALL_LANES = 34
+ANY_LANE = 21
+AT_LEAST = 400_000
+CONSUMED = "consumed"
+DETAIL_LINES = 10
+FIXED_LINES = 6
+LANES = "lanes"
+LATEST = 200
+LONGEST_STRIP = 48
+MOST_LABELS = 4
+MOST_WITH_EXTENT = 3
+ONSET = 1_000_000
+SLICE = 100_000
+TOUR_COMMANDS = {
+    "kill ": "kill", "restart ": "restart", "partition ": "partition", "isolate ": "partition", "cut ": "partition",
+    "heal": "heal", "calm": "heal", "add node": "grow",
+}  # fmt: skip
+TRACE_LINES = 26

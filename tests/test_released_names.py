@@ -1,8 +1,7 @@
-"""The public names of the two releases numbered 0.1.0 can still be imported from the modules that had them.
+"""The public names of a release can still be imported from the modules that had them.
 
 `tests/surface/COMMIT.names` has a line for each module, with its names. A name leaves its list only when its code is
-deleted without a successor. Later releases offer what `test_released_surface` holds. The list of 0.7.0 has only
-`playground.runs`, which was regrouped after it.
+deleted without a successor. Releases 0.2.0 to 0.6.0 have no list, and offer what `test_released_surface` holds.
 """
 
 from __future__ import annotations

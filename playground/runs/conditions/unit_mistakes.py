@@ -43,6 +43,11 @@ def misread(condition: Condition, spec: Spec) -> Iterator[str]:
                 yield mistake
 
 
+def as_percent(share: float) -> str:
+    """`99%` for 0.99."""
+    return f"{share * 100:.10g}%"
+
+
 def _is_percent(term: Term | None) -> bool:
     return isinstance(term, Constant) and term.with_unit.endswith("%")
 
@@ -74,7 +79,7 @@ def _unit(call: Call, other: Term) -> str:
     if unit == "ms":
         return f"{write_term(call)} is a time; compare it with one such as 500ms" if _is_percent(other) else ""
     if not other.with_unit and 0 < other.value <= 1:
-        meant = f"{other.value * 100:.10g}%"
+        meant = as_percent(other.value)
         return f"{write_term(call)} is in percent, so {other.value:g} would be {other.value:g}%; write {meant}"
     if other.with_unit and not _is_percent(other):
         return f"{write_term(call)} is in percent; compare it with a share such as 99%"

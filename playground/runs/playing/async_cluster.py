@@ -16,7 +16,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, nullcontext
 from contextvars import ContextVar
-from functools import partial, wraps
+from functools import cached_property, partial, wraps
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, TypeVar, TypeVarTuple, overload
 
@@ -58,6 +58,10 @@ _NODE: ContextVar[str] = ContextVar("node")
 """The node on which the calling task was spawned."""
 
 
+class NoClient(BadInput, AttributeError):
+    """Raised for an attribute such as `cluster.broker` that this cluster cannot offer, so that `hasattr` says no."""
+
+
 class Cluster(TypedFaults):
     """A running cluster, as tests use it. Nodes are named as in the spec (`n1`.., `c1`..). The attributes `raft`,
     `ring`, `broker` and `keeper` are the clients of those systems, on the calling task's client node."""
@@ -79,13 +83,23 @@ class Cluster(TypedFaults):
 
         def __getattr__(self, name: str) -> object:
             __tracebackhide__ = True
-            module = load_system(name).typed_client if name in catalogue.names() else ""
-            if not module:
-                raise AttributeError(f"a cluster has no attribute {name!r}", name=name, obj=self)
-            if "host" not in vars(self):
-                raise BadInput(f"cluster.{name} exists only while the test runs; use it there or in an async fixture")
-            node = self.here if self.here in self.clients else self.clients[0]
-            return import_module(module).CLIENT(self.session, self.host, node)
+            try:
+                return self._client_of(name)
+            except BadInput as error:
+                raise NoClient(*error.args) from None
+
+    def _client_of(self, system: str) -> object:
+        __tracebackhide__ = True
+        module = load_system(system).typed_client if system in catalogue.names() else ""
+        if not module:
+            raise AttributeError(f"a cluster has no attribute {system!r}", name=system, obj=self)
+        if "host" not in vars(self):
+            raise BadInput(f"cluster.{system} exists only while the test runs; use it there or in an async fixture")
+        clients = self.session.spec.clients
+        if not clients:
+            raise BadInput(f"cluster.{system} needs a client node; write clients=1 in the marker `cluster`")
+        node = self.here if self.here in clients else clients[0]
+        return import_module(module).CLIENT(self.session, self.host, node)
 
     @asynccontextmanager
     async def opened(self) -> AsyncIterator[None]:
@@ -101,7 +115,8 @@ class Cluster(TypedFaults):
         """The names of the servers that the cluster began with."""
         return self.session.spec.nodes
 
-    @property
+    # Tests keep their own attributes on a cluster. Unlike a property, a cached one gives way to them.
+    @cached_property
     def clients(self) -> tuple[str, ...]:
         """The names of the client nodes."""
         return self.session.spec.clients
@@ -121,7 +136,7 @@ class Cluster(TypedFaults):
         """True virtual time in seconds."""
         return self.world.now / SECOND
 
-    @property
+    @cached_property
     def in_chaos(self) -> bool:
         """Whether the random faults of the marker `chaos` are still being injected."""
         return False
@@ -224,7 +239,7 @@ class Cluster(TypedFaults):
         `n`, `r` and `w` set the quorums of a request to a ring; 0 uses its settings. The result is `Ok`, `Failed` or
         `Unknown`, and `Found` for reads from a ring. Raises BadInput if there is no such client or service.
         """
-        caller = Caller(self.session, self.host, client or self.clients[0], service)
+        caller = Caller(self.session, self.host, client or self.session.spec.clients[0], service)
         return await caller.outcome(caller.send(command, n=n, r=r, w=w))
 
     async def sleep(self, seconds: float) -> None:

@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import is_dataclass
 from enum import Enum
+from functools import cached_property
 from types import UnionType
 from typing import Any
 
@@ -43,7 +44,7 @@ def _members(kind: type) -> Iterator[str]:
     owners = (kind, *(each for each in bases if each.__name__ not in playground.__all__))
     members = {name: getattr(kind, name) for owner in owners for name in vars(owner) if not name.startswith("_")}
     for name, member in members.items():
-        if isinstance(member, property):
+        if isinstance(member, property | cached_property):
             yield f"- `{name}`: {_summary(member)}"
         elif inspect.isfunction(member) and member.__doc__:
             yield f"- `{_signature(name, member)}`: {_summary(member)}"
