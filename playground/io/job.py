@@ -32,6 +32,12 @@ def checkpoint(reached: int = 0) -> bool:
     return True
 
 
+def measure_progress(share: Callable[[], float]) -> None:
+    """Tell the caller's job, if it is part of one, how to find which share of its work is done, from 0 to 1."""
+    if (job := _JOB.get()) is not None:
+        job.share = share
+
+
 class Runner(Protocol):
     """How the work of a job goes on beside its caller."""
 
@@ -78,6 +84,8 @@ class Job(Generic[T]):
         self._rests_until = 0.0
         self.reached = 0
         """The instant that the work has reached in the run that it plays (us)."""
+        self.share: Callable[[], float] | None = None
+        """Tells how much of the work is done, if the work knows its end."""
         self._runner = Job.make_runner(self._cancelled)
         self._runner.start(partial(copy_context().run, self._run, work))
 

@@ -41,6 +41,7 @@ BENCHES = (
     "screen.py",
     "in_browser.py",
     "travel.py",
+    "what_if.py",
     "grading.py",
     "memory.py",
     "long_page.py",
@@ -63,7 +64,7 @@ BENCHES = (
     "five_systems.py",
     "paxos_vs_raft.py",
 )
-COMPARING = ("turns.py", "seeds.py", "hunting.py", "startup.py", "ring_idle.py")
+COMPARING = ("turns.py", "seeds.py", "hunting.py", "startup.py", "ring_idle.py", "what_if.py")
 """The benchmarks that take `--before TREE`."""
 TREE = Path(__file__).resolve().parents[2]
 

@@ -75,7 +75,7 @@ def draw_answer(canvas: Canvas, answer: Answer) -> int:
     inner = _inside(canvas)
     y = 2 + draw_sentence(inner.part(0, 2, inner.width, inner.height), answer) + 1
     y += _draw_strips(inner.part(0, y, inner.width, inner.height), answer)
-    if not answer.is_same_fault and (remarks := answer.branches[1].remarks):
+    if not answer.is_same_fault and (remarks := answer.repetition.remarks):
         y = _paragraph(inner, y + 1, f"In the new run, {'; '.join(remarks)}.", canvas.colors.dim, bold=False)
     draw_hint(canvas, canvas.height - 1, "Enter: watch both", "W: ask again", "Esc: close", after=0)
     return y + 2

@@ -16,13 +16,21 @@ class Progress:
 
     def __init__(self, doing: str, job: Job[Any], end: int = 0) -> None:
         self._doing, self._job, self._end, self._began = doing[:1].upper() + doing[1:], job, end, monotonic()
+        self._share = 0.0
         self.words = ""
         """What `update` has returned last."""
 
     def update(self) -> str:
-        """The instant that the replay has reached, and how long the user has waited."""
-        reached, waited = self._job.reached, monotonic() - self._began
-        of_end = f" of {self._end / 1e6:.1f} s" if self._end >= reached else ""
-        place = f", now at {reached / 1e6:.1f} s{of_end}" if reached else ""
-        self.words = self._doing + place + (f" ({waited:.0f} s so far)" if waited >= 1 else "")
+        """How far the work has come, and how long the user has waited."""
+        waited = monotonic() - self._began
+        self.words = self._doing + self._place() + (f" ({waited:.0f} s so far)" if waited >= 1 else "")
         return self.words
+
+    def _place(self) -> str:
+        if self._job.share is not None:
+            # The work may find that it has further to go, but the figure must not fall.
+            self._share = max(self._share, min(1.0, self._job.share()))
+            return f": {self._share:.0%}"
+        reached = self._job.reached
+        of_end = f" of {self._end / 1e6:.1f} s" if self._end >= reached else ""
+        return f", now at {reached / 1e6:.1f} s{of_end}" if reached else ""

@@ -1,14 +1,21 @@
-"""Answers a question "what if": repeats the user's faults under its settings, and watches both runs. Times are us."""
+"""Answers a question "what if": repeats the user's faults under its settings, and watches both runs. Times are us.
+
+The user's run goes on from a keyframe. The new one is played once, and only as far as the answer needs. It has all the
+services, although one is measured: they share their nodes' processors, so alone it would be another run than the one
+that the user can go on in.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from itertools import pairwise
 
 from msgspec import Struct
 
 from algorithms.units import SECOND
-from playground.debug.travel.branches import Branch, Branches
+from playground.debug.travel.branches import Branch, Branches, Repetition
+from playground.io.job import measure_progress
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.session.timings import time_to_settle
@@ -21,6 +28,8 @@ from tui.systems.questions import Count, FaultKind, LastFault, Question
 SHORTEST = 2 * SECOND
 LONGEST = 6 * SECOND
 """For how long both runs go on after the fault, if their timeouts are short."""
+SHORTEST_EPISODE = 4 * SECOND
+"""A shorter one is played on, because clients retry for seconds before a request fails."""
 SOON = SECOND // 2
 """The time after a fault at which both runs are shown, unless an outage suggests a better one."""
 
@@ -29,11 +38,12 @@ Effects = tuple[Effect, Effect]
 
 
 class Answer(Struct, frozen=True):
-    """What the `fault` did to one `service` in the two `branches`."""
+    """What the `fault` did to one `service` in the user's `branch`, and in its `repetition` with other settings."""
 
     question: Question
     fault: LastFault
-    branches: tuple[Branch, Branch]
+    branch: Branch
+    repetition: Repetition
     service: str
     effects: Effects
     differences: list[Difference]
@@ -73,36 +83,96 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
     """
     old = branches.current
     services = [question.service] if question.service else concerned(old.spec, spec, shown)
-    new = branches.with_settings(session, question.settings, False, services[0], spec)
-    branches.delete(new.name)
-    return _compare(question, old, new, session.seed, services)
+    repeat = partial(branches.repetition, session, question.settings, False, services[0], spec)
+    fault = question.episode.fault if question.episode else last_fault(old.interventions, old.spec)
+    since = old.end if fault.kind is FaultKind.NONE else fault.at
+    longest = _longest_watch(question, fault, old, spec)
+    known = _known_effect(question, since, longest)
+    repetition = repeat()
+    other = Aftermath.from_start(repetition.session, repetition.play_to, services)
+    runs = [other] if known else [Aftermath.of_branch(old, session.seed, since, services), other]
+    # A scenario's step may wait for a condition, so only a trial tells when it comes under the new settings.
+    trial = repeat() if _is_scripted(fault, branches) else None
+    measure_progress(partial(_share_played, runs, since + longest, trial))
 
+    for run in runs:
+        if fault.kind is FaultKind.NONE:
+            run.pass_start(since)
+        elif run is not other:
+            run.pass_fault(since)
+        elif trial:
+            run.pass_fault(_instant_in(trial.finish(), fault, old))
+        else:
+            _pass_repeated_fault(run, repetition, since)
+    repeated = last_fault(repetition.session.interventions, spec)
 
-def _compare(question: Question, old: Branch, new: Branch, seed: int | str, services: Sequence[str]) -> Answer:
-    fault = last_fault(old.interventions, old.spec)
-    repeated = last_fault(new.interventions, new.spec)
-    if fault.kind is FaultKind.NONE:
-        runs = [Aftermath(each.recording(seed), None, services) for each in (old, new)]
-        longest = SHORTEST
+    if known:
+        effects = {name: (known, effect) for name, effect in other.after(longest).items()}
+    elif question.episode:
+        effects = _both(runs, longest)
     else:
-        # A fault that is aimed at the leader comes later in a run that has none yet.
-        at = repeated.at if repeated.kind is fault.kind else fault.at + new.end - old.end
-        runs = [Aftermath(old.recording(seed), fault.at, services), Aftermath(new.recording(seed), at, services)]
-        until_mended = old.interventions[-1].at - fault.at + SHORTEST
-        longest = max(until_mended, *(time_to_settle(each.spec, LONGEST) for each in (old, new)))
-    effects = _watch(runs, longest, question.count)
-    found = {name: differences(*both, question.count) for name, both in effects.items()}
+        effects = _watch(runs, longest, question.count)
+    found = {name: differences(*pair, question.count) for name, pair in effects.items()}
     service = min(services, key=lambda name: found[name][0].topic if found[name] else len(Topic))
     return Answer(
         question=question,
         fault=fault,
-        branches=(old, new),
+        branch=old,
+        repetition=repetition,
         service=service,
         effects=effects[service],
         differences=found[service],
         sentence=sentence(*effects[service], found[service]),
         is_same_fault=repeated.kind is fault.kind,
     )
+
+
+def _longest_watch(question: Question, fault: LastFault, old: Branch, spec: Spec) -> int:
+    """For how long after the fault the runs go on at most."""
+    if fault.kind is FaultKind.NONE:
+        return SHORTEST
+    if question.episode:
+        return max(SHORTEST_EPISODE, question.episode.history.until - fault.at)
+    until_mended = old.interventions[-1].at - fault.at + SHORTEST
+    return max(until_mended, time_to_settle(old.spec, LONGEST), time_to_settle(spec, LONGEST))
+
+
+def _known_effect(question: Question, since: int, length: int) -> Effect | None:
+    """The effect in the user's run, if a tile has counted just this time."""
+    episode = question.episode
+    if episode is None or (episode.cost.since, episode.history.until) != (since, since + length):
+        return None
+    return Effect.of_cost(episode.cost, episode.history)
+
+
+def _share_played(runs: Sequence[Aftermath], end: int, trial: Repetition | None) -> float:
+    parts = [run.progress(end) for run in runs]
+    if trial:
+        parts.append((trial.session.world.now, trial.end))
+    return sum(played for played, _ in parts) / sum(whole for _, whole in parts)
+
+
+def _pass_repeated_fault(run: Aftermath, repetition: Repetition, at: int) -> None:
+    """A fault that is aimed at the leader comes later in a run that has none yet."""
+    run.pass_fault(at)
+    while run.since < at + repetition.delay:
+        run.pass_fault(at + repetition.delay)
+
+
+def _is_scripted(fault: LastFault, branches: Branches) -> bool:
+    """Whether a scenario has caused the fault, and not the user."""
+    if branches.scenario is None or fault.kind is FaultKind.NONE:
+        return False
+    branch = branches.current
+    return all(branch.interventions[place].at != fault.at for place in branch.typed)
+
+
+def _instant_in(new: Branch, fault: LastFault, old: Branch) -> int:
+    """When a scenario's fault comes in the new branch."""
+    count = sum(each.at <= fault.at for each in old.interventions)
+    is_last = fault == last_fault(old.interventions, old.spec)
+    repeated = last_fault(new.interventions if is_last else new.interventions[:count], new.spec)
+    return repeated.at if repeated.kind is fault.kind else fault.at + new.end - old.end
 
 
 def _watch(runs: Sequence[Aftermath], longest: int, count: Count | None) -> dict[str, Effects]:

@@ -51,7 +51,7 @@ class Difference(NamedTuple):
 def differences(old: Effect, new: Effect, count: Count | None = None) -> list[Difference]:
     """The gravest difference of each topic, the gravest first. A `count` that was asked about comes before all."""
     asked = _recovery(old, new, count) if count else ()
-    others = (each for kind in new.recovery for each in _recovery(old, new, Count(kind, measure_of(kind).label)))
+    others = (each for kind in old.recovery for each in _recovery(old, new, Count(kind, measure_of(kind).label)))
     found: dict[Topic, Difference] = {}
     for each in (*asked, *_harm(old, new), *_waiting(old, new), *_reading(old, new), *_latency(old, new), *others):
         found.setdefault(each.topic, each)
@@ -102,10 +102,22 @@ def _harm(old: Effect, new: Effect) -> Iterator[Difference]:
     for before, after, noun, harm in kinds:
         if bool(before) != bool(after) or _differ(before, after, LEAST_COUNT):
             amounts = (f"{before:,} {harm}", f"{after:,} {harm}")
+            if _trades_stale_reads(old, new):
+                amounts = (f"{amounts[0]}, {old.failed:,} failed", f"{amounts[1]}, {new.failed:,} failed")
             yield Difference(Topic.HARM, _so_many(before, after, noun, harm), after > before, amounts)
 
 
+def _trades_stale_reads(old: Effect, new: Effect) -> bool:
+    """Whether only one run has stale reads, and more requests fail in the other."""
+    fresh, stale = sorted((old, new), key=lambda effect: effect.stale_reads)
+    return fresh.stale_reads == 0 < stale.stale_reads and fresh.failed > stale.failed
+
+
 def _waiting(old: Effect, new: Effect) -> Iterator[Difference]:
+    if _trades_stale_reads(old, new):
+        subject = counted(new.failed, "request") if new.failed else "no request"
+        clause = f"{subject} {'fail' if new.failed > 1 else 'fails'} instead of {old.failed or 'none'}"
+        yield Difference(Topic.WAITING, clause, new.failed > old.failed)
     if _last_differently(old.outage, new.outage, LEAST_OUTAGE):
         yield _stop(old.outage, new.outage)
     if _differ(old.unserved, new.unserved, LEAST_COUNT):

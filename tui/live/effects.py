@@ -1,18 +1,28 @@
-"""What a fault did to the clients of each service, measured by playing a recording again. Times are microseconds."""
+"""What a fault did to the clients of each service, counted as the screen counts it. Times are microseconds.
+
+Checking every service as `playground run` does would take three times as long as the simulation itself.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
 from statistics import median_low
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from playground.figures.experience import Experience
+from nodes.observation import Observation, Watch
+from playground.checks.harm import Harm
+from playground.debug.travel.branches import Branch
+from playground.figures.cost import Cost
 from playground.figures.history import HistoryRecorder, RequestHistory
-from playground.figures.record import Outage, ServiceFigures
-from playground.runs.playing.run import Run
-from playground.session.recording import Recording
+from playground.figures.meter import ServiceMeter
+from playground.figures.record import Outage
+from playground.figures.recovery import RecoveryWork
+from playground.session.failure import crash_handler
+from playground.session.plugin.system import Watcher
+from playground.session.session import Session, play_again
 from playground.status.backlog import Unread
 
 LOOK = 100_000
@@ -37,6 +47,27 @@ class Effect(Struct, frozen=True):
     lost_writes: int
     stale_reads: int
     recovery: dict[str, int]
+    failed: int = 0
+    """Those of the `unserved` requests that have ended."""
+
+    @classmethod
+    def of_cost(cls, cost: Cost, history: RequestHistory) -> Effect:
+        """The figures of a tile. It knows no latency, unread records or recovery."""
+        figures = cost.figures
+        return cls(
+            since=cost.since,
+            history=history,
+            served=figures.served,
+            unserved=figures.failed + figures.waiting,
+            failed=figures.failed,
+            slow=figures.slow,
+            latency=0,
+            outage=figures.outage,
+            unread=(),
+            lost_writes=figures.lost_writes or 0,
+            stale_reads=figures.stale_reads or 0,
+            recovery={},
+        )
 
     @property
     def length(self) -> int:
@@ -44,63 +75,142 @@ class Effect(Struct, frozen=True):
         return self.history.until - self.since
 
 
-class Aftermath:
-    """A recording that goes on after its fault, for as long as the caller wants to see more."""
+class EffectMeter:
+    """Measures one service. `meter`, `past` and `watcher` have seen the session so far, but no longer observe it."""
 
-    def __init__(self, recording: Recording, fault_at: int | None, services: Sequence[str]) -> None:
-        """Without a fault, it is watched from the recording's end on, or from when its clients are first served."""
-        self._services = services
-        with Run.guarded(recording) as self._run:
-            self._run.play_to(recording.until if fault_at is None else max(0, fault_at - 1))
-            while fault_at is None and not self._has_started() and self._now < LONGEST_START:
-                self._run.play_to(self._now + LOOK)
-            self._before = self._run.figures(*services)
-        self.since = self._now if fault_at is None else fault_at
+    def __init__(
+        self, session: Session, service: str, meter: ServiceMeter, past: HistoryRecorder, watcher: Watcher
+    ) -> None:
+        self.meter = meter
+        self._past = past
+        self._recovery = RecoveryWork(session, service)
+        self._harm: Harm = getattr(watcher, "harm", None) or Harm()
+        if hasattr(watcher, "harm"):  # Any other watcher only checks invariants.
+            session.world.add_observer(Watch(getattr(watcher, "observe_harm", watcher.observe), service))
+        session.world.add_observer(Watch(self._observe, service, frozenset(session.spec.clients)))
+        self.begin(session.world.now)
+
+    @classmethod
+    def from_start(cls, session: Session, service: str) -> EffectMeter:
+        """For a session at time 0."""
+        timeline = session.timelines[service]
+        meter = ServiceMeter(timeline, session.spec.work(service))
+        watcher = session.system(service).checking.watcher_in(session.world, timeline.spec, session.spec.clients)
+        return cls(session, service, meter, HistoryRecorder(meter), watcher)
+
+    def begin(self, since: int) -> None:
+        """Leave what has happened so far out of the counts."""
+        self._mark = self.meter.mark(since)
+        self._latencies: list[int] = []
+        self._lost_before = self._harm.lost
+        self._stale_before = self._stale_reads
+        self._recovery_before = self._recovery.counts()
+
+    @property
+    def _stale_reads(self) -> int:
+        return self._harm.stale if self._harm.counts_reads else self.meter.stale_reads
+
+    def _observe(self, seen: Observation) -> None:
+        for request in self.meter.observe(seen):
+            self._past.add(request)
+            if request.is_served and self.meter.counts(request):
+                self._latencies.append(request.took)
+
+    def effect(self, now: int) -> Effect:
+        """What the clients have got since `begin`."""
+        meter = self.meter
+        since = self._mark.at
+        history = self._past.history(now)
+        unread = meter.backlog.waits(now) if meter.backlog else ()
+        return replace(
+            Effect.of_cost(meter.cost(self._mark, now), history),
+            latency=median_low(self._latencies or [0]),
+            outage=self._longest_outage(since, history),
+            unread=[wait for wait in unread if wait.until > since],
+            lost_writes=max(0, self._harm.lost - self._lost_before),  # Earlier losses may have come back.
+            stale_reads=self._stale_reads - self._stale_before,
+            recovery={kind: count - self._recovery_before[kind] for kind, count in self._recovery.counts().items()},
+        )
+
+    def _longest_outage(self, since: int, history: RequestHistory) -> Outage | None:
+        """Of the outages that reach beyond the fault. A slow start before the fault is not counted against it."""
+        first_served = history.served[0][0] if history.served else history.until
+        found = []
+        for outage in self.meter.outages.all(history.until):
+            if outage.until > since:
+                is_start = outage.since < min(first_served, since)
+                found.append(replace(outage, since=since) if is_start else outage)
+        return max(found, key=lambda outage: outage.length, default=None)
+
+
+class Aftermath:
+    """A run that goes on after its fault, for as long as the caller wants to see more. `play_to` moves its session."""
+
+    def __init__(self, session: Session, play_to: Callable[[int], None], meters: dict[str, EffectMeter]) -> None:
+        self._session = session
+        self._move = play_to
+        self._meters = meters
+        self._start = self._now
+        self.since = self._now
+        """The instant of the fault."""
+
+    @classmethod
+    def from_start(cls, session: Session, play_to: Callable[[int], None], services: Sequence[str]) -> Aftermath:
+        """For a session at time 0."""
+        return cls(session, play_to, {name: EffectMeter.from_start(session, name) for name in services})
+
+    @classmethod
+    def of_branch(cls, branch: Branch, seed: int | str, before: int, services: Sequence[str]) -> Aftermath:
+        """For a branch that the screen has shown. It goes on from the last keyframe `before` this instant."""
+        recording = branch.recording(seed)
+        keyframe = branch.keyframes.before(before - 1, branch.interventions)
+        if keyframe is None:
+            session = Session(recording.spec, seed)
+            return cls.from_start(session, partial(play_again, session, recording), services)
+        session, (_, watchers, monitor) = keyframe.restore()
+        meters = {
+            name: EffectMeter(session, name, watched.meter, watched.past, watcher)
+            for (name, watched), watcher in zip(monitor.services.items(), watchers, strict=True)
+            if name in services
+        }
+        return cls(session, partial(play_again, session, recording), meters)
 
     @property
     def _now(self) -> int:
-        return self._run.session.world.now
+        return self._session.world.now
 
-    def _has_started(self) -> bool:
-        busy = [name for name in self._services if self._run.session.spec.work(name)]
-        return all(self._run.measurements[name].meter.rate(self._now) for name in busy)
+    def progress(self, end: int) -> tuple[int, int]:
+        """How much time it has played, and how much it plays in all if it goes to this instant."""
+        return self._now - self._start, end - self._start
+
+    def pass_fault(self, at: int) -> None:
+        """Play through the instant of the fault, and count from there."""
+        if at:
+            self._play_to(at - 1)
+        self._begin(at)
+        self._play_to(at)
+
+    def pass_start(self, at: int) -> None:
+        """For a run without a fault: count from this instant on, or from when its clients are first served."""
+        self._play_to(at)
+        while not self._has_started() and self._now < LONGEST_START:
+            self._play_to(self._now + LOOK)
+        self._begin(self._now)
 
     def after(self, time: int) -> dict[str, Effect]:
         """Play on until so long after the fault. Returns the effect on each service."""
-        with self._run.guard():
-            self._run.play_to(self.since + time)
-            figures = self._run.figures(*self._services)
-        return {name: self._effect(name, figures[name]) for name in self._services}
+        self._play_to(self.since + time)
+        return {name: meter.effect(self._now) for name, meter in self._meters.items()}
 
-    def _effect(self, service: str, figures: ServiceFigures) -> Effect:
-        measurement = self._run.measurements[service]
-        experience = measurement.experience(self._now)
-        before = self._before[service]
-        recorder = HistoryRecorder(measurement.meter)
-        for request in sorted(experience.requests, key=lambda request: request.ended):
-            recorder.add(request)
-        requests = [request for request in experience.requests if request.ended > self.since]
-        served = [request for request in requests if request.is_served]
-        return Effect(
-            since=self.since,
-            history=recorder.history(self._now),
-            served=len(served),
-            unserved=len(requests) - len(served),
-            slow=sum(request.is_troubled(experience.patience) for request in served),
-            latency=median_low([request.took for request in served] or [0]),
-            outage=self._longest_outage(experience),
-            unread=[wait for wait in experience.unread if wait.until > self.since],
-            lost_writes=(figures.lost_writes or 0) - (before.lost_writes or 0),
-            stale_reads=(figures.stale_reads or 0) - (before.stale_reads or 0),
-            recovery={kind: count - before.recovery.get(kind, 0) for kind, count in figures.recovery.items()},
-        )
+    def _begin(self, since: int) -> None:
+        self.since = since
+        for meter in self._meters.values():
+            meter.begin(since)
 
-    def _longest_outage(self, experience: Experience) -> Outage | None:
-        """Of the outages that reach beyond the fault. A slow start before the fault is not counted against it."""
-        first_served = min((request.ended for request in experience.requests if request.is_served), default=self._now)
-        found = []
-        for outage in experience.outages:
-            if outage.until > self.since:
-                is_start = outage.since < min(first_served, self.since)
-                found.append(replace(outage, since=self.since) if is_start else outage)
-        return max(found, key=lambda outage: outage.length, default=None)
+    def _has_started(self) -> bool:
+        return all(each.meter.rate(self._now) for name, each in self._meters.items() if self._session.spec.work(name))
+
+    def _play_to(self, at: int) -> None:
+        with crash_handler(self._session.spec, self._session.seed) as handler:
+            handler.recording = self._session.recording
+            self._move(at)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from itertools import chain, islice, zip_longest
+from itertools import chain, zip_longest
 
 from msgspec.structs import replace
 
@@ -13,8 +13,9 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.what_if import edited
 from playground.session.spec import Spec
 from playground.session.variation import USE, asked_by, in_words, key_of, varied
+from tui.live.last_fault import last_fault
 from tui.live.live import LiveRun
-from tui.systems.questions import LastFault, Question, Situation
+from tui.systems.questions import LastFault, Question, SeenEpisode, Situation
 
 OFFERED = 3
 """How many questions are offered."""
@@ -55,13 +56,24 @@ def spec_of(what: Spec | Scenario) -> Spec:
 
 
 def suggestions(run: LiveRun, present: WhatIf, fault: LastFault, services: Sequence[str]) -> list[Question]:
-    """The best question of each of the services, then their second best, and so on."""
-    in_turn = chain.from_iterable(zip_longest(*(_questions(run, present, fault, name) for name in services)))
-    return list(islice(filter(None, in_turn), OFFERED))
+    """The best question of each of the services, then their second best, and so on. No two lead to the same cluster."""
+    in_turn = chain.from_iterable(zip_longest(*(_questions(run, fault, name) for name in services)))
+    offered: list[Question] = []
+    clusters = [run.session.spec]
+    for question in sorted(filter(None, in_turn), key=lambda each: not each.is_about_stale_reads):
+        try:
+            cluster = spec_of(present.with_further(question.settings).applied())
+        except BadInput:
+            continue
+        if cluster not in clusters and all(question.words != each.words for each in offered):
+            clusters.append(cluster)
+            offered.append(question)
+    return offered[:OFFERED]
 
 
-def _questions(run: LiveRun, present: WhatIf, fault: LastFault, service: str) -> Iterator[Question]:
-    """The questions of a service that are possible in this cluster, and change something."""
+def _questions(run: LiveRun, fault: LastFault, service: str) -> Iterator[Question]:
+    """The questions of a service, the best first."""
+    episode = _seen_episode(run, service)
     spec = run.session.spec
     timeline = run.session.timelines[service]
     situation = Situation(
@@ -70,14 +82,22 @@ def _questions(run: LiveRun, present: WhatIf, fault: LastFault, service: str) ->
         title=run.monitor.title(service),
         servers=spec.members(service),
         leader=next((term.node for term in reversed(timeline.leaderships) if term.since < fault.at), ""),
+        has_stale_reads=bool(episode.cost.figures.stale_reads),
     )
     for question in run.log.displays[service].questions(situation):
-        try:
-            other = spec_of(present.with_further(question.settings).applied())
-        except BadInput:
-            continue
-        if other != spec:
-            yield replace(question, service=service)
+        yield replace(question, service=service, episode=episode if question.is_about_stale_reads else None)
+
+
+def _seen_episode(run: LiveRun, service: str) -> SeenEpisode:
+    watched = run.monitor.services[service]
+    cost = watched.account.cost(run.now)
+    commands = run.session.interventions
+    # An episode can begin with an action that is no fault, such as a change of the load.
+    instants = (each.at for each in commands if each.at >= cost.since)
+    faults = (last_fault([each for each in commands if each.at <= at], run.session.spec) for at in instants)
+    first = next((fault for fault in faults if fault.at >= cost.since), LastFault())
+    history = replace(watched.past.history(run.now), until=run.monitor.episode.until or run.now)
+    return SeenEpisode(first, cost, history)
 
 
 def concerned(one: Spec, other: Spec, shown: Sequence[str]) -> list[str]:

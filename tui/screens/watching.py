@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from playground.debug.travel.branches import Branch
+from playground.io.job import measure_progress
+from playground.session.session import play_again
 from playground.status.words import lasting
 from tui.control.controls import Controls
 from tui.dashboard.what_if import draw_sentence, run_names
 from tui.drawing.canvas import Canvas
-from tui.live.answering import Answer
+from tui.filming.replay import Replay
+from tui.live.answering import SOON, Answer
 from tui.screens.comparison import BothRuns, Glimpse, Side, glimpses
 
 ROOMY = 28
@@ -17,16 +20,28 @@ ROOMY = 28
 def sides_of(answer: Answer, seed: int | str) -> tuple[Side, Side]:
     """Both runs for as long as they were watched, with their faults at the same instant."""
     start = answer.effects[0].since
+    branches = (answer.branch, answer.repetition.finish())
     one, other = (
         Side(name, branch.recording(seed).up_to(effect.history.until), branch.keyframes, branch, effect.since - start)
-        for name, branch, effect in zip(run_names(answer.question), answer.branches, answer.effects, strict=True)
+        for name, branch, effect in zip(run_names(answer.question), branches, answer.effects, strict=True)
     )
     return one, other
 
 
 def first_glimpses(answer: Answer, seed: int | str) -> list[Glimpse]:
     """The service that the answer is about, at the moment that shows the difference best."""
-    return glimpses(sides_of(answer, seed), answer.effects[0].since + answer.telling_moment, answer.service)
+    repetition = answer.repetition
+    run = Replay(repetition.session.spec, seed)
+    before = max(0, answer.effects[1].since - SOON)
+    began = repetition.session.world.now
+    whole = max(0, repetition.end - began) + before + SOON
+    measure_progress(lambda: (repetition.session.world.now - began + run.now) / whole)
+    one, other = sides_of(answer, seed)
+    # Without a keyframe, each arrow key would play the new run from time 0.
+    run.branches.current.keyframes = other.keyframes
+    play_again(run.session, other.recording, before)
+    run.keep()
+    return glimpses((one, other), answer.effects[0].since + answer.telling_moment, answer.service)
 
 
 class Watching(BothRuns):

@@ -6,6 +6,8 @@ from enum import Enum, auto
 
 from msgspec import Struct
 
+from playground.figures.cost import Cost
+from playground.figures.history import RequestHistory
 from playground.session.spec import ServiceSpec
 
 
@@ -47,6 +49,8 @@ class Situation(Struct, frozen=True):
     """The servers that the service began with."""
     leader: str
     """Who led until the fault; empty if nobody did."""
+    has_stale_reads: bool = False
+    """Whether it has given any in the latest episode."""
 
     @property
     def hit_the_leader(self) -> bool:
@@ -61,6 +65,14 @@ class Count(Struct, frozen=True):
     verb: str = "are needed"
 
 
+class SeenEpisode(Struct, frozen=True):
+    """What a service's tile shows of the latest episode. That began with `fault`, and lasts to the end of `history`."""
+
+    fault: LastFault
+    cost: Cost
+    history: RequestHistory
+
+
 class Question(Struct, frozen=True):
     """`words` go on from "What if", and `settings` are as `--set` takes them."""
 
@@ -72,3 +84,7 @@ class Question(Struct, frozen=True):
     """The one that the answer is about; empty for the one that differs most."""
     count: Count | None = None
     """What it is about, if that is not what the clients get."""
+    is_about_stale_reads: bool = False
+    """Its answer must cover the `episode` in which the user has seen them."""
+    episode: SeenEpisode | None = None
+    """Without one, the answer lasts from the last fault until the runs have differed and recovered."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -127,27 +128,28 @@ class Branches:
         Steps and selectors choose their nodes anew, and what hit the leader of `service` hits its new leader, unless
         `as_decided`. What has become impossible is left out. `spec` is the new cluster, if the caller has made it.
         """
-        old, spec = self.current, spec or varied(self.current.spec, settings, "setting")
+        new = self.repetition(session, settings, as_decided, service, spec).finish()
+        self.all.append(new)
+        return new
+
+    def repetition(
+        self, session: Session, settings: Sequence[str], as_decided: bool, service: str = "", spec: Spec | None = None
+    ) -> Repetition:
+        """Begin the branch of `with_settings`, for a caller that watches it. It is not yet among the branches."""
+        old = self.current
+        spec = spec or varied(old.spec, settings, "setting")
         if _outline(spec) != _outline(old.spec):
             way_out = hint("; `playground diff` can change those", "")
             raise BadInput(f"all branches have the same clients and services{way_out}")
         new = self._child(spec, Intervention(0, " ".join(settings)))
-        again, scenario = Session(spec, session.seed, given=session.given), None if as_decided else self.scenario
+        again = Session(spec, session.seed, given=session.given)
         again.kept = session.kept
+        scenario = None if as_decided else self.scenario
         if scenario is not None:
             new.script = Script(again, scenario.lines, scenario.where, scenario.fault_schedule(session.seed))
         else:
             new.steps_until = -1
-        delay = 0
-        if as_decided:
-            _repeat_as_decided(old, new, again)
-        else:
-            delay = _repeat(old, new, again, SameFaults(session, again, service))
-        _play_steps(new, again, old.end + delay)
-        new.extend_to(again)
-        new.script = new.script if new.steps_until is None else None
-        self.all.append(new)
-        return new
+        return Repetition(old, new, again, None if as_decided else SameFaults(session, again, service))
 
     def rename(self, name: str) -> None:
         """Name the current branch. Raises BadInput if the name is taken."""
@@ -178,33 +180,74 @@ def _outline(spec: Spec) -> object:
     return spec.clients, [(each.name, each.kind) for each in spec.services]
 
 
-def _repeat_as_decided(old: Branch, new: Branch, again: Session) -> None:
-    for given in old.interventions:
-        again.run_until(given.at)
-        with suppress(BadInput):
-            again.do(given.text)
-            new.typed[len(again.interventions) - 1] = given.text
+class Repetition:
+    """Plays the branch `old` again as the branch `new`, in a `session` with other settings, as far as it is asked to.
 
+    Without `faults`, each command is given as it was recorded.
+    """
 
-def _repeat(old: Branch, new: Branch, again: Session, faults: SameFaults) -> int:
-    """Give the commands of a person again. Returns by how much waiting for a leader has put them off (us)."""
-    delay = 0
-    for place, given in enumerate(old.interventions):
-        if new.script is not None and place not in old.typed:
-            continue
-        _play_steps(new, again, given.at + delay)
-        while faults.awaits_leader(given) and delay < LONGEST_WAIT:
-            delay += LOOK
-            _play_steps(new, again, given.at + delay)
-        first = len(again.interventions)
-        if faults.do(given, old.typed.get(place, given.text), old.interventions[place + 1 : place + 2]):
-            new.typed |= {at: done.typed or done.text for at, done in enumerate(again.interventions[first:], first)}
-    new.remarks = tuple(faults.remarks)
-    return delay
+    def __init__(self, old: Branch, new: Branch, session: Session, faults: SameFaults | None) -> None:
+        self.session = session
+        self.delay = 0
+        """By how much waiting for a leader has put the commands off so far (us)."""
+        self._old = old
+        self._new = new
+        self._faults = faults
+        self._old_end = old.end
+        # A script gives its own commands again, so only those of a person are left.
+        self._left = deque(place for place in range(len(old.interventions)) if new.script is None or place in old.typed)
 
+    @property
+    def end(self) -> int:
+        """The instant that corresponds to the end of the old branch, unless a further command has to wait."""
+        return self._old_end + self.delay
 
-def _play_steps(branch: Branch, session: Session, until: int) -> None:
-    last = until if branch.steps_until is None else min(until, branch.steps_until)
-    if branch.script is not None:
-        branch.script.play_to(last, session.run_until)
-    session.run_until(until)
+    @property
+    def remarks(self) -> tuple[str, ...]:
+        """The commands so far that were not given to the letter."""
+        return tuple(self._faults.remarks) if self._faults else ()
+
+    def play_to(self, until: int) -> None:
+        """Play up to and including this instant. After the `end`, time passes without any command."""
+        while self._left:
+            given = self._old.interventions[self._left[0]]
+            if given.at + self.delay > until:
+                break
+            self._play_steps(given.at + self.delay)
+            if self._faults and self._faults.awaits_leader(given) and self.delay < LONGEST_WAIT:
+                self.delay += LOOK
+            else:
+                self._give(self._left.popleft())
+        self._play_steps(until)
+
+    def finish(self) -> Branch:
+        """Play what is left, and return the new branch."""
+        while self._left or self.session.world.now < self.end:
+            self.play_to(self.end)
+        self._play_steps(self.end)
+        new = self._new
+        new.extend_to(self.session)
+        new.end = self.end
+        new.remarks = self.remarks
+        if new.steps_until is not None:
+            new.script = None
+        return new
+
+    def _give(self, place: int) -> None:
+        old = self._old
+        given = old.interventions[place]
+        first = len(self.session.interventions)
+        if self._faults is None:
+            with suppress(BadInput):
+                self.session.do(given.text)
+                self._new.typed[first] = given.text
+        elif self._faults.do(given, old.typed.get(place, given.text), old.interventions[place + 1 : place + 2]):
+            for number, done in enumerate(self.session.interventions[first:], first):
+                self._new.typed[number] = done.typed or done.text
+
+    def _play_steps(self, until: int) -> None:
+        new = self._new
+        if new.script is not None:
+            last = self.end if new.steps_until is None else new.steps_until
+            new.script.play_to(min(until, last), self.session.run_until)
+        self.session.run_until(until)

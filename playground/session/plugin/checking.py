@@ -42,6 +42,7 @@ class Watcher(Protocol):
     """Watches a world and reports violations of invariants at once, for the screen.
 
     One that can tell when acknowledged writes are lost also has an attribute `harm`, a `playground.checks.harm.Harm`.
+    It may have a cheaper `observe_harm`, which a caller that wants only that uses in place of `observe`.
     """
 
     @property

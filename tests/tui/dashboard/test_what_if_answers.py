@@ -1,8 +1,11 @@
 """ "What if": the last fault, which of them suit it, and their answers."""
 
+import random
 import re
+from contextlib import closing
 
 import pytest
+from helpers.play import random_play
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, without_frames
 from helpers.tiers import cases
 from msgspec.structs import replace
@@ -10,17 +13,24 @@ from msgspec.structs import replace
 from algorithms.units import MS, SECOND
 from playground.figures.history import RequestHistory
 from playground.figures.record import Outage
+from playground.io.job import Job
+from playground.runs.narration.story.outcome import Account
+from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import showcase, working
 from playground.session.recording import Intervention
+from playground.session.session import play_again
 from playground.session.spec import Spec
 from playground.session.variation import varied
 from playground.status.backlog import Unread
+from tui.dialogs.progress import Progress
 from tui.dialogs.waiting import Waiting
 from tui.filming.replay import Replay
 from tui.live.answering import answer_to
 from tui.live.contrast import differences, sentence
 from tui.live.effects import Effect
 from tui.live.last_fault import last_fault
+from tui.live.pace import AUTOMATIC
+from tui.live.runs import staged
 from tui.live.what_if import WhatIf, concerned, suggestions
 from tui.systems.questions import FaultKind, Question
 
@@ -128,6 +138,103 @@ def test_each_question_that_is_offered_has_an_answer_that_differs(story):
         found = asked(run, question)
         assert found.differences, f"What if {question.words}? {found.sentence}"
     assert run.branches.names == ["main"]
+
+
+def test_two_services_that_ask_for_the_same_cluster_get_one_question():
+    spec = varied(Spec(), ['services=["a", "b"]', "a.kind=raft", "b.kind=raft"])
+    run = Replay(spec, 1)
+    run.session.do("kill n1 n2 n3")
+    assert [each.settings for each in offered(run)] == [("nodes=7",)]
+
+
+def test_the_ring_offers_only_one_kind_of_strict_quorum():
+    questions = offered(after("ring", "kill n1 n2", at=100 * MS))
+    assert sum("ring.sloppy_quorum=false" in each.settings for each in questions) == 1
+
+
+@pytest.mark.parametrize("then", cases(slow=["heal", "kill n5"], long=["load 2", "add node n6"]))
+def test_after_stale_reads_a_strict_quorum_comes_first_and_trades_those_of_the_tile_for_failed_requests(then):
+    run = after("ring", "partition n1 n2 app2 | n3 n4 n5 app1")
+    run.session.run_until(6 * SECOND)
+    run.session.do(then)
+    run.session.run_until(7 * SECOND)
+    run.note_branch()
+    found = asked(run, offered(run)[0])
+    old, new = found.effects
+    assert found.question.settings == ("ring.sloppy_quorum=false",)
+    assert old.stale_reads == run.monitor.services["ring"].harm.stale > new.stale_reads == 0
+    assert found.sentence.startswith(f"No read is stale instead of {old.stale_reads}, but {new.failed} requests fail")
+
+
+def counted_on_screen(recording, service, effect):
+    """What a screen that shows the whole run from time 0 counts during the effect's time."""
+    run = Replay(recording.spec, recording.seed)
+    watched = run.monitor.services[service]
+    play_again(run.session, recording, effect.since - 1)
+    account = Account(watched.meter, watched.harm, effect.since)
+    play_again(run.session, recording, effect.history.until)
+    return account.cost(run.now).figures
+
+
+def assert_true_of_both_runs(found, seed):
+    for branch, effect in zip((found.branch, found.repetition.finish()), found.effects, strict=True):
+        seen = counted_on_screen(branch.recording(seed), found.service, effect)
+        assert (effect.served, effect.failed, effect.slow) == (seen.served, seen.failed, seen.slow)
+        assert (effect.lost_writes, effect.stale_reads) == (seen.lost_writes, seen.stale_reads or 0)
+        assert effect.unserved == seen.requests - seen.served
+        assert bool(effect.outage) == bool(seen.outage)
+
+
+@pytest.mark.parametrize("seed", cases(slow=[5], long=range(6, 16)))
+def test_the_figures_are_those_of_the_present_run_and_of_the_one_that_the_user_can_go_on_in(seed):
+    recording = random_play(showcase(), seed, moves=2 + seed % 5)
+    run = Replay(recording.spec, seed)
+    for at in (*range(SECOND, recording.until, 2 * SECOND), recording.until):
+        play_again(run.session, recording, at)
+        run.keep()
+    run.note_branch()
+    found = asked(run, random.Random(seed).choice(offered(run)))
+    assert_true_of_both_runs(found, seed)
+    unwatched = run.branches.with_settings(run.session, found.question.settings, False, found.service)
+    assert found.repetition.finish().recording(seed) == unwatched.recording(seed)
+
+
+@pytest.mark.slow
+def test_a_fault_of_a_scenario_is_measured_from_when_its_step_comes_in_each_run():
+    with closing(staged(load("raft-leader-crash"), 1, AUTOMATIC)) as run:
+        run.run_to(2 * SECOND)
+        run.note_branch()
+        found = asked(run, offered(run)[0])
+    new = found.repetition.finish()
+    assert found.effects[1].since == last_fault(new.interventions, new.spec).at != found.effects[0].since
+    assert_true_of_both_runs(found, 1)
+
+
+@pytest.mark.slow
+def test_the_present_run_is_not_played_from_its_start_and_the_progress_rises_to_its_end(monkeypatch):
+    run = after("raft", at=8 * SECOND)
+    run.keep()
+    run.session.run_until(9 * SECOND)
+    run.note_branch()
+    seen = []
+
+    class InTurn:
+        """Stands in for a job's thread, and looks at the job at each checkpoint."""
+
+        def start(self, work):
+            self.work = work
+
+        def give_way(self, seconds):
+            seen.append((job.reached, job.share()))
+
+    runner = InTurn()
+    monkeypatch.setattr(Job, "make_runner", lambda _: runner)
+    job = Job(lambda: asked(run, offered(run)[0]))
+    runner.work()
+    instants, shares = zip(*seen, strict=True)
+    assert instants.count(SECOND) == 1
+    assert list(shares) == sorted(shares)
+    assert Progress("playing", job).update().startswith("Playing: 100%")
 
 
 def test_raft_offers_no_other_election_timeout_after_the_death_of_a_follower():

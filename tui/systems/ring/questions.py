@@ -14,26 +14,38 @@ def questions(situation: Situation) -> Iterator[Question]:
     """The best first. A sloppy quorum hides most faults from clients, so most questions take some of it away."""
     settings = _settings(situation)
     lost = len(situation.fault.servers)
-    match situation.fault.kind:
-        case FaultKind.KILL | FaultKind.KILLS | FaultKind.PARTITION:
-            yield _all_replicas(situation)
-            if settings.sloppy_quorum and lost > settings.n - settings.w:
-                yield _without_stand_ins(situation)
-            if settings.remove_dead_after and lost == 1:
-                yield _modulo(situation)
-        case FaultKind.LINK:
-            yield _all_replicas(situation)
-        case FaultKind.NODE:
-            yield _modulo(situation)
-            yield _one_copy(situation)
-            yield _more_copies(situation)
+    kind = situation.fault.kind
+    has_lost_nodes = kind in (FaultKind.KILL, FaultKind.KILLS, FaultKind.PARTITION)
+    needs_stand_ins = has_lost_nodes and lost > settings.n - settings.w
+    is_strict = not settings.sloppy_quorum and settings.r + settings.w > settings.n
+    # Waiting for all replicas is a strict quorum too, so only one of the two is offered.
+    if (situation.has_stale_reads and not is_strict) or (needs_stand_ins and settings.sloppy_quorum):
+        yield _strict_quorum(situation)
+    elif has_lost_nodes or kind is FaultKind.LINK:
+        yield _all_replicas(situation)
+    if has_lost_nodes and settings.remove_dead_after and lost == 1:
+        yield _modulo(situation)
+    if kind is FaultKind.NODE:
+        yield _modulo(situation)
+        yield _one_copy(situation)
+        yield _more_copies(situation)
 
 
-def _without_stand_ins(situation: Situation) -> Question:
+def _strict_quorum(situation: Situation) -> Question:
+    """Every read meets every acknowledged write if only a key's own replicas count, and R + W > N."""
+    name = situation.service.name
+    settings = _settings(situation)
+    changes = [f"{name}.sloppy_quorum=false"]
+    meaning = "no node stands in for another"
+    if settings.r + settings.w <= settings.n:
+        readers = settings.n - settings.w + 1
+        changes.append(f"{name}.r={readers}")
+        meaning = f"a read needs {readers} of a key's own replicas"
     return Question(
-        words=f"no other node of {situation.title} could stand in for a key's replicas",
-        settings=(f"{situation.service.name}.sloppy_quorum=false",),
-        values=("sloppy quorum", "strict quorum"),
+        words=f"{situation.title} had a strict quorum: {meaning}",
+        settings=tuple(changes),
+        values=("sloppy" if settings.sloppy_quorum else f"r={settings.r}", "strict"),
+        is_about_stale_reads=situation.has_stale_reads,
     )
 
 

@@ -51,11 +51,7 @@ class BrokerWatcher:
         self._groups.observe(observation)
         self._joiners.observe(observation)
         self._real.observe(observation)
-        if type(observation) is Turn:
-            self._lost.observe(observation)
-        if self._lost.has_news or self._world.now >= self._searched_at + LOOK_FOR_LOSSES:
-            self._searched_at = self._world.now
-            self._lost.look()
+        self.observe_harm(observation)
         if self._world.now >= self._looked_at + LOOK:
             self._looked_at = self._world.now
             self._replication.look()
@@ -63,3 +59,11 @@ class BrokerWatcher:
             self._groups.look()
             self._joiners.look()
             self._readers.look()
+
+    def observe_harm(self, observation: Observation) -> None:
+        """Count lost records, without checking any rule."""
+        if type(observation) is Turn:
+            self._lost.observe(observation)
+        if self._lost.has_news or self._world.now >= self._searched_at + LOOK_FOR_LOSSES:
+            self._searched_at = self._world.now
+            self._lost.look()
