@@ -12,6 +12,9 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 
+ROOM_FOR_BOTH = 90
+"""In fewer columns, a failed check leaves no room for the time that the figures count."""
+
 
 def draw_header(canvas: Canvas, picture: Picture) -> None:
     """The health of the services is left to their tiles and tabs."""
@@ -24,7 +27,10 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     conclusion = picture.conclusion
     if conclusion is not None and not (run.is_at_the_end or conclusion.harm):
         conclusion = None  # The run has gone on, and may yet do harm.
+    spans = _spans(picture)
     if verdict.violation and conclusion is None:
+        if spans and left.width >= ROOM_FOR_BOTH:
+            left = left.part(0, 0, left.right(0, spans[-1]) - 1, 1)
         left.put(
             x,
             0,
@@ -45,7 +51,6 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     elif harm := _harm(picture):
         sign, color, words, checks = SIGNS["bad"], colors.vermilion, harm, ""
     words, checks = ("", "") if "status" in picture.view.hidden else (words, checks)
-    spans = _spans(picture)
     title = picture.view.title or "cluster playground"
     reserved = len(spans[-2]) if spans and not picture.view.title else 0
     for name in (title, "what if" if title.startswith("what if ") else "playground"):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import lru_cache, partial
 from heapq import merge
 from itertools import islice, takewhile
@@ -38,6 +38,10 @@ def action_at(run: LiveRun, at: int) -> Line | None:
     """The line for the action of this instant, or for the first of several; None if the story has dropped it."""
     recent = takewhile(lambda line: line.at >= at, lines_of(run, ()))
     lines = [line for line in recent if line.at == at]
+    if len(lines) > 1:  # Keys that were pressed while time stood have a line each, and may fit into one.
+        commands = [each for each in run.session.interventions[-RECENT:] if each.at == at and not each.is_request]
+        if len(commands) == len(lines):
+            lines = _fault_lines(run, commands)[:1] or lines
     return max(reversed(lines), key=is_action, default=None)
 
 
@@ -99,5 +103,11 @@ def _sentences(run: LiveRun, done: Intervention) -> list[str]:
     """What the story says of a command. The user may act in the very instant at which a scenario has stopped."""
     if done.is_request or is_socket_line(done.text):
         return [_line(run, done).text]
+    return [each.text for each in _fault_lines(run, [done])]
+
+
+def _fault_lines(run: LiveRun, commands: Sequence[Intervention]) -> list[Line]:
+    """The lines for commands of one instant that are no requests."""
     servers = [name for name in run.session.world.names if name not in run.session.spec.clients]
-    return [each.text for each in action_lines(done.at, faults_of(parse(done.text)), servers)]
+    faults = [fault for command in commands for fault in faults_of(parse(command.text))]
+    return action_lines(commands[0].at, faults, servers)

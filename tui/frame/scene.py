@@ -85,7 +85,7 @@ class Scene:
     sentence: str = ""
     """What the tile says of the service."""
     before: object = None
-    """What the service's narrator has noted at the latest action, in a form of its own; None if there was none."""
+    """What the service's narrator noted when the episode began, in a form of its own; None before any action."""
     is_calm: bool = False
     """Whether the picture shows only what its outcome needs, without legends, a key's walk and internal terms."""
 

@@ -25,6 +25,7 @@ from tui.live.runs import fresh
 
 LARGE, SMALL = (66, 30), (26, 16)
 ROUNDING = 50 * MS
+SETTLING = 3_000 * MS
 
 
 class Audit:
@@ -36,12 +37,18 @@ class Audit:
         self._checked = CheckedSession(recording.spec, recording.seed, observers=(self._note_stop,))
         self._reports = {}
         """By instant: the report's figures before its commands."""
+        self._lost = {}
+        """By service and episode: the lost writes that the tile has shown last."""
         with closing(Watched(run=fresh(recording.spec, recording.seed, AUTOMATIC, paused=True))) as self._board:
             for command in recording.interventions:
                 self._check_at(command.at)
                 self._board.do(command.text)
                 self._checked.replay([command], command.at)
             self._check_at(recording.until)
+            self._board.do("calm")
+            self._checked.session.do("calm")
+            self._check_at(recording.until + SETTLING)
+            self._check_losses()
 
     def _note_stop(self, seen):
         if type(seen) is Injected and isinstance(seen.fault, Kill | Pause | PowerLoss | Restart):
@@ -126,9 +133,14 @@ class Audit:
         counts = {label: int(shown[label].split()[0].replace("-", "0")) for label in ("stale", "lost")}
         evident = sum(each.ended_at > since for each in stale_reads(self._checked.histories[service]))
         stale = (after.stale_reads or 0) - (before.stale_reads or 0)
-        lost = (after.lost_writes or 0) - (before.lost_writes or 0)
         self._claim("stale", evident <= counts["stale"] == stale, service, shown, evident, stale)
-        self._claim("lost", counts["lost"] == max(0, lost), service, shown, lost)
+        self._lost[service, since] = counts["lost"]
+
+    def _check_losses(self):
+        """The checkers can tell a lost write from one that is on its way only after the faults have ended."""
+        for service, figures in self._reports[self._board.run.now].items():
+            shown = sum(count for (name, _), count in self._lost.items() if name == service)
+            self._claim("lost", shown == (figures.lost_writes or 0), service, shown, figures.lost_writes)
 
 
 @pytest.mark.parametrize(("seed", "moves"), cases(slow=[(1, 5), (2, 5)], long=[(seed, 8) for seed in range(3, 15)]))

@@ -68,6 +68,11 @@ def test_the_figures_count_from_the_first_fault_to_the_recovery_and_stay_until_t
     assert (figures(board)["down"], figures(board)["failed"]) == ("0 s", "0 of 0")
 
 
+def test_keys_that_are_pressed_while_time_stands_are_one_action(board):
+    board.do("kill n3", "kill n1", "kill n2", then=10 * MS)
+    assert "since you killed n3, n1 and n2 at " in board.text("header", (120, 1))
+
+
 def test_a_fault_at_the_very_start_is_counted_beyond_its_repair():
     with closing(Watched(run=fresh(spec_of("raft", ()), 1, AUTOMATIC, paused=True))) as board:
         board.do("kill n1 n2 n3", then=1_500 * MS)

@@ -1,6 +1,6 @@
 """The brokers on the screen.
 
-`partitions` and `readers` read the machines, and `hand_overs` compares them with the latest action. A calm `tile` has
+`partitions` and `readers` read the machines, and `hand_overs` finds what the faults have changed. A calm `tile` has
 the `lanes`. Any other shares its room among the `table` of partitions with its wires to the consumers, and the
 `replica_logs` of one partition.
 

@@ -21,7 +21,7 @@ DISPLAY = Display(
     name="broker",
     help="Producers write to a topic, which is split into logs, its partitions. Each has a leader, followers that copy "
     "it, and a consumer that reads it. A safe write (acks=all) waits for all copies that are in sync. A name before a "
-    "pointer is the leader or reader that the partition had before your last action. "
+    "pointer is the leader or reader that the partition had before your faults. "
     "Up and down, or a click, show a partition's copies. Consumers read them up to the high watermark.",
     picture=draw_tile,
     messages=MESSAGES,

@@ -1,4 +1,4 @@
-"""The partitions that have another leader, or another reader, than they had at the latest action."""
+"""The partitions that have another leader, or another reader, than they had before the latest episode."""
 
 from __future__ import annotations
 

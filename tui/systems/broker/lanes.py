@@ -249,7 +249,7 @@ def _draw_former(wire: Canvas, hand_over: HandOver) -> Canvas:
     words = first_fit(wordings, wire.width) or f"{former}{pointer}"
     start = max(0, wire.width - len(words))
     wire.put(start, 0, words, ink(wire.colors.bright, wire.look.tint(wire.ground, wire.colors.sky, 0.3), bold=True))
-    wire.explain(pointer, wire.colors.bright, "a partition has changed hands since the last action")
+    wire.explain(pointer, wire.colors.bright, "a partition has changed hands since your faults began")
     return wire.part(0, 0, start, 1)
 
 
