@@ -40,7 +40,7 @@ def action_at(run: LiveRun, at: int) -> Line | None:
     lines = [line for line in recent if line.at == at]
     if len(lines) > 1:  # Keys that were pressed while time stood have a line each, and may fit into one.
         commands = [each for each in run.session.interventions[-RECENT:] if each.at == at and not each.is_request]
-        if len(commands) == len(lines):
+        if commands and not any(line.kind is LineKind.MACHINE_ADDED for line in lines):
             lines = _fault_lines(run, commands)[:1] or lines
     return max(reversed(lines), key=is_action, default=None)
 

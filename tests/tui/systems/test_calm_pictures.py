@@ -64,7 +64,7 @@ def test_the_lanes_have_headed_columns_and_records_move_along_them():
 @pytest.mark.parametrize(
     "fault", cases(quick=["kill n3"], slow=["kill n2 n4", "cut n1 -- n3"], long=["partition n1 n2 | n3 n4 n5"])
 )
-def test_a_new_leader_is_marked_with_the_old_one_until_the_next_action(fault):
+def test_a_new_leader_is_marked_with_the_old_one_while_the_fault_lasts(fault):
     with alone("broker") as board:
         before = leaders(board)
         board.do(fault, then=1_200 * MS)
@@ -74,7 +74,7 @@ def test_a_new_leader_is_marked_with_the_old_one_until_the_next_action(fault):
             assert marks(calm(board, size)) == expected, size
         assert marks(text_of(board, "broker", (62, 39)).partition("new leader:")[2]) == expected
         board.do("slow n4 -- n5 1ms")
-        assert marks(calm(board)) == {}
+        assert marks(calm(board)) == expected
 
 
 @pytest.mark.slow
@@ -100,7 +100,7 @@ def test_the_lanes_that_are_down_are_those_that_the_outcome_counts_in_every_fram
             screen = board.frame((120, 35), seconds=0.01)
             tile = "\n".join(line[:40] for line in screen.splitlines())
             down = re.findall(r"✕p\d.*", tile)
-            assert len(down) == sum(map(int, re.findall(r"(\d) of 6 partitions", tile))), tile
+            assert len(down) == sum(map(int, re.findall(r"… (\d) of 6 partitions", tile))), tile
             assert not any("▮" in lane for lane in down), tile
             counts.add(len(down))
         assert {0, 4} <= counts, "Three replicas of six partitions on five nodes put n3 into four."
@@ -109,7 +109,7 @@ def test_the_lanes_that_are_down_are_those_that_the_outcome_counts_in_every_fram
 @pytest.mark.slow
 def test_long_names_leave_room_for_a_mark_and_a_low_picture_keeps_the_lanes_with_news():
     with twelve("broker") as board:
-        board.do("topic alter orders --partitions 12", then=200 * MS)
+        board.do("topic alter orders --partitions 12", then=1_500 * MS)
         before = leaders(board)
         board.do("kill n10 n8", then=1_000 * MS)
         expected = changes(before, leaders(board))

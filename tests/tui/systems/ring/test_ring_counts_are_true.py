@@ -6,7 +6,7 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
-from helpers.screen.pictures import LESSON, TILE, ZOOM, played, text_of
+from helpers.screen.pictures import LESSON, TILE, ZOOM, figures_of, played, text_of
 from msgspec.structs import replace
 
 from algorithms.placement.ring import Member
@@ -112,7 +112,7 @@ def test_a_chunk_that_does_not_come_back_is_no_stale_read(key, stale, tmp_path):
         assert len({*homes.values()}) == 2
         board.do(f"kill {homes[key][0]}", "file get f", then=1_500 * MS)
         text = board.whole((120, 36))
-        assert ("stale" in text) == stale
+        assert figures_of(board.text("ring", (120, 24)))["stale"] == ("1 read" if stale else "0 reads")
         assert ("✕ Not read: " if stale else "✕ 1 of 1 chunk did not come back.") in text
 
 
@@ -357,7 +357,7 @@ def test_an_overwrite_counts_as_a_loss_only_if_it_updates_an_older_value():
         one, other = board.run.session.spec.clients[:2]
         for line in (f"put x 0 on {one}", f"put x 1 on {other}", f"get x on {one}", f"put x 2 on {other}"):
             board.do(line, then=100 * MS)
-        assert "lost" not in board.whole((200, 50))
+        assert figures_of(board.text("ring", (120, 24)))["lost"] == "0 writes"
         board.do(f"put x 3 on {one}", then=300 * MS)
         assert "whose writer had not seen the other" in board.whole((200, 50))
 
