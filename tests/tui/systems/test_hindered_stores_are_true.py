@@ -140,7 +140,7 @@ def test_jobs_on_slow_links_are_no_overload():
 def test_the_row_of_a_stopped_service_says_so(kind):
     with closing(Watched(spec_of(kind, ()))) as board:
         board.do(f"stop {kind} on n2", then=MS)
-        rows = board.text(kind, (40, 32)).splitlines()[1:-3]
+        rows = board.text(kind, (40, 33)).splitlines()[1:-3]
         assert any("n2" in row and "stopped" in row and " is " not in row for row in rows)
 
 

@@ -112,7 +112,7 @@ def test_a_chunk_that_does_not_come_back_is_no_stale_read(key, stale, tmp_path):
         assert len({*homes.values()}) == 2
         board.do(f"kill {homes[key][0]}", "file get f", then=1_500 * MS)
         text = board.whole((120, 36))
-        assert figures_of(board.text("ring", (120, 24)))["stale"] == ("1 read" if stale else "0 reads")
+        assert figures_of(board.text("ring", (120, 24)))["stale"] == ("1 read" if stale else "-")
         assert ("✕ Not read: " if stale else "✕ 1 of 1 chunk did not come back.") in text
 
 
