@@ -18,6 +18,16 @@ class StaleRead(Record, frozen=True):
     written: str | None
     """The value that it missed; None for a delete."""
 
+    @property
+    def answer(self) -> str:
+        """What the client got, in words."""
+        return " and ".join(self.got) or "nothing"
+
+    @property
+    def instead(self) -> str:
+        """What it should have got, in words that follow the `answer`."""
+        return "though deleted" if self.written is None else f"not {self.written}"
+
 
 class Harm(Struct):
     """A watcher that has one as its attribute `harm` counts in it as soon as it knows, and the screen shows that."""
@@ -57,6 +67,10 @@ class Harm(Struct):
     def read_stale(self, client: str) -> None:
         """This client has just got a stale answer."""
         self.stale, self.reader = self.stale + 1, client
+
+    def example_since(self, at: int) -> StaleRead | None:
+        """The `example`, unless it is from before this instant."""
+        return self.example if self.example is not None and self.example.at > at else None
 
     @property
     def words(self) -> str:

@@ -289,9 +289,16 @@ class ElectionState(ServiceState):
         inside = (self.leader, *own.voters, *own.learners)
         return [name for name, member in self.members.items() if name not in inside and member.role != "observing"]
 
+    @property
+    def awaiting_vote(self) -> list[str]:
+        """The `outsiders` that know that they have no vote, if a command can give them one."""
+        if not self.can_add_voters:
+            return []
+        return [name for name in self.outsiders if name not in self.everyone[name].voters]
+
     def _vote_offer(self) -> Offer | None:
         match self.outsiders:
-            case [name] if self.can_add_voters and name not in self.everyone[name].voters:
+            case [name] if name in self.awaiting_vote:
                 return Offer("voter", f"{self._leads}. To let {name} vote, {{press}}.")
             case _:
                 return None

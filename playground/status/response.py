@@ -1,21 +1,25 @@
-"""What a service has done about the latest action, in a newcomer's words. A `Narrator` finds it in the state."""
+"""What a service has done since the first fault of an episode, in a newcomer's words."""
 
 from __future__ import annotations
 
 from enum import Enum
 
 from algorithms.machine import Record
-from playground.status.values import Health, Offer, Status
+from playground.status.values import HEADLINE, RECOVERING, Health, Offer, Status
+from playground.status.words import fitted
+
+SHORTEST = 23
+"""The characters that one row of the smallest tile has for a sentence."""
 
 
 class Stage(Enum):
-    """How far a service has come with an action."""
+    """How far a service has come with the faults."""
 
     DONE = "done"
     """It has nothing left to do. A fault may still be in force."""
     WORKING = "working"
     STUCK = "stuck"
-    """Something is wrong, and the service is not mending it."""
+    """Something is wrong, and the service cannot mend it by itself."""
 
 
 class Response(Record, frozen=True):
@@ -23,7 +27,7 @@ class Response(Record, frozen=True):
 
     stage: Stage
     wordings: tuple[str, ...]
-    """Sentences that say it, from long to short."""
+    """Sentences that say it, from long to short. The last has at most `SHORTEST` characters."""
     offer: Offer | None = None
 
 
@@ -41,10 +45,20 @@ def stuck(*wordings: str) -> Response:
 
 def response_of(status: Status) -> Response:
     """The response of a service that has no better words than those of its status."""
-    if status.episode or status.is_starting:
+    if status.episode or status.is_starting or status.headline == RECOVERING:
         stage = Stage.WORKING
     elif status.health is Health.OK:
         stage = Stage.DONE
     else:
         stage = Stage.STUCK
-    return Response(stage, (status.sentence,), status.offer)
+    return Response(stage, wordings_of(status), status.offer)
+
+
+def wordings_of(status: Status) -> tuple[str, ...]:
+    """The sentence of a status, and its headline for where that does not fit."""
+    if len(status.sentence) <= SHORTEST:
+        return (status.sentence,)
+    headline = fitted(status.headline, HEADLINE)
+    if headline.partition(" ")[0].isalpha():  # A name such as n1 keeps its small letter.
+        headline = headline[0].upper() + headline[1:]
+    return status.sentence, f"{headline}."

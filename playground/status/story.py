@@ -50,13 +50,14 @@ class Narrator:
         return found
 
     def note_standing(self, state: Any) -> Any:
-        """What `response` will get as `before`. It is taken at each action, before that has any effect."""
+        """What `response` will get as `before`. It is taken at the first fault of an episode, ahead of its effect."""
         return ()
 
     def response(self, state: Any, before: Any) -> Response | None:
-        """What the servers have done since the latest action; `before` is None if there was none.
+        """What the servers have done since the episode began; `before` is None if there was none.
 
-        The default leaves that to the sentence of the status.
+        Many faults and repairs may lie between, so a state that equals `before` does not mean that nothing has
+        happened. The default leaves that to the sentence of the status.
         """
         return None
 

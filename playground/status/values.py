@@ -38,6 +38,8 @@ class Offer(Record, frozen=True):
     """The name of the key's action, such as `voter`."""
     sentence: str
     """It speaks of one node, and has `{press}` where the screen says "select it and press J"."""
+    shorter: tuple[str, ...] = ()
+    """Wordings for a small tile, with `{key}` for the key's name. Without any, such a tile leaves the offer out."""
 
 
 class Status(Record, frozen=True):

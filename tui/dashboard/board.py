@@ -107,6 +107,7 @@ class Board:
                 self._memories[service] = Memory()
             flights = partial(self._all_flights if view.everything and view.zoom else self._flights, run, service)
             request = followed if followed is not None and followed.service == service else None
+            watched = run.monitor.services[service]
             return Scene(
                 session=run.session,
                 moment=moment,
@@ -118,7 +119,8 @@ class Board:
                 lines=log.lines,
                 followed=request,
                 sentence=run.monitor.status(service).sentence,
-                before=run.monitor.services[service].account.before,
+                before=watched.account.before,
+                stale_read=watched.harm.example_since(run.monitor.episode.since or 0),
             )
 
         return Picture(

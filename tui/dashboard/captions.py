@@ -9,7 +9,7 @@ from tui.dashboard.picture import Picture
 
 
 def fault_of(picture: Picture, name: str) -> tuple[str, ...]:
-    """How and when a server has stopped running; empty if it runs. No other part tells the age of a fault."""
+    """How and when a machine has stopped running; empty if it runs. No other part tells the age of a fault."""
     node = picture.run.session.world.node(name)
     if node.up and not node.paused:
         return ()

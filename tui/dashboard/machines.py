@@ -40,6 +40,8 @@ class Group(NamedTuple):
     note: str = ""
     named: tuple[str, ...] = ()
     """The clients that have their name written. The others are counted."""
+    ailing: tuple[str, ...] = ()
+    """The named clients that are down or paused. Each has a chip, since a cross between two names reads as a cut."""
 
     @property
     def unnamed(self) -> str:
@@ -58,7 +60,8 @@ class Group(NamedTuple):
         """With the gaps around them."""
         if not self.side.clients:
             return 0
-        return max(len(self.note), len(" ".join((*self.named, self.unnamed)).strip())) + 3
+        names = " ".join((*self.named, self.unnamed)).strip()
+        return max(len(self.note), len(names) + len(self.ailing) * len("✕ ")) + 3
 
 
 class Spacing(NamedTuple):
@@ -89,6 +92,8 @@ def draw_machines(canvas: Canvas, picture: Picture) -> None:
     servers = {name: columns[name] for group in groups for name in group.side.servers}
     _faults(canvas, picture, servers, spacing.slot, room)
     draw_links(canvas, links, columns, room)
+    for name in (name for group in groups for name in group.ailing):
+        _caption(canvas, columns[name], fault_of(picture, name), COMFORTABLE, canvas.colors.vermilion, room)
     for name, place in servers.items():
         _caption(canvas, place, role_of(picture, name), max(spacing.slot, COMFORTABLE) - 1, canvas.colors.dim, room)
     if not topology.is_split and room.has(1, len(TITLE), ABOVE):
@@ -119,19 +124,20 @@ def _groups(picture: Picture, width: int, troubled: Collection[str]) -> list[Gro
     are_divided = sum(bool(group.side.clients) for group in groups) > 1
     if notable or are_divided or view.is_lesson or len(clients) == 1:
         for names, least in ((clients, COMFORTABLE), (notable, 0)):
-            named = [_naming(group, names) for group in groups]
+            named = [_naming(group, names, ailing) for group in groups]
             spacing = _spacing(picture, named, width)
             if spacing.slot >= least and spacing.spare >= 0:
                 return named
-    return [_naming(group, [view.node]) for group in groups]
+    return [_naming(group, [view.node], ailing) for group in groups]
 
 
-def _naming(group: Group, names: Collection[str]) -> Group:
+def _naming(group: Group, names: Collection[str], ailing: Collection[str]) -> Group:
     """A name alone does not say that it is a client's. In a partition, the count takes two rows to be narrow."""
     named = tuple(name for name in group.side.clients if name in names)
+    group = group._replace(named=named, ailing=tuple(name for name in named if name in ailing))
     if group.note or not (named or group.label):
-        return group._replace(named=named)
-    return group._replace(named=named, note="client" if len(group.side.clients) == 1 else "clients")
+        return group
+    return group._replace(note="client" if len(group.side.clients) == 1 else "clients")
 
 
 def _spacing(picture: Picture, groups: list[Group], width: int) -> Spacing:
@@ -213,18 +219,16 @@ def _clients(canvas: Canvas, left: int, group: Group, picture: Picture) -> dict[
     if group.side.clients:
         canvas.text(x, BELOW, group.note, colors.vermilion if group.note == "cut off" else colors.dim)
     for name in group.named:
-        columns[name] = range(x, canvas.name(x, NAMES, name))
+        draw = canvas.chip if name in group.ailing else canvas.name
+        columns[name] = range(x, draw(x, NAMES, name))
         x = columns[name].stop + 1
     if group.unnamed:
         first = next(name for name in group.side.clients if name not in group.named)
         canvas.target(x, NAMES, canvas.text(x, NAMES, group.unnamed) - x, "clients", first)
     if (selected := picture.view.node) in columns:
-        is_up = canvas.is_up(selected)
-        style = ink(colors.ink, canvas.color_of(selected) if is_up else colors.vermilion, True, strike=not is_up)
-        canvas.put(columns[selected].start, NAMES, selected, style)
+        if selected not in group.ailing:
+            canvas.put(columns[selected].start, NAMES, selected, ink(colors.ink, canvas.color_of(selected), True))
         _pointer(canvas, columns[selected])
-    for name, place in columns.items():  # Last: the selected client has its colour, but a dead one only this sign.
-        canvas.ailment(place.start - 1, NAMES, name)
     return columns
 
 

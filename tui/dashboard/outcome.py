@@ -107,8 +107,8 @@ def _response(canvas: Canvas, picture: Picture, service: str) -> Sentence:
     wordings = response.wordings
     if picture.view.is_lesson:  # It teaches the terms and the timers that the status speaks of.
         wordings = (picture.status(service).sentence, *wordings)
-    elif offered := picture.offered(service, response.offer):
-        wordings = (offered, *wordings)
+    else:
+        wordings = (*picture.offer_wordings(service, response.offer), *wordings)
     if "status" in picture.view.hidden:
         return Sentence(wordings, colors.bright)
     sign, color = outcome_badge(canvas, picture, service)

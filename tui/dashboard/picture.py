@@ -192,14 +192,21 @@ class Picture(Struct, frozen=True):
 
     def offered(self, service: str, offer: Offer | None) -> str:
         """The offer's sentence with the user's key; empty if no key does that here, as on an exported page."""
+        return next(iter(self.offer_wordings(service, offer)), "")
+
+    def offer_wordings(self, service: str, offer: Offer | None) -> tuple[str, ...]:
+        """What is `offered`, from long to short. The short ones cannot say that another tile must be selected."""
         if offer is None or offer.action not in self.view.keys:
-            return ""
+            return ()
         able = [name for name, display in self.run.log.displays.items() if offer.action in display.actions]
         if able and service not in able:
-            return ""
+            return ()
+        key = self.view.keys[offer.action]
         acted_on = self.view.service if self.view.service in able else next(iter(able), service)
-        subject = "it" if acted_on == service else f"it in {self.called(service)}"
-        return offer.sentence.replace("{press}", f"select {subject} and press {self.view.keys[offer.action]}")
+        if acted_on != service:
+            return (offer.sentence.replace("{press}", f"select it in {self.called(service)} and press {key}"),)
+        sentence = offer.sentence.replace("{press}", f"select it and press {key}")
+        return sentence, *(wording.replace("{key}", key) for wording in offer.shorter)
 
     @property
     def servers(self) -> tuple[str, ...]:

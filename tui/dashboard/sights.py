@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from playground.checks.harm import StaleRead
+from playground.io.escaping import visible
 from playground.status.state import ServiceState
 from playground.status.values import Health
 from playground.status.words import listed, they
@@ -16,6 +18,9 @@ NOTICED = 400_000
 
 FELT = 1_000_000
 """A fault of the network must last so long for each tile to show what it does to the clients (us)."""
+
+READ = 4_000_000
+"""So long a partition is watched for a read of an old value. None may come, as with all clients on one side (us)."""
 
 BEHIND = 3
 """A server that lacks so many committed entries is seen to lag. Some follower always lacks the very latest."""
@@ -30,6 +35,8 @@ class Situation(NamedTuple):
     """Who led before the first kill."""
     waited: int
     """Since the action (us)."""
+    stale_read: StaleRead | None = None
+    """The one that the ring's tile shows, if it has come since the action."""
 
 
 class Sight(NamedTuple):
@@ -51,10 +58,23 @@ def election(now: Situation) -> Sight | None:
     return Sight(f"{leader} still leads {now.title}, so no election is needed.", is_final=now.waited >= NOTICED)
 
 
+def fail_over(now: Situation) -> Sight | None:
+    """After a kill, in the service whose shards each have a leader."""
+    state = now.state
+    dead = listed(_dead(state), 3)
+    if not dead:
+        return None
+    if state.has_stuck_shards and state.status.episode:
+        return Sight(f"The broker copies each partition to several nodes. Writes that need {dead} wait for a timeout.")
+    if state.has_stuck_shards or not all(state.shard_leaders.values()):
+        return None
+    return Sight(f"The broker has stopped waiting for {dead}. Other nodes lead all partitions, and take writes.", True)
+
+
 def moving_keys(now: Situation) -> Sight | None:
     """After a kill, in the service that gives a dead node's keys to others."""
-    status, servers = now.state.status, now.state.servers
-    dead = [name for name in servers.world.names if name not in servers.clients and not servers.world.node(name).up]
+    status = now.state.status
+    dead = _dead(now.state)
     if not dead:
         return None
     if status.episode == "rebalance":
@@ -92,9 +112,25 @@ def partition(now: Situation) -> Sight | None:
         return None
     apart = _apart(state)
     if _are_behind(state, apart) and now.waited >= FELT:
+        if now.stale_read is not None and not any(state.members[name].leads for name in apart):
+            return _trade_off(now, now.stale_read)
         lags = they(apart, "falls", "fall", 3)
-        return Sight(f"In {now.title}, only the side with the majority commits writes. {lags} behind.", is_final=True)
+        sentence = f"In {now.title}, only the side with the majority commits writes. {lags} behind."
+        return Sight(sentence, is_final=now.waited >= READ)
     return Sight(f"{leader} leads {now.title} on the side with the majority. Watch the logs of both sides.")
+
+
+def _trade_off(now: Situation, read: StaleRead) -> Sight:
+    """The two ways to meet a partition: refuse, or answer with what one has."""
+    how = "with an old value" if read.got else "but misses a write"
+    example = visible(f"{read.client} read {read.key} and got {read.answer}, {read.instead}")
+    sentence = f"{now.title}'s minority refuses requests. The ring answers, {how}: {example}."
+    return Sight(sentence, is_final=bool(read.got) or now.waited >= READ)
+
+
+def _dead(state: ServiceState) -> list[str]:
+    world = state.servers.world
+    return [name for name in world.names if name not in state.servers.clients and not world.node(name).up]
 
 
 def _apart(state: ServiceState) -> list[str]:

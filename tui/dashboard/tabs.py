@@ -19,34 +19,65 @@ def draw_tabs(canvas: Canvas, picture: Picture) -> None:
     if _width(picture, [*sides, elsewhere]) > (canvas.width * 3 // 5 if is_one_row else canvas.width):
         sides = [tuple(name for name in side if _is_needed(picture, name)) for side in sides]
         elsewhere = tuple(name for name in elsewhere if _is_needed(picture, name))
-    left = max(canvas.width // 5, canvas.width - _width(picture, [*sides, elsewhere]))
+    least = canvas.width // 5 if is_one_row else 0
+    room = canvas.width - least
+    is_tight = _width(picture, [*sides, elsewhere]) > room
+    left_out = 0
+    while _width(picture, [*sides, elsewhere], is_tight) + len(_more(left_out)) > room and _shorten(picture, sides):
+        left_out += 1
+    left = max(least, canvas.width - _width(picture, [*sides, elsewhere], is_tight) - len(_more(left_out)))
     _services(canvas.part(0, 0, left - 1 if is_one_row else canvas.width, 1), picture)
     x, canvas = left if is_one_row else 0, canvas.part(0, canvas.height - 1, canvas.width, 1)
     for place, side in enumerate(sides):
         if place:
             x = canvas.sign(x + 1, 0, "╳", canvas.colors.vermilion, WALL) + 1
-        x = _machines(canvas, x, picture, side)
+        x = _machines(canvas, x, picture, side, is_tight)
     if elsewhere:
-        _machines(canvas, canvas.text(x + 1, 0, canvas.look.glyphs.separator) + 1, picture, elsewhere)
+        x = canvas.text(x + 1, 0, canvas.look.glyphs.separator) + 1
+        x = _machines(canvas, x, picture, elsewhere, is_tight)
+    canvas.text(x, 0, _more(left_out))
+
+
+def _more(count: int) -> str:
+    return f" +{count} more" if count else ""
+
+
+def _shorten(picture: Picture, sides: list[Names]) -> bool:
+    """Leave out the last machine of the largest side, but never the selected one. Returns whether there was one."""
+    largest = max(sides, key=len, default=())
+    if len(largest) <= 1:
+        return False
+    last = next(name for name in reversed(largest) if name != picture.view.node)
+    sides[sides.index(largest)] = tuple(name for name in largest if name != last)
+    return True
 
 
 def _is_needed(picture: Picture, name: str) -> bool:
     return picture.machines[name].hue is not None or name == picture.view.node
 
 
-def _width(picture: Picture, groups: list[Names]) -> int:
-    padded = sum(len(name) + (1 if picture.machines[name].hue is None else 3) for group in groups for name in group)
+def _padding(picture: Picture, name: str, is_tight: bool) -> tuple[str, str]:
+    """What stands before and after a name. A machine that is down or paused always has the room for its sign."""
+    machine = picture.machines[name]
+    if not machine.up or machine.paused:
+        return " ", "" if is_tight else " "
+    return ("", "") if is_tight or machine.hue is None else (" ", " ")
+
+
+def _width(picture: Picture, groups: list[Names], is_tight: bool = False) -> int:
+    padded = sum(1 + len(name.join(_padding(picture, name, is_tight))) for group in groups for name in group)
     return padded + 3 * (sum(map(bool, groups)) - 1) + 2
 
 
-def _machines(canvas: Canvas, x: int, picture: Picture, names: Names) -> int:
+def _machines(canvas: Canvas, x: int, picture: Picture, names: Names, is_tight: bool) -> int:
     for name in names:
-        is_selected, start = name == picture.view.node, x + 1
-        if is_selected:
+        if name == picture.view.node:
             canvas.sign(x, 0, canvas.look.glyphs.pointer, canvas.colors.bright, "the node that keys act on")
-        elif picture.machines[name].hue is None:
-            canvas.ailment(x, 0, name)
-        x = canvas.name(start, 0, name) if picture.machines[name].hue is None else canvas.chip(start, 0, name)
+        before, after = _padding(picture, name, is_tight)
+        if picture.machines[name].hue is None and not before:
+            x = canvas.name(x + 1, 0, name)
+        else:
+            x = canvas.chip(x + 1, 0, name, before, after)
     return x
 
 

@@ -21,6 +21,8 @@ AT_MOST = 8_000_000
 
 ELECTING, GROWING = "elect", "grow"
 """The parts that Raft and the ring play in the tour. A service is known by having a key for this action."""
+SHARDED = "sharded"
+"""The part of the broker, which is known by having a leader for each shard."""
 
 
 class Phase(Enum):
@@ -58,30 +60,32 @@ STEPS = (
         sight=sights.election,
         dims=True,
     ),
-    Step(2, "pause", "go on to the ring", sight=sights.moving_keys, part=GROWING, dims=True),
-    Step(2, "restart", "restart {node}", part=GROWING, is_repair=True),
+    Step(2, "pause", "go on to the broker", sight=sights.fail_over, part=SHARDED, dims=True),
+    Step(3, "pause", "go on to the ring", sight=sights.moving_keys, part=GROWING, dims=True),
+    Step(3, "restart", "restart {node}", part=GROWING, is_repair=True),
     Step(
-        3,
+        4,
         "links",
         "cut a link of {node}",
         ask="The network can fail too. What if just two nodes cannot talk to each other?",
         sight=sights.cut_link,
     ),
-    Step(3, "heal", "heal the link", is_repair=True),
+    Step(4, "heal", "heal the link", is_repair=True),
     Step(
-        4,
+        5,
         "partition",
         "partition the network",
         ask="A network partition splits the nodes into sides that cannot talk to each other.",
         sight=sights.partition,
     ),
-    Step(4, "heal", "heal the network", is_repair=True),
-    Step(5, "what_if", "choose a question", ask="What if a setting were different? Your faults can be played again."),
+    Step(5, "heal", "heal the network", is_repair=True),
+    Step(6, "what_if", "choose a question", ask="What if a setting were different? Your faults can be played again."),
     Step(
-        6,
+        7,
         "library",
         "list the lessons",
-        ask="That was the tour. The lessons explain each system, and {help} explains every key.",
+        ask="That was the tour. {forth} select a node, {zoom} zooms in, {jump_back} goes back in time, {save} saves "
+        "the run, and {help} explains every key.",
     ),
 )
 
@@ -227,7 +231,15 @@ class Tour:
             return Sight("Each tile says how its system recovers.", is_final=waited >= NOTICED and not is_busy)
         service = self.service(run)
         title = run.monitor.title(service)
-        sight = step.sight(Situation(run.session.state(service), title, self._old_leader, waited))
+        examples = (watched.harm.example_since(self._since) for watched in run.monitor.services.values())
+        situation = Situation(
+            state=run.session.state(service),
+            title=title,
+            old_leader=self._old_leader,
+            waited=waited,
+            stale_read=next(filter(None, examples), None),
+        )
+        sight = step.sight(situation)
         if sight is not None:
             return sight
         is_over = waited >= NOTICED and not run.monitor.status(service).episode
@@ -276,6 +288,8 @@ class Tour:
         """The service that the text is about."""
         if self._shown.part == ELECTING:
             return self._service
+        if self._shown.part == SHARDED:
+            return next(name for name, timeline in run.session.timelines.items() if timeline.kind.has_shards)
         return next(name for name, display in run.log.displays.items() if GROWING in display.actions)
 
     def spotlight(self, run: LiveRun) -> Spotlight:

@@ -159,6 +159,9 @@ class Canvas:
         """Whether the machine's process exists. An unknown one, such as a real client, counts as up."""
         return name not in self.machines or self.machines[name].up
 
+    def is_paused(self, name: str) -> bool:
+        return name in self.machines and self.machines[name].paused
+
     def name(self, x: int, y: int, name: str) -> int:
         """Write a machine's name in its colour, struck out if it is down."""
         up = self.is_up(name)
@@ -171,7 +174,7 @@ class Canvas:
         """Draw the sign of a machine that is down or paused. Returns whether it is."""
         if not self.is_up(name):
             self.sign(x, y, "✕", self.colors.vermilion, "a node that is down")
-        elif name in self.machines and self.machines[name].paused:
+        elif self.is_paused(name):
             self.sign(x, y, self.look.glyphs.frozen, self.colors.vermilion, "a node whose process is paused")
         else:
             return False

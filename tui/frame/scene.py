@@ -11,6 +11,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from algorithms.machine import Record
 from nodes.world import World
+from playground.checks.harm import StaleRead
 from playground.runs.commands.topology import Topology
 from playground.session.events.happening import Happening
 from playground.session.events.service_log import ServiceNotes
@@ -88,6 +89,8 @@ class Scene:
     """What the service's narrator noted when the episode began, in a form of its own; None before any action."""
     is_calm: bool = False
     """Whether the picture shows only what its outcome needs, without legends, a key's walk and internal terms."""
+    stale_read: StaleRead | None = None
+    """One of the episode's stale reads, if the service's watcher knows its values."""
 
     @property
     def world(self) -> World:

@@ -26,7 +26,7 @@ from playground.status.servers import SPLIT
 from playground.status.state import WHOLE, Heading, Member, Past, ServiceState
 from playground.status.values import SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
-from playground.systems.ring.blocked_move import blocked_move, unfinished_gainers
+from playground.systems.ring.blocked_move import BlockedMove, blocked_move, unfinished_gainers
 from playground.systems.ring.checks.reads import PROBE_KEY
 from playground.systems.ring.checks.replicas import JUST_NOW, is_same, waits_for_an_operator
 from playground.systems.ring.eviction import Countdown, HeldBack, eviction_of
@@ -255,7 +255,7 @@ class RingState(ServiceState):
         if transfer := self._transfer():
             return transfer
         copies, nodes = min(self.settings.n, len(self.present)), counted(len(self.present), "node")
-        if short := self._short_of(copies):
+        if short := self.keys_short_of_copies:
             sentence = f"{counted(short, 'key')} {'has' if short == 1 else 'have'} fewer than {copies} copies."
             return Status(Health.DEGRADED, "copies are missing", sentence)
         if self.evicted:
@@ -273,8 +273,10 @@ class RingState(ServiceState):
                 return Offer("kill", f"To bring {name} back, {{press}}.")
         return None
 
-    def _short_of(self, copies: int) -> int:
-        """The live keys with fewer copies, as after a wiped disk. It is 0 if writes under way explain them all."""
+    @cached_property
+    def keys_short_of_copies(self) -> int:
+        """The live keys with too few copies, as after a wiped disk. It is 0 if writes under way explain them all."""
+        copies = min(self.settings.n, len(self.present))
         stores = [each.storage.keys for each in self.states.values()]
         counts = Counter(chain(*stores) if sum(map(len, stores)) <= MOST_COPIES else ())
         if min(counts.values(), default=copies) >= copies:
@@ -354,6 +356,11 @@ class RingState(ServiceState):
         """The nodes that these hints are for."""
         return self.holders((target, holder) for holder, target in hints)
 
+    def writes_in(self, hints: Iterable[tuple[str, str]]) -> int:
+        """How many different writes these hints hold. Several nodes keep one write, each for several others."""
+        held = (hint for holder, target in hints for hint in self.states[holder].hints.of(target))
+        return len({(hint.key, version.dot) for hint in held for version in hint.versions.siblings})
+
     def _hand_off(self) -> Status:
         timers = (self.world.timer(name, self.service, "hints") for name in self.holders(self.owed))
         due = max((timer.due for timer in timers if timer is not None), default=0)
@@ -384,10 +391,15 @@ class RingState(ServiceState):
         progress = arrived / total if arrived < total else None
         return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance", progress=progress)
 
-    def blocked_moves(self) -> tuple[str, ...]:
+    @property
+    def blocked_move(self) -> BlockedMove | None:
+        """The move that the largest side cannot finish alone."""
         largest_side = self.sides[0] if self.sides else []
         missing = [name for name in self.ring.everyone if name not in largest_side]
-        blocked = blocked_move(self.ring, self.states, missing, self.settings)
+        return blocked_move(self.ring, self.states, missing, self.settings)
+
+    def blocked_moves(self) -> tuple[str, ...]:
+        blocked = self.blocked_move
         return (blocked.clause(self.servers),) if blocked else ()
 
 

@@ -44,7 +44,7 @@ from playground.status.words import listed, they
 from playground.systems.ring.eviction import Countdown, HeldBack
 from playground.systems.ring.lookup import alive
 from playground.systems.ring.movement import Change, copies_of, divisor
-from playground.systems.ring.response import Placement, placement_of, ring_response
+from playground.systems.ring.response import Placement, Traces, placement_of, ring_response
 from playground.systems.ring.state import RingState
 
 RING = Chapter(
@@ -158,6 +158,7 @@ class RingNarrator(Narrator):
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
         self._ring = RingState(self.timeline).ring
+        self._traces = Traces(self._ring)
         self._is_replanned = False
         """Whether the latest change got a new goal on its way. Copies for the old goal are in no count."""
         self._eviction: Countdown | HeldBack | None = None
@@ -191,7 +192,7 @@ class RingNarrator(Narrator):
         return placement_of(state)
 
     def response(self, state: RingState, before: Placement | None) -> Response:
-        return ring_response(state, self.status(state), before)
+        return ring_response(state, self.status(state), before, self._traces)
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
         """A hint travels like any other write, but under the number of its parcel.
@@ -212,6 +213,7 @@ class RingNarrator(Narrator):
         return super().episode_of(packet, payload)
 
     def narrate(self, state: RingState, turn: Turn | None) -> None:
+        self._traces.note(state, turn)
         self._tell_epoch(state, turn)
         self._tell_rivals(state)
         self._has_delivered |= turn is not None and cites(turn, rules.HINTS_DELIVERED)

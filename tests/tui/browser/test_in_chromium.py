@@ -14,15 +14,15 @@ SMALL = {"width": 840, "height": 540}
 """A window of 120 by 36 cells, which is cheap to paint without a graphics card."""
 
 TOUR = (
-    ("x", "Tour, 2 of"),
+    ("x", "Tour, 3 of"),
     ("l", "Choose the other node"),
     ("1", "Cut it one way"),
     ("c", "Space: let time run"),
     ("H", "how its system recovers"),
     ("p", "Enter: cut it there"),
-    ("Enter", "Tour, 4 of"),
+    ("Enter", "Tour, 5 of"),
     ("W", "Ask a question"),
-    ("Escape", "Tour, 6 of"),
+    ("Escape", "Tour, 7 of"),
     ("L", "This course"),
 )
 """Each key, and what it leads to. Time stands, and the key of the next step skips the watching."""

@@ -76,6 +76,15 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         said = board.result(while_electing)
         assert f"{board.leading} {'still leads' if victim else 'has won'}" in said
 
+        def while_failing_over(said):
+            records = board.session.state("broker").partitions
+            assert board.tour.spotlight(board.run).service == "broker"
+            assert (f"Writes that need {dead} wait" in said) == any(dead in each.in_sync_replicas for each in records)
+
+        board.tour.go_on(board.run)
+        assert f"stopped waiting for {dead}" in board.result(while_failing_over)
+        assert all(each.leader not in ("", dead) for each in board.session.state("broker").partitions)
+
         progress = []
 
         def while_moving(said):
@@ -105,10 +114,16 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         board.user("heal")
         board.result()
 
-        minority = leader_minority(board.session, board.leading) & {*board.session.spec.nodes}
-        board.user(partition_command(board.session, minority))
+        across = leader_minority(board.session, board.leading)
+        minority = across & {*board.session.spec.nodes}
+        board.user(partition_command(board.session, across))
         began = board.run.now
-        assert "only the side with the majority commits" in board.result()
+        said = board.result()
+        read = board.run.monitor.services["ring"].harm.example
+        assert read.at > began
+        assert "Raft's minority refuses requests. The ring answers, with an old value" in said
+        assert all(f"{read.client} read {read.key}" in text for text in (said, board.text("ring")))
+        assert all(board.raft(name).role != "leader" for name in minority)
         assert board.leading not in minority
         assert all(board.raft(name).commit_index < board.raft(board.leading).commit_index for name in minority)
         assert board.run.now - began >= SECOND
@@ -117,6 +132,15 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         assert board.tour.opened("what_if")
         board.tour.closed()
         assert board.tour.is_at_last_step
+        assert all(words in board.said for words in ("Arrows select", "Enter zooms", "< goes back", "S saves"))
+
+
+@pytest.mark.slow
+@only("raft")
+def test_without_a_stale_read_the_tour_speaks_of_none_and_goes_on(board):
+    board.user("kill n5", "restart n5", "cut n1 -- n2", "heal", "partition n1 n2 | rest")
+    assert "only the side with the majority commits" in board.result()
+    assert board.way_on.startswith("H: heal")
 
 
 def test_all_tiles_are_lit_until_the_user_has_acted(board):
@@ -157,8 +181,9 @@ def test_the_key_of_a_later_step_skips_the_watching(board):
 def test_a_repair_is_left_out_if_there_is_nothing_to_undo(board):
     board.user(f"kill {board.followers[0]}", "calm")
     board.result()
-    board.tour.go_on(board.run)
-    board.result()
+    while board.tour.step.action == "pause":
+        board.tour.go_on(board.run)
+        board.result()
     assert board.tour.step.action == "links"
 
 

@@ -22,8 +22,8 @@ Wordings = tuple[tuple[str, ...], ...]
 """Several ways to say it, each as its lines. The longest is first."""
 
 
-def draw_middle(canvas: Canvas, oval: Oval, labels: Labels, wordings: Wordings) -> None:
-    """The first wording for which the labels leave room, with a gap on both sides."""
+def draw_middle(canvas: Canvas, oval: Oval, labels: Labels, wordings: Wordings, color: str = "") -> bool:
+    """Draw the first wording for which the labels leave room, with a gap on both sides. Returns whether one fits."""
     for lines in wordings:
         if max(map(cell_len, lines)) > 2 * oval.across - 6 or len(lines) > max(2, oval.down - 7):
             continue
@@ -34,8 +34,9 @@ def draw_middle(canvas: Canvas, oval: Oval, labels: Labels, wordings: Wordings) 
             is_inside = not drop or abs(drop) + len(lines) <= oval.down - 8
             if is_inside and all(labels.is_free(x - gap, y, cell_len(text) + 2 * gap) for x, y, text in rows):
                 for x, y, text in rows:
-                    canvas.text(x - 1, y, f" {text} ", canvas.colors.text if y == top else "")
-                return
+                    canvas.text(x - 1, y, f" {text} ", color or (canvas.colors.text if y == top else ""))
+                return True
+    return False
 
 
 def wordings_of(scene: Scene, spread: Spread, move: Move, key: KeyFace | None, is_crowded: bool) -> Wordings:

@@ -17,6 +17,7 @@ from tui.systems.ring.chunks import File, draw_file, file_of, rows_of_file
 from tui.systems.ring.replicas import draw_key, draw_key_row, key_in_full, rows_of_key
 from tui.systems.ring.shares import MOST_ROWS, draw_shares, draw_shares_in_a_row, members_of, rows_of_shares
 from tui.systems.ring.spread import Spread, take_spread
+from tui.systems.ring.stale_read import draw_stale_row, stale_read_of
 from tui.systems.ring.transfer import draw_bars, rows_of_bars
 from tui.systems.ring.wheel import Wheel, margin_of
 from tui.tiles.band import Oval
@@ -109,18 +110,21 @@ class _Tile:
         self._key = key_in_full(scene, spread, needs_key)
 
     def calm(self, canvas: Canvas) -> None:
-        """The ring alone. The last row is for a key that the user has chosen, or for the nodes that are cut off."""
-        cut_off = [name for side in self._scene.topology.sides[1:] for name in side.servers]
+        """The ring alone. The last row is for a chosen key, a stale read, or the nodes that are cut off."""
+        if self._key is None and self._move.transfer.receivers:
+            self._picture(canvas)
+            return
+        below = 2 if canvas.height >= 12 else 1  # With the rows of one receiver, the ring stays as a node joins.
+        has_stale_read = self._picture(canvas.part(0, 0, canvas.width, canvas.height - below))
         last_row = canvas.part(0, canvas.height - 1, canvas.width, 1)
         if self._key is not None:
             draw_key_row(last_row, self._key, has_walk=self._spread.settings.placement == "ring")
-        elif self._move.transfer.receivers:
-            self._picture(canvas)
             return
-        elif cut_off:
+        read = stale_read_of(self._scene, self._spread)
+        if read is not None and not has_stale_read and draw_stale_row(last_row, read):
+            return
+        if cut_off := [name for side in self._scene.topology.sides[1:] for name in side.servers]:
             last_row.centred(canvas.width // 2, 0, f"{they(cut_off, 'is', 'are', 3)} cut off", canvas.colors.vermilion)
-        below = 2 if canvas.height >= 12 else 1  # With the rows of one receiver, the ring stays as a node joins.
-        self._picture(canvas.part(0, 0, canvas.width, canvas.height - below))
 
     def in_outline(self, canvas: Canvas) -> None:
         """The shares stand beside the ring, or below it if that leaves it the full width. The last row is a note.
@@ -239,8 +243,9 @@ class _Tile:
             strip = canvas.part(left + 2, height - rows, width, rows)
         self._scene.steady(strip, "strip", lambda own: draw_file(own, self._scene, self._spread, file))
 
-    def _picture(self, canvas: Canvas) -> None:
-        """For the keys, a node whose service is stopped is as good as down."""
+    def _picture(self, canvas: Canvas) -> bool:
+        """Draw the ring or the buckets. Returns whether they show a stale read."""
+        # For the keys, a node whose service is stopped is as good as down.
         stopped = (name for name, word in self._spread.idle.items() if word == "stopped")
         canvas.machines = {**canvas.machines, **{name: canvas.machines[name]._replace(up=False) for name in stopped}}
         key = self._key
@@ -252,8 +257,8 @@ class _Tile:
             canvas = canvas.part(0, 0, canvas.width, canvas.height - rows)
         if self._spread.settings.placement == "modulo":
             draw_buckets(canvas, self._scene, self._spread, self._move, self._key)
-        else:
-            Wheel(canvas, self._scene, self._spread, self._move, key).draw()
+            return False
+        return Wheel(canvas, self._scene, self._spread, self._move, key).draw()
 
     def _bars(self, canvas: Canvas) -> None:
         """They are painted again only when a copy has arrived."""

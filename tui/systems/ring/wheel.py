@@ -26,6 +26,7 @@ from tui.systems.ring.frame import KeyFace, marks_for
 from tui.systems.ring.middle import draw_middle, wordings_of
 from tui.systems.ring.routes import Lines, Stop, draw_routes, next_stop
 from tui.systems.ring.spread import Spread, circle_of
+from tui.systems.ring.stale_read import stale_read_of, stale_wordings
 from tui.systems.ring.transfer import log_of
 from tui.tiles.band import THICK, THIN, USUAL, Arc, Oval, cells_of, draw_band
 from tui.tiles.labels import LONGEST, Labels, middle_of
@@ -90,10 +91,11 @@ class Wheel:
         self._has_marks = self._is_crowded and canvas.look.monochrome
         self._cut_off = tuple(name for side in scene.topology.sides[1:] for name in side.servers)
 
-    def draw(self) -> None:
+    def draw(self) -> bool:
+        """Returns whether its middle shows a stale read."""
         canvas, spread, move, key = self._canvas, self._spread, self._move, self._key
         if canvas.height < 4:
-            return
+            return False
         ring = (spread.old, spread.new, spread.keys, key and (key.key, key.stops))
         change = (move.beat, move.transfer.routes, move.waiting if self._margin else None)
         look = (self._oval, canvas.look, tuple(canvas.machines.values()), self._cut_off, self._scene.is_calm)
@@ -102,9 +104,13 @@ class Wheel:
         self._copies(still)
         if not spread.is_moving and not still.lines and not self._scene.is_calm:
             self._flashes(still.labels)
+        read = stale_read_of(self._scene, spread)
+        if read is not None and draw_middle(canvas, self._oval, still.labels, stale_wordings(read), canvas.colors.gold):
+            return True
         draw_middle(canvas, self._oval, still.labels, wordings_of(self._scene, spread, move, key, self._is_crowded))
         if self._scene.is_calm and not still.lines and key is None:
             self._one_write(still)
+        return False
 
     # ------------------------------------------------------------ what changes seldom
 
@@ -170,12 +176,15 @@ class Wheel:
             named.add(node)
             style = ink(canvas.colors.ink, canvas.color_of(node), bold=True)
             meaning = "a token: a point on the ring that belongs to a node (+ is new, - is to go)"
-            if not canvas.is_up(node):
-                sign, style = "✕", ink(canvas.colors.vermilion, mix(canvas.ground, canvas.colors.grey, 0.22), True)
+            is_halted = not canvas.is_up(node) or canvas.is_paused(node)
+            if is_halted:
+                sign = canvas.look.glyphs.frozen if canvas.is_up(node) else "✕"
+                style = ink(canvas.colors.vermilion, mix(canvas.ground, canvas.colors.grey, 0.22), True)
+                meaning = f"a token of a node that is {'paused' if canvas.is_up(node) else 'down'}"
             elif node in self._cut_off:
                 sign, style = "╳", ink(canvas.colors.ink, canvas.colors.vermilion, bold=True)
                 meaning = "a token of a node that a partition has cut off from the first side"
-            if self._scene.is_calm and canvas.is_up(node):
+            if self._scene.is_calm and not is_halted:
                 sign = ""
                 meaning = "a node. It is on the ring several times, and each arc belongs to the node at its end."
             name, is_roomy = clip(node, LONGEST), min(widths.values()) * oval.length >= 4.5

@@ -85,9 +85,9 @@ class Reads:
         harm.read_stale(asking.client)
         if all(self._may_miss(asking, versions, written) for written in missed):
             harm.allowed_stale += 1
-        now = self.evidence.world.now
-        if harm.example is None or now >= harm.example.at + EXAMPLE_STAYS:
-            harm.example = _example(now, asking, versions, missed[-1].version)
+        example = _example(self.evidence.world.now, asking, versions, missed[-1].version)
+        if harm.example is None or _replaces(example, harm.example):
+            harm.example = example
 
     def _misses(self, versions: Versions, written: Written) -> bool:
         """Whether a result has something that this write replaced, or has no trace of the write."""
@@ -202,13 +202,25 @@ def _has_replaced(versions: Versions, by: Written) -> bool:
     return any(each.dot != by.dot and knows(by.clock, each.dot) for each in versions.siblings)
 
 
+def _replaces(new: StaleRead, shown: StaleRead) -> bool:
+    """A read of an old value is a plainer example than one that found nothing."""
+    return new.at >= shown.at + EXAMPLE_STAYS or (bool(new.got) and not shown.got)
+
+
+def _plain(written: Version) -> str:
+    """A value without its padding, and without quotes if it is one word."""
+    text = value(unpadded(written.value))
+    word = text.strip('"')
+    return word if word.isalnum() else text
+
+
 def _example(at: int, asking: Asking, versions: Versions, missed: Version) -> StaleRead:
     return StaleRead(
         at=at,
         client=asking.client,
         key=asking.key,
-        got=tuple(value(unpadded(each.value)) for each in versions.siblings if not each.deleted),
-        written=None if missed.deleted else value(unpadded(missed.value)),
+        got=tuple(_plain(each) for each in versions.siblings if not each.deleted),
+        written=None if missed.deleted else _plain(missed),
     )
 
 

@@ -13,6 +13,7 @@ from algorithms.placement.ring import Member
 from algorithms.ring import rules
 from algorithms.ring.table import differences
 from playground.runs.narration.following.follower import Follower
+from playground.session.variation import varied
 from playground.systems.ring.report import holdings, section_of
 
 QUICK = {"preloaded_keys": 20, "transfer_rate": 0}
@@ -398,7 +399,7 @@ def test_no_confirmation_is_counted_after_the_answer():
 
 @pytest.mark.slow
 def test_an_even_load_has_no_hottest_keys():
-    with closing(Watched(spec_of("ring", ()))) as board:
+    with closing(Watched(varied(spec_of("ring", ()), ["workload.skew=0"]))) as board:
         board.do(then=4_000 * MS)
         assert "Most requests" not in text_of(board, "ring", ZOOM)
 

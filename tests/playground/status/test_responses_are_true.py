@@ -1,0 +1,229 @@
+"""A tile's sentence is true of all that has happened since the first fault, however many faults and repairs follow."""
+
+import random
+import re
+from collections import defaultdict
+from contextlib import suppress
+from itertools import groupby
+
+import pytest
+from helpers.play import random_move
+from helpers.screen.hunting import spec_of
+from helpers.tiers import cases
+
+from algorithms.machine import Invoke
+from algorithms.ring.commands import Write
+from nodes.observation import Turn
+from playground.io.errors import BadInput
+from playground.runs.narration.story.monitor import Monitor
+from playground.session.session import Session
+from playground.status.response import SHORTEST, Stage
+from playground.systems.ring.response import Traces
+from tui.input.actions import add_machine
+from tui.input.key_commands import CannotNow
+
+MS = 1_000
+SYSTEMS = ("ring", "raft", "broker")
+
+
+class Span:
+    """One service from a first fault on, with a record of its own of what the machines have been through."""
+
+    def __init__(self, kind, seed=1):
+        self.kind = kind
+        self.session = Session(spec_of(kind, ()), seed)
+        self.world = self.session.world
+        self.watched = Monitor(self.world, self.session.spec).services[kind]
+        self.session.run_until(1_000 * MS)
+        self.before = self.watched.narrator.note_standing(self.watched.state())
+        self.winners = {}
+        self.rings = {}
+        self.records = defaultdict(dict)
+        self.writes = 0
+        self.stages = set()
+        for name in self.session.spec.nodes:
+            self.note(name)
+        self.world.add_observer(self.observe)
+
+    def observe(self, seen):
+        if type(seen) is Turn and seen.node not in self.session.spec.clients:
+            self.note(seen.node)
+        elif type(seen) is Turn:
+            self.writes += sum(type(each) is Invoke and isinstance(each.command, Write) for each in seen.effects)
+
+    def note(self, name):
+        state = self.world.machine(name, self.kind).state
+        if self.kind == "raft" and state.role == "leader":
+            self.winners[state.current_term] = name
+        elif self.kind == "ring" and state.ring.members:
+            self.rings[state.ring.epoch] = state.ring
+        elif self.kind == "broker" and state.active.epoch:
+            for record in state.image.of_topic("orders"):
+                self.records[record.partition][record.partition_epoch] = record
+
+    @property
+    def leaders(self):
+        """Raft's, beginning with the one before the first fault."""
+        return [name for _, name in sorted(self.winners.items())]
+
+    @property
+    def partition_leaders(self):
+        """For each partition, its leaders in their order."""
+        histories = ([record.leader for _, record in sorted(each.items())] for each in self.records.values())
+        return [[name for name, _ in groupby(filter(None, leaders))] for leaders in histories]
+
+    def kept_writes(self):
+        """The values in the hints that members cannot hand over. The clients write each value once."""
+        state = self.watched.state()
+        return {
+            (hint.key, version.value)
+            for name in filter(state.servers.runs, state.ring.everyone)
+            for target in self.world.names
+            if not state.servers.talk(name, target)
+            for hint in self.world.machine(name, "ring").state.hints.of(target)
+            for version in hint.versions.siblings
+        }
+
+    def response(self):
+        return self.watched.narrator.response(self.watched.state(), self.before)
+
+    def play(self, *commands, then, step=100):
+        """Give the commands, and check every wording while `then` ms pass. Returns the longest one at the end."""
+        for command in commands:
+            self.session.do(command)
+        for _ in range(then // step):
+            self.session.run_until(self.world.now + step * MS)
+            response = self.response()
+            self.stages.add(response.stage)
+            assert len(response.wordings[-1]) <= SHORTEST, response
+            for wording in response.wordings:
+                for pattern, holds in CLAIMS[self.kind].items():
+                    found = re.search(pattern, wording)
+                    assert found is None or holds(self, *found.groups()), f"untrue: {wording}"
+        return self.response().wordings[0]
+
+
+def has_left(span, name):
+    return any(name not in ring.names for ring in span.rings.values()) and name in span.rings[max(span.rings)].names
+
+
+CLAIMS = {
+    "raft": {
+        r"(n\d+) still leads": lambda span, name: span.leaders == [name],
+        r"(n\d+) was elected in (n\d+)'s place": lambda span, new, old: span.leaders == [old, new],
+        r"(n\d+) was elected again": lambda span, name: span.leaders == [name, name],
+        r"(\d+) elections": lambda span, count: len(span.leaders) - 1 == int(count),
+        r"(n\d+) leads": lambda span, name: span.world.machine(name, "raft").state.role == "leader",
+        r"(\d+) of (\d+) are enough": lambda span, some, every: int(every) > int(some) > int(every) / 2,
+    },
+    "ring": {
+        r"No key had to move": lambda span: len(span.rings) == 1,
+        r"(n\d+) left,? and joined again": has_left,
+        r"(?:over|has) (\d+) nodes now": lambda span, count: len(span.rings[max(span.rings)].names) == int(count),
+        r"\b(\d+) writes?": lambda span, count: int(count) == len(span.kept_writes()),
+    },
+    "broker": {
+        r"No partition (?:had to move|moved)": lambda span: all(len(each) == 1 for each in span.records.values()),
+        r"artitions are back": lambda span: all(each[0] == each[-1] for each in span.partition_leaders),
+        r"with their old leaders": lambda span: any(len(each) > 1 for each in span.partition_leaders),
+        r"(\d+) partitions? changed leader": lambda span, count: (
+            sum(each[0] != each[-1] for each in span.partition_leaders) == int(count)
+        ),
+    },
+}
+
+
+@pytest.mark.parametrize(
+    ("kind", "seed"),
+    cases(slow=[(kind, 1) for kind in SYSTEMS], long=[(kind, seed) for kind in SYSTEMS for seed in range(2, 30)]),
+)
+def test_each_wording_is_true_under_random_play(kind, seed):
+    span = Span(kind, seed)
+    chance = random.Random(seed)
+    for _ in range(6):
+        with suppress(BadInput, CannotNow):
+            span.play(*random_move(chance, span.session), then=chance.choice((0, 300, 1_200, 4_500)))
+    span.play("calm", then=5_000)
+    assert Stage.DONE in span.stages
+
+
+@pytest.mark.slow
+def test_several_elections_are_counted():
+    span = Span("raft")
+    span.play("kill leader", then=800)
+    assert "leads after 2 elections" in span.play("kill leader", then=800)
+
+
+def test_a_follower_that_was_away_is_remembered():
+    span = Span("raft")
+    follower = span.watched.state().in_role("follower")[0]
+    span.play(f"kill {follower}", then=300)
+    assert span.play("calm", then=500).startswith(f"{follower} follows the leader")
+
+
+@pytest.mark.slow
+def test_leaders_that_moved_and_moved_back_are_remembered():
+    span = Span("broker")
+    span.play("kill n3", then=1_500)
+    assert span.play("calm", then=5_000).startswith("All partitions are back")
+
+
+def leave_and_return():
+    span = Span("ring")
+    span.play("kill n3", then=6_000)
+    return span.play("calm", then=3_000)
+
+
+@pytest.mark.slow
+def test_a_node_that_left_the_ring_and_returned_is_remembered():
+    assert leave_and_return().startswith("n3 left and joined again")
+
+
+@pytest.mark.slow
+def test_a_narrator_that_forgets_is_noticed(monkeypatch):
+    monkeypatch.setattr(Traces, "note", lambda *_: None)
+    with pytest.raises(AssertionError, match="untrue: No key had to move"):
+        leave_and_return()
+
+
+def test_the_ring_keeps_no_more_writes_than_were_made():
+    span = Span("ring")
+    said = span.play("partition n1 n2 app2 | n3 n4 n5 app1", then=2_000)
+    assert 0 < int(re.search(r"keep (\d+) writes", said)[1]) <= span.writes
+
+
+def test_a_move_that_is_held_up_names_the_nodes_that_it_waits_for():
+    span = Span("ring")
+    span.play("kill n1 n2", then=0)
+    span.play(*add_machine(span.session).commands, then=3_000)
+    assert span.response().stage is Stage.STUCK
+    assert all("waits for n1 and n2" in wording for wording in span.response().wordings[:-1])
+
+
+FAULTS = ("kill", "pause", "isolate", "restart")
+
+
+@pytest.mark.parametrize(
+    ("kind", "fault", "seed"),
+    cases(
+        slow=[(kind, fault, 1) for kind in SYSTEMS for fault in FAULTS],
+        long=[(kind, fault, seed) for kind in SYSTEMS for fault in FAULTS for seed in range(2, 6)],
+    ),
+)
+def test_the_loss_of_one_server_and_its_return_never_count_as_stuck(kind, fault, seed):
+    span = Span(kind, seed)
+    leader = span.watched.state().leader
+    span.play(f"{fault} {leader if leader and seed % 2 else f'n{seed}'}", then=2_000, step=20)
+    span.play("calm", then=1_500, step=20)
+    assert Stage.STUCK not in span.stages
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", SYSTEMS)
+def test_a_service_is_stuck_without_servers_and_no_longer_once_they_are_back(kind):
+    span = Span(kind)
+    span.play("kill n1 n2 n3 n4 n5", then=1_500)
+    assert span.stages == {Stage.STUCK}
+    span.stages.clear()
+    span.play("calm", then=2_000, step=20)
+    assert Stage.STUCK not in span.stages

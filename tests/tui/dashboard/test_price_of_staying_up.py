@@ -1,0 +1,90 @@
+"""The dashboard's ring is read. A stale read that its quorums allow is shown with its values, and is no alarm."""
+
+import random
+import re
+from contextlib import closing
+
+import pytest
+from helpers.screen.boards import Watched, alone
+from helpers.screen.hunting import spec_of
+from helpers.screen.started import at_work
+from helpers.tiers import cases
+
+from algorithms.machine import Answer, Invoke, Ok
+from algorithms.ring.commands import Found
+from nodes.observation import Turn
+from playground.debug.stored.saving import origin_of
+from playground.session.session import Session
+from playground.session.variation import varied
+from playground.systems.ring.checks.reads import Reads
+from tui.dashboard.sides import partition_command
+
+SECOND = 1_000_000
+SPLIT = "partition n1 n2 app2 | n3 n4 n5 app1"
+
+
+class Requests:
+    """What the clients have asked and got, from their turns alone."""
+
+    def __init__(self):
+        self.open = {}
+        self.reads = {}
+        self.acknowledged = {}
+
+    def observe(self, seen):
+        for effect in seen.effects if type(seen) is Turn else ():
+            if type(effect) is Invoke:
+                self.open[seen.node, effect.request_id] = seen.at, effect.command
+            elif type(effect) is Answer and (seen.node, effect.request_id) in self.open:
+                began, command = self.open[seen.node, effect.request_id]
+                if isinstance(effect.result, Found):
+                    values = sorted(value.rstrip(".") for value in effect.result.values)
+                    self.reads[seen.at, seen.node, command.key] = began, values
+                elif isinstance(effect.result, Ok):
+                    self.acknowledged[command.key, command.value.rstrip(".")] = seen.at
+
+
+@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 41)))
+def test_a_partition_gives_stale_reads_and_the_tile_shows_one_that_happened(seed):
+    with closing(Watched(run=at_work(spec_of("ring", ()), seed))) as board:
+        board.view.tiles = ("ring", "ring")  # Side by side, the picture is the calm one.
+        session = board.run.session
+        harm = board.run.monitor.services["ring"].harm
+        requests = Requests()
+        session.world.add_observer(requests.observe)
+        board.do(then=2 * SECOND)
+        assert requests.reads
+        assert not harm.stale
+        minority = random.Random(seed).sample(session.spec.nodes, 2)
+        board.do(partition_command(session, {*minority, "app2"}), then=3 * SECOND)
+        read = harm.example
+        began, values = requests.reads[read.at, read.client, read.key]
+        assert sorted(read.got) == values
+        assert read.written not in values
+        if read.got:  # A read that finds nothing may have missed a value that was there from the start.
+            assert requests.acknowledged[read.key, read.written] <= began
+        for size in ((27, 13), (27, 16), (40, 24), (66, 45)):
+            words = re.findall(r"[a-z\d]+", board.text("ring", size))
+            assert {read.client, read.key, read.written, *read.got} <= {*words}, size
+
+
+@pytest.mark.parametrize("is_allowed", [True, False])
+def test_only_a_stale_read_that_the_quorums_forbid_is_an_alarm(is_allowed, monkeypatch):
+    if not is_allowed:
+        monkeypatch.setattr(Reads, "_may_miss", lambda *_: False)
+    with alone("ring") as board:
+        board.do(SPLIT, then=2 * SECOND)
+        (line,) = (line for line in board.run.monitor.story if "has read stale data" in line.text)
+        alarms = line.is_outcome, "✕" in board.text("header", (120, 1)), "✕" in board.text("ring")
+        assert alarms == (not is_allowed,) * 3
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("settings", "verdict"), [((), "pass"), (("workload.accepts_stale_reads=false",), "fail")])
+def test_a_saved_run_is_not_failed_by_the_stale_reads_that_its_clients_accept(settings, verdict):
+    session = Session(varied(spec_of("ring", ()), settings), 1)
+    session.run_until(SECOND)
+    session.do(SPLIT)
+    session.run_until(3 * SECOND)
+    (check,) = (each for each in origin_of(session.recording()).checks if each.name == "fresh-reads")
+    assert (check.holds, check.verdict) == (False, verdict)
