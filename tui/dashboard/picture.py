@@ -262,7 +262,7 @@ def tone_color(canvas: Canvas, tone: Tone) -> str:
 MEANINGS = {
     "✓": "the system has done what it can about the faults, and serves its clients",
     "…": "the system is still at work",
-    "!": "something is wrong, or some clients wait",
+    "!": "something is wrong, some clients wait, or reads were stale",
     "✕": "the system serves nobody, or has lost or falsified data",
 }
 
@@ -284,7 +284,8 @@ def _badge(canvas: Canvas, picture: Picture, service: str) -> tuple[str, str]:
         return "✕", colors.vermilion
     if stage is Stage.WORKING:
         return "…", colors.gold if outcome.is_unwell else colors.sky
-    return ("!", colors.gold) if outcome.is_unwell else ("✓", colors.mint)
+    was_stale = outcome.cost is not None and outcome.cost.figures.stale_reads
+    return ("!", colors.gold) if outcome.is_unwell or was_stale else ("✓", colors.mint)
 
 
 def draw_box(canvas: Canvas, title: str, color: str = "", is_selected: bool = False) -> int:

@@ -1,5 +1,6 @@
 """The next key is offered where it is needed: in a node's menu, in the window for partitions, and in sentences."""
 
+import re
 from contextlib import closing
 
 import pytest
@@ -68,6 +69,16 @@ def test_a_node_without_a_vote_is_offered_the_key_and_without_keys_the_command()
         assert "n6 has no vote yet. To give it one, select it and press J." in board.text("raft", (100, 20))
         assert "select it in Paxos and press J." in board.text("paxos", (100, 20))
         assert "n6 has no vote. To give it one, select it and press J." in board.text("story", (120, 40))
+
+
+@pytest.mark.slow
+def test_a_node_that_replaces_a_dead_leader_is_offered_the_key_at_any_size():
+    with closing(Watched()) as board:
+        board.view.keys = {"voter": "J"}
+        board.do("kill leader(raft)")
+        board.do(*add_machine(board.run.session).commands, then=1_000_000)
+        for size in ((27, 13), (27, 16), (40, 24), (66, 45)):
+            assert re.search(r"\bJ\b", board.text("raft", size)), size
 
 
 async def test_the_selected_tile_follows_the_tour():

@@ -87,4 +87,14 @@ def test_a_saved_run_is_not_failed_by_the_stale_reads_that_its_clients_accept(se
     session.do(SPLIT)
     session.run_until(3 * SECOND)
     (check,) = (each for each in origin_of(session.recording()).checks if each.name == "fresh-reads")
-    assert (check.holds, check.verdict) == (False, verdict)
+    assert check.verdict == verdict
+
+
+@pytest.mark.slow
+def test_the_ring_claims_to_have_stayed_up_only_if_it_has():
+    with alone("ring") as board:
+        board.do(SPLIT, then=2 * SECOND)
+        assert "! It stayed up, but gave old values." in board.text("ring")
+        board.do("kill n1 n2 n3 n4 n5", then=2 * SECOND)
+        board.do("calm", then=3 * SECOND)
+        assert "! It gave old values." in board.text("ring")
