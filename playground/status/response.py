@@ -32,15 +32,23 @@ class Response(Record, frozen=True):
 
 
 def done(*wordings: str, offer: Offer | None = None) -> Response:
-    return Response(Stage.DONE, wordings, offer)
+    return Response(Stage.DONE, _needed(wordings), offer)
 
 
 def working(*wordings: str) -> Response:
-    return Response(Stage.WORKING, wordings)
+    return Response(Stage.WORKING, _needed(wordings))
 
 
 def stuck(*wordings: str) -> Response:
-    return Response(Stage.STUCK, wordings)
+    return Response(Stage.STUCK, _needed(wordings))
+
+
+def _needed(wordings: tuple[str, ...]) -> tuple[str, ...]:
+    """The wordings up to the first that fits anywhere. Those after it say less, and are only there for long names."""
+    for count, wording in enumerate(wordings, 1):
+        if len(wording) < SHORTEST:
+            return wordings[:count]
+    return wordings
 
 
 def response_of(status: Status) -> Response:

@@ -23,6 +23,7 @@ class Past(Protocol):
     spec: Any
     patience: int
     seat: Seat
+    shards: dict[Any, Seat]
     elected: list[Any]
     memory: Any
     behind: tuple[str, ...]

@@ -200,6 +200,21 @@ def test_a_move_that_is_held_up_names_the_nodes_that_it_waits_for():
     assert all("waits for n1 and n2" in wording for wording in span.response().wordings[:-1])
 
 
+@pytest.mark.slow
+def test_a_rebalance_is_not_stuck_while_the_replicas_of_the_groups_log_catch_up():
+    span = Span("broker")
+    home = span.watched.state().groups["billing"].home.partition
+    record = span.watched.state().image.partitions[home]
+    followers = " ".join(name for name in record.replicas if name != record.leader)
+    span.play(f"kill {followers}", then=2_000)
+    span.play("add consumer", then=1_500)
+    assert span.watched.state().groups["billing"].cannot_rebalance
+    assert span.response().stage is Stage.STUCK
+    span.stages.clear()
+    span.play("calm", then=2_000, step=10)
+    assert Stage.STUCK not in span.stages
+
+
 FAULTS = ("kill", "pause", "isolate", "restart")
 
 

@@ -96,7 +96,7 @@ def _under_way(state: BrokerState, status: Status) -> Response | None:
     if not state.can_fail_over:
         return stuck("No majority is left to replace nodes.", "No majority is left.")
     for group in state.groups.values():
-        if group.cannot_rebalance and _can_fill_up(state, state.image.partitions[group.home]):
+        if group.cannot_rebalance and _can_fill_up(state, state.image.partitions[group.home.partition]):
             return working("The consumers wait to share out the partitions.", "Consumers wait.")
         if group.cannot_rebalance:
             return stuck("The consumers cannot share out the partitions.", "Consumers are stuck.")
