@@ -6,6 +6,9 @@ from msgspec import Struct
 
 from algorithms.machine import Record, counted
 
+EXAMPLE_STAYS = 2_000_000
+"""No stale read of the same kind replaces an example for so long, so that a person can read it (us)."""
+
 
 class StaleRead(Record, frozen=True):
     """One read that missed an acknowledged write. The values are as a person reads them."""
@@ -17,6 +20,8 @@ class StaleRead(Record, frozen=True):
     """Empty if the read found nothing."""
     written: str | None
     """The value that it missed; None for a delete."""
+    is_plain: bool
+    """Whether it got just one value, which the missed write had replaced. Concurrent writes are harder to follow."""
 
     @property
     def answer(self) -> str:
@@ -52,8 +57,8 @@ class Harm(Struct):
     """How many of the `stale` reads the service's settings allow. They are its price for staying up, and no alarm."""
     misses_losses: bool = False
     """Whether some writes may be lost unnoticed, so that a count of 0 proves nothing."""
-    example: StaleRead | None = None
-    """A recent stale read, if the watcher knows the values."""
+    examples: tuple[StaleRead, ...] = ()
+    """If the watcher knows the values: a recent stale read that is plain, and one that is not."""
 
     def lose(self, count: int, cause: str, *nodes: str) -> None:
         """So many more writes are lost."""
@@ -68,9 +73,15 @@ class Harm(Struct):
         """This client has just got a stale answer."""
         self.stale, self.reader = self.stale + 1, client
 
+    def add_example(self, read: StaleRead) -> None:
+        """Let this read replace the example of its kind, unless that is still new."""
+        kept = [each for each in self.examples if each.is_plain != read.is_plain or read.at < each.at + EXAMPLE_STAYS]
+        if all(each.is_plain != read.is_plain for each in kept):
+            self.examples = (*kept, read)
+
     def example_since(self, at: int) -> StaleRead | None:
-        """The `example`, unless it is from before this instant."""
-        return self.example if self.example is not None and self.example.at > at else None
+        """The plainest of the `examples` that came after this instant."""
+        return max((each for each in self.examples if each.at > at), key=lambda each: each.is_plain, default=None)
 
     @property
     def words(self) -> str:

@@ -122,10 +122,10 @@ def partition(now: Situation) -> Sight | None:
 
 def _trade_off(now: Situation, read: StaleRead) -> Sight:
     """The two ways to meet a partition: refuse, or answer with what one has."""
-    how = "with an old value" if read.got else "but misses a write"
+    how = "answers with an old value" if read.is_plain else "answers, but misses a write"
     example = visible(f"{read.client} read {read.key} and got {read.answer}, {read.instead}")
-    sentence = f"{now.title}'s minority refuses requests. The ring answers, {how}: {example}."
-    return Sight(sentence, is_final=bool(read.got) or now.waited >= READ)
+    sentence = f"{now.title}'s minority refuses. The ring {how}: {example}."
+    return Sight(sentence, is_final=read.is_plain or now.waited >= READ)
 
 
 def _dead(state: ServiceState) -> list[str]:

@@ -57,7 +57,7 @@ def test_a_partition_gives_stale_reads_and_the_tile_shows_one_that_happened(seed
         assert not harm.stale
         minority = random.Random(seed).sample(session.spec.nodes, 2)
         board.do(partition_command(session, {*minority, "app2"}), then=3 * SECOND)
-        read = harm.example
+        read = harm.example_since(0)
         began, values = requests.reads[read.at, read.client, read.key]
         assert sorted(read.got) == values
         assert read.written not in values

@@ -119,9 +119,9 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         board.user(partition_command(board.session, across))
         began = board.run.now
         said = board.result()
-        read = board.run.monitor.services["ring"].harm.example
-        assert read.at > began
-        assert "Raft's minority refuses requests. The ring answers, with an old value" in said
+        read = board.run.monitor.services["ring"].harm.example_since(began)
+        assert "Raft's minority refuses. The ring answers" in said
+        assert ("with an old value" in said) == read.is_plain
         assert all(f"{read.client} read {read.key}" in text for text in (said, board.text("ring")))
         assert all(board.raft(name).role != "leader" for name in minority)
         assert board.leading not in minority

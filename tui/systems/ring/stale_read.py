@@ -41,6 +41,7 @@ def draw_stale_row(row: Canvas, read: StaleRead) -> bool:
         f"{read.client} read {read.key} and got {read.answer}, {read.instead}",
         f"{read.client} read {found}, {read.instead}",
         f"{read.client}: {found}, {read.instead}",
+        f"{read.client} missed {read.key}{'' if read.written is None else f'={read.written}'}",
     )
     for text in map(visible, wordings):
         if cell_len(text) <= row.width:

@@ -16,6 +16,8 @@ GAP = 1_000_000
 ALLOWED_GAP = 5_000_000
 """The same for stale reads that the settings allow. They go on as long as a partition, and would fill the story."""
 MOST_MARKS = 200
+ROW = 36
+"""The characters in one row of a usual tile."""
 
 
 class Losses:
@@ -67,7 +69,7 @@ class Losses:
             price = "It gave old values."
         else:
             price = "It stayed up, but gave old values."
-        both = (f"{price} {wording}" for wording in response.wordings)
+        both = (f"{price} {wording}" for wording in response.wordings if len(wording) <= ROW)
         return done(*both, price, "It gave old values.")
 
     def _tell_stale_reads(self, now: int) -> None:

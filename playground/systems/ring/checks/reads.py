@@ -25,9 +25,6 @@ from playground.systems.ring.workload import unpadded
 PROBE_KEY = "settled"
 """The key that the settle phase writes and reads."""
 
-EXAMPLE_STAYS = 2_000_000
-"""No other stale read replaces the screen's example for so long, so that a person can read it (us)."""
-
 FRESH_READS = "fresh-reads"
 NO_RESURRECTION = "no-resurrection"
 STRICT_READS = "strict-reads"
@@ -85,9 +82,7 @@ class Reads:
         harm.read_stale(asking.client)
         if all(self._may_miss(asking, versions, written) for written in missed):
             harm.allowed_stale += 1
-        example = _example(self.evidence.world.now, asking, versions, missed[-1].version)
-        if harm.example is None or _replaces(example, harm.example):
-            harm.example = example
+        harm.add_example(_example(self.evidence.world.now, asking, versions, missed[-1]))
 
     def _misses(self, versions: Versions, written: Written) -> bool:
         """Whether a result has something that this write replaced, or has no trace of the write."""
@@ -202,25 +197,22 @@ def _has_replaced(versions: Versions, by: Written) -> bool:
     return any(each.dot != by.dot and knows(by.clock, each.dot) for each in versions.siblings)
 
 
-def _replaces(new: StaleRead, shown: StaleRead) -> bool:
-    """A read of an old value is a plainer example than one that found nothing."""
-    return new.at >= shown.at + EXAMPLE_STAYS or (bool(new.got) and not shown.got)
-
-
-def _plain(written: Version) -> str:
+def _shown(written: Version) -> str:
     """A value without its padding, and without quotes if it is one word."""
     text = value(unpadded(written.value))
     word = text.strip('"')
     return word if word.isalnum() else text
 
 
-def _example(at: int, asking: Asking, versions: Versions, missed: Version) -> StaleRead:
+def _example(at: int, asking: Asking, versions: Versions, missed: Written) -> StaleRead:
+    got = tuple(_shown(each) for each in versions.siblings if not each.deleted)
     return StaleRead(
         at=at,
         client=asking.client,
         key=asking.key,
-        got=tuple(_plain(each) for each in versions.siblings if not each.deleted),
-        written=None if missed.deleted else _plain(missed),
+        got=got,
+        written=None if missed.version.deleted else _shown(missed.version),
+        is_plain=len(got) == len(versions.siblings) == 1 and _has_replaced(versions, missed),
     )
 
 
