@@ -21,7 +21,7 @@ class StaleRead(Record, frozen=True):
     written: str | None
     """The value that it missed; None for a delete."""
     is_plain: bool
-    """Whether it got just one value, which the missed write had replaced. Concurrent writes are harder to follow."""
+    """Whether it got just one value, and that is older than the missed one. Several siblings are harder to follow."""
 
     @property
     def answer(self) -> str:

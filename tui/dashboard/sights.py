@@ -19,7 +19,7 @@ NOTICED = 400_000
 FELT = 1_000_000
 """A fault of the network must last so long for each tile to show what it does to the clients (us)."""
 
-READ = 4_000_000
+READ = 6_000_000
 """So long a partition is watched for a read of an old value. None may come, as with all clients on one side (us)."""
 
 BEHIND = 3

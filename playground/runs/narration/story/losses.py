@@ -65,7 +65,7 @@ class Losses:
         if cost is None or not cost.figures.stale_reads or self._harm.alarm or response.stage is not Stage.DONE:
             return response
         figures = cost.figures
-        if figures.total_outage or figures.failed or figures.cut_off:
+        if figures.total_outage or figures.failed:
             price = "It gave old values."
         else:
             price = "It stayed up, but gave old values."

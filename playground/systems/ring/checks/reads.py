@@ -82,7 +82,25 @@ class Reads:
         harm.read_stale(asking.client)
         if all(self._may_miss(asking, versions, written) for written in missed):
             harm.allowed_stale += 1
-        harm.add_example(_example(self.evidence.world.now, asking, versions, missed[-1]))
+        harm.add_example(self._example(asking, versions, max(missed, key=lambda written: written.acked_at or 0)))
+
+    def _example(self, asking: Asking, versions: Versions, missed: Written) -> StaleRead:
+        got = [each for each in versions.siblings if not each.deleted]
+        return StaleRead(
+            at=self.evidence.world.now,
+            client=asking.client,
+            key=asking.key,
+            got=tuple(map(_shown, got)),
+            written=None if missed.version.deleted else _shown(missed.version),
+            is_plain=len(got) == 1 and self._is_older(got[0], missed),
+        )
+
+    def _is_older(self, got: Version, missed: Written) -> bool:
+        """Whether the missed write has replaced this version, or was acknowledged after it."""
+        if knows(missed.clock, got.dot):
+            return True
+        own = self.evidence.ledger.writes.get(missed.key, {}).get(got.dot)
+        return own is not None and own.acked_at is not None and own.acked_at < (missed.acked_at or 0)
 
     def _misses(self, versions: Versions, written: Written) -> bool:
         """Whether a result has something that this write replaced, or has no trace of the write."""
@@ -202,18 +220,6 @@ def _shown(written: Version) -> str:
     text = value(unpadded(written.value))
     word = text.strip('"')
     return word if word.isalnum() else text
-
-
-def _example(at: int, asking: Asking, versions: Versions, missed: Written) -> StaleRead:
-    got = tuple(_shown(each) for each in versions.siblings if not each.deleted)
-    return StaleRead(
-        at=at,
-        client=asking.client,
-        key=asking.key,
-        got=got,
-        written=None if missed.version.deleted else _shown(missed.version),
-        is_plain=len(got) == len(versions.siblings) == 1 and _has_replaced(versions, missed),
-    )
 
 
 def _stale(asking: Asking, source: str, versions: Versions, written: Written) -> str:
