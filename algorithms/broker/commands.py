@@ -34,6 +34,11 @@ class Produced(Record, frozen=True):
     offset: int
     topic_id: int = NO_TOPIC_ID
 
+    @property
+    def is_unconfirmed(self) -> bool:
+        """Whether the producer has heard from no broker, as with acks=0."""
+        return self.offset < 0
+
 
 class ProduceRecords(Record, frozen=True):
     """Produce several records as one request. It ends as `ProducedEach` when every record has ended."""

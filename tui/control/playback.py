@@ -10,9 +10,6 @@ from typing import TYPE_CHECKING
 from textual.message_pump import MessagePump
 from textual.timer import Timer
 
-from algorithms.machine import Failed, Ok, Record, Unknown
-from playground.io.wording import value_words
-from playground.session.language.requests import verb_of
 from tui.config import Config
 from tui.control.voice import Voice
 from tui.input.actions import idle_clients
@@ -24,8 +21,6 @@ from tui.live.pace import AUTOMATIC, Pace
 if TYPE_CHECKING:
     from playground.runs.narration.console import Answer
 
-READS = ("get", "get PATH")
-"""The requests for which an answer without a value means that there is none."""
 
 SLOW_PANES = 3
 """What moves is painted in every frame, everything else in every third."""
@@ -135,28 +130,13 @@ class Playback:
         run = self.run
         if run.failure is not None:
             raise run.failure
-        for number, text, outcome in run.answers():
-            from playground.runs.narration.console import answered
+        for number, _, outcome in run.answers():
+            from tui.live.answer_line import answer_line
 
-            words, is_good = self._in_words(run.session.answers.requests[number].request, text, outcome)
-            self._voice.tell(answered(run.session, words, is_good), is_good)
+            self._voice.tell(*answer_line(run, number, outcome))
         if run.hit:
             self._voice.tell(f"paused at {run.now / 1e6:.2f} s by {run.hit}", False)
             run.hit = ""
-
-    def _in_words(self, request: Record, text: str, outcome: Record) -> tuple[str, bool]:
-        if own := next(filter(None, (each.outcome(text, outcome) for each in self.run.log.displays.values())), None):
-            return own
-        match outcome:
-            case Ok(value):
-                nothing = "null" if verb_of(request) in READS else "ok"
-                return f"{text}: {nothing if value is None else value_words(value)}", True
-            case Failed(reason):
-                return f"{text}: failed, {reason}", False
-            case Unknown(reason):
-                return f"{text}: unknown (perhaps done), {reason}", False
-            case _:
-                return f"{text}: {outcome}", True
 
     # ------------------------------------------------------------ pausing
 

@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from algorithms.machine import counted
+from algorithms.machine import Failed, Record, Unknown, counted
 from nodes.faults import Fault
 from playground.runs.advice.situation import Situation, capital, sentence
 from playground.runs.commands.add_and_remove_nodes import adds_node, after_removal, removes_node
@@ -20,10 +20,8 @@ from playground.runs.commands.shortfalls import Shortfall, Shortfalls, Strikes, 
 from playground.runs.narration.captions.commands import command_clause
 from playground.runs.narration.captions.naming import Naming
 from playground.runs.narration.story.actions import action_lines
-from playground.session.events.sentences import in_all
 from playground.session.language import Ask, Command, concerned, faults_of, parse, write
-from playground.session.language.requests import done as no_value
-from playground.session.language.requests import nodes_of, request_of, verb_of, whole_shutdown
+from playground.session.language.requests import nodes_of, verb_of, whole_shutdown
 from playground.session.language.validity import is_left_to_cluster
 from playground.session.language.values import (
     Choice,
@@ -101,18 +99,13 @@ def _remark(situation: Situation, shortfall: Shortfall) -> str:
     return sentence(shortfall.text) + (shortfall.remedy and offer(situation, shortfall.purpose, shortfall.remedy))
 
 
-def answered(session: Session, text: str, is_good: bool) -> str:
-    """Turns `raft: get x on c1: 5` into `Raft answers "get x": 5`. Any other text stays as it is."""
-    for ask in reversed(session.answers.requests.values()):
-        if ask.service and text.startswith(start := f"{write(ask)}: "):
-            title, request = title_of(session.spec, ask.service), write(Ask(ask.request, reach=ask.reach))
-            result, row = in_all(text.removeprefix(start)), request_of(type(ask.request))
-            if result == "0" and row is not None and row.answer is no_value:  # Such a request has no value to tell.
-                result = "ok"
-            request = '"{}"'.format(request.replace('"', "'"))
-            is_answer = is_good and not result.endswith("(acks 0)")  # Such a producer hears from no broker.
-            return f"{capital(title)} answers {request}: {result}" if is_answer else f"{request} in {title}: {result}"
-    return text
+def before_result(session: Session, ask: Ask, outcome: Record) -> str:
+    """What stands before the result of a request: `Raft answers "get x"`, or `"get x" in Raft` if no server did."""
+    title = title_of(session.spec, ask.service or "")
+    request = write(Ask(ask.request, reach=ask.reach)).replace('"', "'")
+    if isinstance(outcome, Failed | Unknown) or getattr(outcome, "is_unconfirmed", False):
+        return f'"{request}" in {title}'
+    return f'{capital(title)} answers "{request}"'
 
 
 def offer(situation: Situation, purpose: str, line: str) -> str:

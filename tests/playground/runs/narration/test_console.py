@@ -7,12 +7,13 @@ import pytest
 from helpers.tiers import cases
 
 from algorithms.machine import Ok
+from cluster_playground.earlier_console import answered
 from playground.io.errors import BadInput
 from playground.runs.advice.for_the_console import advise
 from playground.runs.advice.help_command import explain
 from playground.runs.advice.situation import Situation
 from playground.runs.commands.implied_targets import in_view
-from playground.runs.narration.console import answered, carry_out
+from playground.runs.narration.console import carry_out
 from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import showcase
 from playground.session.language import Form

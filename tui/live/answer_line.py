@@ -1,0 +1,40 @@
+"""Tells the user how a request of theirs has ended."""
+
+from __future__ import annotations
+
+from algorithms.machine import Failed, Ok, Record, Unknown
+from playground.io.wording import value_words
+from playground.runs.narration.console import before_result
+from playground.session.events.sentences import in_all
+from playground.session.language.requests import done as no_value
+from playground.session.language.requests import request_of, verb_of
+from tui.live.live import LiveRun
+
+READS = ("get", "get PATH")
+"""The requests for which an answer without a value means that there is none."""
+
+
+def answer_line(run: LiveRun, number: int, outcome: Record) -> tuple[str, bool]:
+    """A line such as `Raft answers "get x": 5` for the request with this number, and whether it is good news."""
+    ask = run.session.answers.requests[number]
+    opening = run.session.remark(number) or before_result(run.session, ask, outcome)
+    if own := run.log.displays[ask.service or ""].outcome(opening, outcome):
+        return own
+    return f"{opening}: {_result(ask.request, outcome)}", not isinstance(outcome, Failed | Unknown)
+
+
+def _result(request: Record, outcome: Record) -> str:
+    row = request_of(type(request))
+    match outcome:
+        case Ok(None):
+            return "null" if verb_of(request) in READS else "ok"
+        case Ok(0) if row is not None and row.answer is no_value:
+            return "ok"
+        case Ok(value):
+            return value_words(value)
+        case Failed(reason):
+            return f"failed, {in_all(reason)}"
+        case Unknown(reason):
+            return f"unknown (perhaps done), {in_all(reason)}"
+        case _:
+            return str(outcome)
