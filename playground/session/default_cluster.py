@@ -27,14 +27,24 @@ APPLICATION = ("app1", "app2")
 SLOW, START, LAST = 3, 200_000, 1_000
 """For a system without a `Showing`: each client's requests per second, when they begin (us), and its place."""
 
-FOR_SCRIPTS, DASHBOARD, PRODUCTION = CLUSTERS = ("side-by-side", "dashboard", "production")
-"""The clusters that `use` names: the dashboard's first `TILES` services, all of them, and the first with real defaults.
+FOR_SCRIPTS, DASHBOARD, PRODUCTION, SCREEN = CLUSTERS = ("side-by-side", "dashboard", "production", "screen")
+"""The clusters that `use` names: the dashboard's first `TILES` services, all of them, the first with real defaults, and
+what `playground` opens.
 
-Services share their nodes' processors, so only the second can repeat a run of the dashboard exactly."""
+Services share their nodes' processors, so only a cluster with all of them can repeat a run of the screen exactly."""
 TILES = 3
 READS = ("workload.get=1", "workload.rate=20", "workload.skew=1")
 """In the cluster `dashboard`, the ring's clients only write. In the others they also read, and favour a few keys, so
 that a read can meet a recent write."""
+ON_SCREEN = (
+    "workload.get=1",
+    "workload.skew=1",
+    "workload.accepts_stale_reads=true",
+    'ring.initial_tokens=["n1=0 50", "n2=10 80", "n3=20 60", "n4=30 90", "n5=40 70", "n6=25 75", "n7=35 85", '
+    '"n8=15 65", "n9=45 95", "n10=5 55", "n11=8.5 58.5", "n12=28.5 68.5", "n13=48.5 83.5", "n14=13.5 73.5", '
+    '"n15=3.5 43.5"]',
+)
+"""In what the cluster `screen` differs from `dashboard`. Once released, this never changes either."""
 
 
 def side_by_side() -> Spec:
@@ -78,7 +88,7 @@ def named_cluster(name: str, where: str) -> Spec:
     if name == PRODUCTION:
         return in_production(named_cluster(FOR_SCRIPTS, where))
     spec = spec_of(_tables(name), where)
-    return spec if name == DASHBOARD else changed(spec, READS)
+    return spec if name == DASHBOARD else changed(spec, ON_SCREEN if name == SCREEN else READS)
 
 
 def _tables(name: str) -> dict[str, Any]:

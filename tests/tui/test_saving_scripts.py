@@ -1,19 +1,30 @@
 """What is played on the dashboard becomes a short script that repeats it."""
 
+import re
 import threading
+from io import StringIO
 from pathlib import Path
 
 import pytest
+from helpers.play import random_play
 from helpers.screen.piloting import answer, opened, press
+from helpers.tiers import cases
+from rich.console import Console
 
-from playground.debug.travel.as_script import as_script
+from playground.checks.verdict import CheckResult
+from playground.debug.travel.as_script import as_script, header_of
+from playground.runs.playing.background import in_background
 from playground.runs.playing.run import Run, played
+from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.scenario import load
-from playground.session.default_cluster import showcase
+from playground.session.default_cluster import CLUSTERS, named_cluster, showcase
+from playground.session.recording import Recording
 from playground.session.recording import load as load_recording
 from playground.session.session import Session
 from playground.session.variation import varied
+from tui.dashboard.sides import partition_command
 from tui.dialogs.waiting import Waiting
+from tui.input.actions import add_machine
 
 pytestmark = pytest.mark.slow
 
@@ -48,6 +59,60 @@ def test_other_settings_and_a_node_for_one_service_are_written_out():
     Path("a.chaos").write_text(script := as_script(session.recording()))
     assert {"set broker.min_insync_replicas=1", "at 600ms ring: add node n4 on app1"} <= {*script.splitlines()}
     assert digest_of("a.chaos", 700_000) == played(session.recording()).digest
+
+
+@pytest.mark.parametrize(
+    ("name", "settings"),
+    [
+        *((name, []) for name in CLUSTERS),
+        ("production", ["nodes=3", "raft.pre_vote=false"]),
+        ("production", ['services=["raft"]']),
+        ("screen", ["nodes=7"]),
+    ],
+)
+def test_a_script_names_the_cluster_and_the_settings_that_the_user_has_chosen(name, settings):
+    header = header_of(Recording(varied(showcase(), [f"use={name}", *settings]), 1, (), 0))
+    assert header.strip().splitlines() == [f"use {name}", *(f"set {each}" for each in settings), "seed 1"]
+
+
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 10)))
+def test_a_script_repeats_random_play(seed):
+    run = random_play(named_cluster("production", "") if seed % 4 == 0 else showcase(), seed, moves=1 + seed % 7)
+    Path("a.chaos").write_text(script := as_script(run))
+    assert "\nset " not in script
+    assert digest_of("a.chaos", run.until) == played(run).digest
+
+
+def report_of(result, verbose=False):
+    console = Console(file=StringIO(), width=80)
+    print_report(result, 0, console, verbose)
+    return console.file.getvalue()
+
+
+def test_a_saved_partition_and_its_report_name_only_what_the_screen_has_shown():
+    session = Session(showcase(), 1)
+    session.run_until(600_000)
+    session.do(partition_command(session, {"n3", "n5", "app2"}))
+    session.do("slow n1 -- * 5ms")
+    for command in add_machine(session).commands:
+        session.do(command)
+    session.do(partition_command(session, {"n1"}, {"n6", "app1"}))
+    session.run_until(900_000)
+    Path("a.chaos").write_text(script := as_script(session.recording()))
+    result = played(load("a.chaos")).result()
+    assert not re.findall(r"\b(?:c[3-7]|paxos|keeper)\b", script + report_of(result)), script + report_of(result)
+    assert "paxos" in report_of(result, verbose=True)
+    assert digest_of("a.chaos", 900_000) == played(session.recording()).digest
+    assert as_script(session.recording(), seen=["paxos"]).startswith("use dashboard")
+
+
+@pytest.mark.parametrize(
+    ("lines", "verdict"),
+    [("kill leader(paxos)", "pass"), ("set workload.paxos.rate=9\nheal", "pass"), ("heal", "fail")],
+)
+def test_a_service_without_a_tile_is_reported_if_the_script_names_it_or_a_check_of_it_fails(lines, verdict):
+    Path("a.chaos").write_text(f"use screen\n{lines}")
+    assert in_background(load("a.chaos"), (), [CheckResult("a", verdict, "", service="paxos")]) == ("keeper",)
 
 
 async def test_no_key_is_lost_while_a_run_is_being_saved(monkeypatch):

@@ -11,6 +11,7 @@ from nodes.draws import typical
 from playground.runs.narration.captions.answers import answer_words
 from playground.runs.narration.captions.progress import captions_so_far
 from playground.runs.scenarios.scenario import Scenario
+from playground.session.default_cluster import SCREEN
 from playground.session.language import verb_of
 from playground.session.language.steps import WaitUntil
 from playground.session.plugin.followed import Tone
@@ -155,7 +156,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
         if caption.acts and is_done and not caption.is_skipped:
             until = min([run.now + 1, *times[number : number + 1], *typed])
             caused = [each for at, each in outcomes if times[number - 1] <= at < until]
-            for service in run.monitor.services:
+            for service in picture.shown if scenario.cluster == SCREEN else run.monitor.services:
                 own = [each for each in caused if each.service == service]
                 worst = sorted(own, key=lambda each: each.health is Health.DOWN)[-most_outcomes:]
                 entries += [_outcome(picture, each) for each in own if each in worst]

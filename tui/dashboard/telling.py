@@ -30,7 +30,9 @@ def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> No
         return
     if run.following is not None and run.following.shown:
         view.telling, view.telling_rows = REQUEST, min(STEPS_ROWS, max(3, height // 4 + 1))
-    elif finale is not None and run.now == finale.opening.at and run.paused and view.description:
+    elif (
+        finale is not None and run.now == finale.opening.at and run.paused and view.description and not _is_script(run)
+    ):
         rows = rows_of_description(view.description, room)
         view.telling, view.telling_rows = OPENING, max(FEWEST_ROWS, rows) if room < width else rows + FEWEST_ROWS
     elif finale is not None and run.is_at_the_end:
@@ -40,6 +42,11 @@ def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> No
         view.telling, view.telling_rows = RESULT, max(FEWEST_ROWS if room < width else 0, rows)
     if view.telling in (OPENING, RESULT) and len(view.message) > room - 4:
         view.telling_rows += 1  # The border has room for only one row of it.
+
+
+def _is_script(run: LiveRun) -> bool:
+    """All that describes a chaos script is its file's name, which the header has."""
+    return run.branches.scenario is not None and run.branches.scenario.is_script
 
 
 def draw_telling(canvas: Canvas, picture: Picture) -> None:

@@ -37,7 +37,7 @@ class Saving:
         if is_hosted(run.spec) or programs_of(run.spec):  # A user's code cannot run in two threads at once.
             doing = f"saved: {path}; adding its digests and events"
             return jobs.work_out(doing, partial(_with_origin, run), lambda _: saved(path, f"saved: {path}"))
-        words = self._write(partial(_keep_script, run), hint(f"saved: {path}", ""))
+        words = self._write(partial(_keep_script, run, self._controls.view.viewpoint.tiles), hint(f"saved: {path}", ""))
         downloaded = jobs.meanwhile("", Job(partial(_with_origin, run)), lambda _: saved(path, ""))
         return words or downloaded
 
@@ -46,9 +46,10 @@ class Saving:
         from playground.debug.travel.as_script import as_file
 
         run = self._controls.run.session.recording()
+        seen = self._controls.view.viewpoint.tiles
 
         def write() -> str:
-            output.write(as_file(run, output.path).encode())
+            output.write(as_file(run, output.path, seen).encode())
             return output.path
 
         return self._write(write)
@@ -73,10 +74,10 @@ class Saving:
         return "\n".join(lines)
 
 
-def _keep_script(run: Recording) -> str:
+def _keep_script(run: Recording, seen: tuple[str, ...]) -> str:
     from playground.debug.travel.as_script import as_script
 
-    script = as_script(run)
+    script = as_script(run, seen)
     return str(keep_new(Path(), "session", SCRIPT_SUFFIX, script.encode())) if script else ""
 
 

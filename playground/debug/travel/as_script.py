@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 
 import tomli_w
@@ -12,54 +12,74 @@ from msgspec.structs import replace
 from playground.debug.travel.sharing import as_scenario, timed_steps
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import adds_node, carry_out
-from playground.session.default_cluster import CLUSTERS, named_cluster
-from playground.session.language import Ask, parse, write
+from playground.session.default_cluster import CLUSTERS, SCREEN, TILES, named_cluster
+from playground.session.language import Ask, Command, Who, parse, write
 from playground.session.language.requests import nodes_of, request_of
+from playground.session.language.values import Choice, Group, Named, OnLinks, Partition, Some
 from playground.session.recording import Intervention, Recording, differences
 from playground.session.session import Session, play_again
+from playground.session.spec import Spec
 from playground.session.variation import varied
 
 TITLE = "A session on the screen"
 ADD_NODE = "add node"
 
 
-def as_script(run: Recording) -> str | None:
-    """A script with the same history up to the run's end; None if `use` and `set` cannot describe its cluster."""
-    return header + _steps(run) if (header := header_of(run)) else None
+def as_script(run: Recording, seen: Collection[str] = ()) -> str | None:
+    """A script with the same history up to the run's end; None if `use` and `set` cannot describe its cluster.
+
+    Its report has at least the services that the user has `seen`.
+    """
+    return header + _steps(run) if (header := header_of(run, seen)) else None
 
 
-def header_of(run: Recording) -> str:
+def header_of(run: Recording, seen: Collection[str] = ()) -> str:
     """The lines above a script's steps; empty if `use` and `set` cannot describe the run's cluster."""
-    if (found := _cluster_of(run)) is None:
+    if (found := _cluster_of(run, seen)) is None:
         return ""
     name, settings = found
     lines = (f"use {name}", *(f"set {each}" for each in settings), f"seed {run.seed}")
     return "".join(f"{line}\n" for line in lines) + "\n"
 
 
-def as_file(run: Recording, path: str) -> str:
+def as_file(run: Recording, path: str, seen: Collection[str] = ()) -> str:
     """A script, unless the path ends in .toml or the cluster needs TOML."""
     if not path.lower().endswith(".toml"):
-        return as_script(run) or as_scenario(run, TITLE)
-    match _cluster_of(run):
+        return as_script(run, seen) or as_scenario(run, TITLE)
+    match _cluster_of(run, seen):
         case (name, []):
             tables = {"title": TITLE, "use": name, "seed": run.seed, "steps": _steps(run)}
             return tomli_w.dumps(tables, multiline_strings=True)
     return as_scenario(run, TITLE)
 
 
-def _cluster_of(run: Recording) -> tuple[str, list[str]] | None:
-    """The name for `use`, and the settings in which the run differs from that cluster."""
+def _cluster_of(run: Recording, seen: Collection[str]) -> tuple[str, list[str]] | None:
+    """The name for `use` that needs the fewest settings, and those settings."""
     if run.plant or not isinstance(run.seed, int):
         return None
     spec = replace(run.spec, script_rules=True)
-    for name in CLUSTERS:
-        base = named_cluster(name, "save")
-        if [each.name for each in base.services] == [each.name for each in spec.services]:
-            settings = [f"{key}={json.dumps(value)}" for key, value in differences(spec, base).items()]
-            with suppress(BadInput):
-                if varied(base, settings) == spec:
-                    return name, settings
+    needs_all = any(each.name in seen for each in spec.services[TILES:])
+    names = (name for name in CLUSTERS if not (name == SCREEN and needs_all))
+    ways = {name: _settings_for(spec, named_cluster(name, "save")) for name in names}
+    found = [(name, settings) for name, settings in ways.items() if settings is not None]
+    return min(found, key=lambda way: len(way[1]), default=None)
+
+
+def _settings_for(spec: Spec, base: Spec) -> list[str] | None:
+    """The settings that make `spec` of `base`; None if there are none."""
+    services = [each.name for each in spec.services]
+    offered = [each.name for each in base.services]
+    is_fewer = base.clients == spec.clients and set(services) < set(offered)
+    if services != offered and not is_fewer:
+        return None
+    # Other settings follow these two, and then need no line.
+    settings = [f"services={json.dumps(services)}"] if is_fewer else []
+    if len(spec.nodes) != len(base.nodes):
+        settings.append(f"nodes={len(spec.nodes)}")
+    with suppress(BadInput):
+        settings += (f"{key}={json.dumps(value)}" for key, value in differences(spec, varied(base, settings)).items())
+        if varied(base, settings) == spec:
+            return settings
     return None
 
 
@@ -70,11 +90,32 @@ def _steps(run: Recording) -> str:
 def _actions(run: Recording) -> Iterator[Intervention]:
     """The recorded commands, in the user's own terms where those are certain to do the same."""
     session, place = Session(replace(run.spec, script_rules=True), run.seed), 0
+    machines: list[Who] = [Named(name) for name in (*run.spec.nodes, *run.spec.clients)]
     while place < len(run.interventions):
         recorded = run.interventions[place]
         covered = _covered_by_add_node(session, run, place)
-        yield replace(recorded, text=ADD_NODE if covered else _as_typed(recorded))
+        command = parse(recorded.text)
+        if isinstance(command, Ask) and adds_node(command):
+            machines += (who for who in nodes_of(command.request) if who not in machines)
+        if isinstance(command, Partition | OnLinks):
+            yield replace(recorded, text=write(_with_star(command, tuple(machines), run.spec.clients)))
+        else:
+            yield replace(recorded, text=ADD_NODE if covered else _as_typed(recorded))
         place += covered or 1
+
+
+def _with_star(command: Partition | OnLinks, machines: Group, clients: Sequence[str]) -> Command:
+    """The command with `*` for all other `machines`. The last clients are spare ones, which the screen hides."""
+    star = (Some(Choice.EVERYONE),)
+    if isinstance(command, OnLinks):
+        sources, targets = (star if end == machines else end for end in (command.sources, command.targets))
+        return replace(command, sources=sources, targets=targets)
+    sides = list(command.groups)
+    for place, side in enumerate(command.groups[1:], 1):
+        elsewhere = {who for other in (*sides[:place], *sides[place + 1 :]) for who in other}
+        if Named(clients[-1]) in side and side == tuple(who for who in machines if who not in elsewhere):
+            sides[place] = star
+    return Partition(tuple(sides))
 
 
 def _covered_by_add_node(session: Session, run: Recording, place: int) -> int:

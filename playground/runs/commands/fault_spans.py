@@ -9,11 +9,11 @@ from playground.figures.recovery import Removal
 from playground.runs.commands.standing_faults import Standing, StandingFaults
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
-from playground.session.language import Ask, faults_of, parse
+from playground.session.language import Ask, faults_of, parse, write
 from playground.session.language.requests import request_of, verb_of
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.validity import ADD_NODE, REMOVE_NODE
-from playground.session.language.values import OnLinks
+from playground.session.language.values import Choice, OnLinks, Partition, Some
 from playground.session.recording import Intervention
 
 
@@ -83,6 +83,11 @@ def _label(command: Intervention, nodes: Sequence[str]) -> str:
     """The command as a script would have it: without its client or `--whole`, and with `*` for all nodes."""
     if command.is_request:
         return command.text.rsplit(" on ", 1)[0]
+    if "*" in command.typed and isinstance(done := parse(command.text), Partition):
+        typed = parse(command.typed)
+        if isinstance(typed, Partition) and len(typed.groups) == len(done.groups):
+            sides = zip(typed.groups, done.groups, strict=True)
+            return write(Partition(tuple(said if said == (Some(Choice.EVERYONE),) else side for said, side in sides)))
     text = command.text.removesuffix(" --whole")
     return text.replace(" ".join(nodes), "*") if nodes and isinstance(parse(command.text), OnLinks) else text
 

@@ -4,6 +4,7 @@
     settling        the last phase: all faults are healed, and every service must make progress
     evidence        whether a run has seen enough for a pass
     result          what a run comes to, with the checks as its scenario expects them
+    background      the services that a brief report leaves out
     overview        the part of the result that puts the services side by side
     scoreboard      the part with their traffic, and the table of "compare = true"
     real_clients    the part about clients that have connected from outside

@@ -96,6 +96,8 @@ class RunResult(Record, frozen=True):
     """Which named cluster the run has assumed."""
     failed_steps: tuple[Claim, ...] = ()
     """The steps that the check `steps` complains of."""
+    background: tuple[str, ...] = ()
+    """The services that a brief report leaves out."""
 
     @property
     def excused(self) -> list[str]:

@@ -29,6 +29,7 @@ from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.checking.statistics import LeaderTerm, Statistics, Stats, unserved
 from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.conditions.evaluation import calls_in
+from playground.runs.playing.background import in_background
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.real_clients import client_warnings
 from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS, RunResult, expected
@@ -205,7 +206,11 @@ class Run(CheckedSession):
             yield self._now
         self._script.miss()
         yield from self.settle()
-        for line in _closing_expectations(self.scenario.lines):
+        self.reconsider(self.scenario.lines)
+
+    def reconsider(self, lines: tuple[Line, ...]) -> None:
+        """After the settle phase, evaluate the expectations of figures with which these steps end."""
+        for line in _closing_expectations(lines):
             self._script.reconsider(line)
 
     def settle(self) -> Iterator[int]:
@@ -284,6 +289,7 @@ class Run(CheckedSession):
             shortfalls=(*remarks, *self._shortfalls),
             short_timeouts=short_timeouts(self.scenario.spec),
             cluster_line=cluster_line(self.scenario.spec, self.scenario.cluster),
+            background=in_background(self.scenario, self._before_settling(), found),
             failed_steps=tuple(with_weaknesses(each, by_design) for each in self._failed_claims()),
         )
 

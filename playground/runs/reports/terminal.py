@@ -10,6 +10,7 @@ from collections.abc import Iterable, Sequence
 from io import StringIO
 from typing import TYPE_CHECKING, NamedTuple
 
+from msgspec.structs import replace
 from rich.console import Console
 from rich.text import Text
 
@@ -70,6 +71,8 @@ def print_report(
     `story` is what led to a failure: a heading, and a line for each event. `advice` replaces the usual next
     command.
     """
+    if not verbose:
+        result = _without_background(result)
     report = _Parts(result, wall_seconds, verbose, story, advice)
     layout = None
     room = None
@@ -87,6 +90,19 @@ def print_report(
     else:
         strips, middle = layout.fitted(room)
         _print_all(report, middle, strips.names_faults, console)
+
+
+def _without_background(result: RunResult) -> RunResult:
+    if result.overview is None or not result.background:
+        return result
+    figures = {name: own for name, own in result.figures.items() if name not in result.background}
+    experiences = {name: result.overview.experiences[name] for name in figures}
+    return replace(
+        result,
+        figures=figures,
+        overview=replace(result.overview, figures=figures, experiences=experiences),
+        sections=tuple(section for section in result.sections if section.service in figures),
+    )
 
 
 class _Parts(NamedTuple):

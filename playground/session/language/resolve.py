@@ -266,10 +266,12 @@ class Resolution:
         return replace(command, targets=targets)
 
     def partition(self, groups: tuple[Group, ...]) -> Command:
-        """Resolve groups that contain `rest` last, wherever they appear."""
+        """Resolve groups that contain `rest` last, wherever they appear. `*` gets every node that is left then."""
+        others = (Some(Choice.EVERYONE),)
         done: dict[int, Group] = {}
-        for place, group in sorted(enumerate(groups), key=lambda each: _has_rest(each[1])):
-            done[place] = self.group(group)
+        for place, group in sorted(enumerate(groups), key=lambda each: (each[1] == others, _has_rest(each[1]))):
+            placed = {who for side in done.values() for who in side} if group == others else set()
+            done[place] = tuple(who for who in self.group(group) if who not in placed)
         if any(not group for group in done.values()):
             raise BadInput("one of the groups would be empty")
         return Partition(tuple(done[place] for place in range(len(groups))))

@@ -31,7 +31,7 @@ class InRole(Record, frozen=True):
 
 
 class Choice(Enum):
-    """The other selectors. `EVERYONE` includes the clients and is valid only at an end of a link."""
+    """The other selectors. `EVERYONE` includes the clients and is for an end of a link or a side of a partition."""
 
     RANDOM = "random"
     MAJORITY = "majority"

@@ -141,7 +141,7 @@ def command_clause(command: Command, naming: Naming) -> str:
 
 
 def _partition(groups: tuple[Group, ...], naming: Naming) -> str:
-    sides = [naming.group(each) for each in groups]
+    sides = ["everyone else" if each == (Some(Choice.EVERYONE),) else naming.group(each) for each in groups]
     names = [who for group in groups for who in dict.fromkeys(group) if isinstance(who, Named)]
     if len(set(names)) < len(names):
         return f"keep only the links within these groups: {'; '.join(sides)}"

@@ -139,7 +139,7 @@ def _as_done(step: Step, done: Command | None, naming: Naming) -> Step:
 
 
 def _is_drawn(who: Who) -> bool:
-    return not isinstance(who, Named) and who != Some(Choice.REST)
+    return not isinstance(who, Named) and who not in (Some(Choice.REST), Some(Choice.EVERYONE))
 
 
 def _ends_a_role(command: Command) -> bool:

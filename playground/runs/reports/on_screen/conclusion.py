@@ -1,7 +1,8 @@
 """What a scenario comes to, for people: what each service's clients got, what was lost, and which checks failed.
 
 It is made from the run alone, so every scenario has one. A verdict says whether a run went as expected. A conclusion
-says whether harm was done: a write that is lost on purpose is still lost.
+says whether harm was done: a write that is lost on purpose is still lost. A chaos script is a test, so its
+conclusion begins with its verdict.
 """
 
 from __future__ import annotations
@@ -18,7 +19,8 @@ from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.figures.record import ServiceFigures
 from playground.figures.wording import sentences_of, value_of
 from playground.io.escaping import visible
-from playground.runs.playing.result import LIVENESS, STEPS
+from playground.runs.playing.background import in_background
+from playground.runs.playing.result import LIVENESS, STEPS, outcome_of
 from playground.runs.playing.run import Run, allowed_to_fail
 from playground.runs.reports.on_screen import first_sentence
 from playground.runs.reports.on_screen.ending import POINT, Cell, Ending, as_sentence
@@ -31,6 +33,7 @@ from playground.runs.reports.on_screen.services import (
     watch_uncounted,
     with_seen,
 )
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.language.requests import verb_of
 from playground.session.plugin.followed import Tone
 from playground.session.spec import Spec
@@ -40,6 +43,11 @@ from playground.status.words import listed, they
 
 UNEXPECTED = "not as the scenario expects"
 LATE = " The result includes the final checks: off screen, they end all faults and send more requests."
+VERDICTS = {
+    "pass": Cell("the script passes", "good"),
+    "fail": Cell("the script fails", "bad"),
+    "undecided": Cell("the script is undecided", "waiting"),
+}
 
 FIRST_REMARKS = 4
 FEWEST_FOR_MEDIAN = 10
@@ -80,7 +88,9 @@ class Conclusion(NamedTuple):
 def conclude(ending: Ending) -> Conclusion:
     """Play the run again with all checks, let it settle, and sum it up. This takes as long as `playground run`."""
     scenario, recording = ending.scenario, ending.recording
-    expect = replace(scenario.expect, may_fail=allowed_to_fail(scenario))
+    expect = scenario.expect
+    if scenario.chaos or not scenario.is_script:  # A script's run finds out which failures the designs explain.
+        expect = replace(expect, may_fail=allowed_to_fail(scenario))
     run = Run(replace(scenario, spec=recording.spec, lines=(), chaos=None, expect=expect), recording.seed)
     uncounted = watch_uncounted(run.session)
     moved = replay_and_measure(run, recording)
@@ -88,6 +98,9 @@ def conclude(ending: Ending) -> Conclusion:
     counting = " ".join(_what_counts(run, uncounted))
     checks, figures = _final_checks(run, scenario.spec)
     figures = {name: with_seen(own, ending.seen.get(name, Harm())) for name, own in figures.items()}
+    is_late = _is_late(ending, figures, checks)
+    for name in in_background(scenario, recording.interventions, checks):
+        del figures[name]
     results = {
         name: service_result(run.session, name, own, before[name], moved.get(name), checks)
         for name, own in figures.items()
@@ -96,16 +109,22 @@ def conclude(ending: Ending) -> Conclusion:
 
     harm = _harm_by_service(results, checks)
     unmet = () if STEPS in (*expect.fails, *expect.may_fail) else ending.unmet
+    if scenario.is_script and not unmet:
+        unmet = _unmet_after_healing(run, scenario)
     titles = {name: service.title for name, service in results.items() if len(results) > 1}
     headline, gist = _summed_up(_headline(harm, checks, unmet, ending.remarks, titles), services, checks, ending)
-    is_late = _is_late(ending, figures, checks)
+    if scenario.is_script:
+        headline, gist = _with_verdict(headline, gist, checks, unmet)
+    passes = scenario.is_script and headline.tone == "good"
+    if passes:  # As during the run, only a lost write marks a tile.
+        harm = {name: words for name, words in harm.items() if name and figures[name].lost_writes}
     sentence = Cell(as_sentence(gist.text, (*nodes, *figures)) + (LATE if is_late else ""), headline.tone)
     rows = tuple(_rows(services, patience_on(scenario.spec.network.slowest)))
 
     # A scenario's own words may be false if the run has gone otherwise.
     is_as_written = not unmet and not scenario.is_edited
     because = as_sentence(expect.because.strip(), nodes) if expect.because and is_as_written else ""
-    notes = list(_check_notes(checks, because))
+    notes = list(_check_notes(checks, because, scenario.is_script))
     if unmet:  # Only the first is told, because later steps build on it.
         notes.append(Cell(unmet[0], "bad"))
     if allowed := [service.title for service in services if service.figures.stale_reads and not service.broken]:
@@ -136,6 +155,12 @@ def _final_checks(run: Run, spec: Spec) -> tuple[list[CheckResult], dict[str, Se
     left_out = (STEPS,) if can_settle else (STEPS, LIVENESS)
     result = run.result()
     return [check for check in result.checks if check.name not in left_out], result.figures or run.figures()
+
+
+def _unmet_after_healing(run: Run, scenario: Scenario) -> tuple[str, ...]:
+    """A write may turn out to be lost only when the faults have ended."""
+    run.reconsider(scenario.lines)
+    return tuple(f'"{claim.text}" fails: {claim.detail}.' for claim in run.script.claims if not claim.held)
 
 
 def _untold_answers(ending: Ending, gist: Gist, nodes: Sequence[str]) -> Iterator[Cell]:
@@ -179,6 +204,12 @@ def _summed_up(
     return headline, first_sentence.of_success(
         services, sum(remark.tone == "good" for remark in ending.remarks), ending.shown
     )
+
+
+def _with_verdict(headline: Cell, gist: Gist, checks: Sequence[CheckResult], unmet: Sequence[str]) -> tuple[Cell, Gist]:
+    """The headline and the sentence of a script, which begin with the verdict of `playground run`."""
+    verdict = VERDICTS["fail" if unmet else outcome_of(checks)]
+    return Cell(f"{verdict.text}: {headline.text}", verdict.tone), gist._replace(text=f"{verdict.text}: {gist.text}")
 
 
 def _harm_by_service(services: Mapping[str, ServiceResult], checks: Sequence[CheckResult]) -> dict[str, str]:
@@ -267,12 +298,15 @@ def _glossed(names: Sequence[str]) -> str:
     return listed([f"{name} (acting as one copy)" if name == LINEARIZABLE else name for name in names], 6)
 
 
-def _check_notes(checks: Sequence[CheckResult], because: str) -> Iterator[Cell]:
+def _check_notes(checks: Sequence[CheckResult], because: str, is_script: bool) -> Iterator[Cell]:
     failed = [check for check in checks if check.holds is False]
     if unexpected := _names([check for check in failed if not check.is_expected_failure]):
         yield Cell(f"Checks that fail: {_glossed(unexpected)}.", "bad")
     if expected := [name for name in _names(failed) if name not in (*unexpected, INVARIANTS)]:
-        yield Cell(f"Checks that fail as expected: {_glossed(expected)}.", "bad")
+        if is_script:
+            yield Cell(f"Checks that fail by design: {_glossed(expected)}.", "waiting")
+        else:
+            yield Cell(f"Checks that fail as expected: {_glossed(expected)}.", "bad")
     if because and expected:
         yield Cell(because)
     if held := _names([check for check in checks if check.expected == "fail" and check.holds]):

@@ -64,6 +64,7 @@ class Ending(NamedTuple):
     def of(cls, scenario: Scenario, script: Script, seen: Mapping[str, Harm] | None = None) -> Ending:
         """The ending of a script that is over. Its session must still be at that instant."""
         session = script.session
+        script.miss()
         unmet = tuple(
             unmet_caption(claim, scenario.lines, script) for claim in script.checked_claims() if not claim.held
         )

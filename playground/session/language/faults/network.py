@@ -49,6 +49,7 @@ NETWORK = (
         samples=(faults.Partition((_LINK, ("n3", "n4"))),),
     ),
     Description("partition", "partition NODES", "cut these nodes off from the other servers", "partition n1 n2"),
+    Description("partition", "partition NODES | *", "cut them off from all others, clients too", "partition n1 n2 | *"),
     Description(
         "isolate",
         "isolate NODES",

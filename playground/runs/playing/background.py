@@ -1,0 +1,31 @@
+"""The services without a tile in the cluster `screen`. They are checked, but a brief report leaves them out."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+
+from playground.checks.verdict import CheckResult
+from playground.runs.scenarios.scenario import Scenario
+from playground.session.default_cluster import SCREEN, TILES, named_cluster
+from playground.session.language.write import write_step
+from playground.session.recording import Intervention
+
+
+def in_background(
+    scenario: Scenario, commands: Iterable[Intervention], checks: Sequence[CheckResult]
+) -> tuple[str, ...]:
+    """Those that no step or command names, whose settings are the usual ones, and whose checks all hold."""
+    if scenario.cluster != SCREEN:
+        return ()
+    spec = scenario.spec
+    usual = named_cluster(SCREEN, scenario.where)
+    lines = (*(write_step(line.step) for line in scenario.lines), *(each.text for each in commands))
+    named = {word for line in lines for word in re.findall(r"\w+", line)}
+    troubled = {check.service for check in checks if not check.holds}
+    unchanged = (
+        each.name
+        for each in usual.services[TILES:]
+        if each in spec.services[TILES:] and spec.work(each.name) == usual.work(each.name)
+    )
+    return tuple(name for name in unchanged if name not in named | troubled)

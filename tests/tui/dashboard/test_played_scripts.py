@@ -1,0 +1,51 @@
+"""A chaos script on the screen has no box for a description, and ends with the verdict of `playground run`."""
+
+from contextlib import closing
+
+import pytest
+from helpers.play import random_play
+from helpers.tiers import cases
+
+from playground.debug.travel.as_script import as_script
+from playground.runs.playing.run import played
+from playground.runs.reports.on_screen.conclusion import conclude
+from playground.runs.scenarios.scenario import script_scenario
+from playground.session.default_cluster import showcase
+from tui.dashboard.about import description_of
+from tui.dashboard.picture import Viewpoint
+from tui.dashboard.telling import choose_telling
+from tui.live.pace import UNLIMITED, Pace
+from tui.live.runs import presented
+
+STALE = 'set services=["ring"]\npartition n1 n2 app2 | *\nwait 2s\n'
+LOST = 'set services=["broker"]\nset broker.client.acks=1\npartition n1 app2 | *\nwait 2s\n'
+NEVER = 'set services=["raft"]\nwhen n1 sends InstallSnapshot kill n1\nwait 1s\n'
+TONES = {"pass": "good", "fail": "bad", "undecided": "waiting"}
+
+
+def test_a_script_opens_on_its_cluster():
+    scenario = script_scenario(STALE, "a.chaos", "a.chaos")
+    view = Viewpoint(("ring",), description=description_of(scenario))
+    with closing(presented(scenario, 1, Pace(UNLIMITED))) as run:
+        choose_telling(view, run, 120, 35)
+    assert not view.telling
+
+
+@pytest.mark.parametrize(
+    "text_or_seed",
+    cases(
+        slow=[STALE, f"{STALE}expect stale-reads(ring) == 0", f"{LOST}expect lost-writes(broker) == 0", NEVER],
+        long=[LOST, f"{LOST}expect lost-writes(broker) > 0", *range(1, 5)],
+    ),
+)
+def test_the_screen_and_the_report_give_one_verdict(text_or_seed):
+    is_seed = isinstance(text_or_seed, int)
+    text = as_script(random_play(showcase(), text_or_seed, moves=4)) if is_seed else text_or_seed
+    scenario = script_scenario(text, "a.chaos", "a.chaos")
+    with closing(presented(scenario, scenario.seed, Pace(UNLIMITED))) as run:
+        run.paused = False
+        while not run.standing:
+            run.advance(0.03)
+            run.work(5.0)
+    conclusion = conclude(run.finale.ending)
+    assert conclusion.headline.tone == conclusion.sentence.tone == TONES[played(scenario).result().outcome]
