@@ -33,8 +33,11 @@ def checkpoint(reached: int = 0) -> bool:
 
 
 def measure_progress(share: Callable[[], float]) -> None:
-    """Tell the caller's job, if it is part of one, how to find which share of its work is done, from 0 to 1."""
-    if (job := _JOB.get()) is not None:
+    """Tell the caller's job, if it is part of one, how to find which share of its work is done, from 0 to 1.
+
+    The first call counts, since a later one comes from a part of that work.
+    """
+    if (job := _JOB.get()) is not None and job.share is None:
         job.share = share
 
 

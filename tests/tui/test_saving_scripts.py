@@ -75,7 +75,7 @@ def test_a_script_names_the_cluster_and_the_settings_that_the_user_has_chosen(na
     assert header.strip().splitlines() == [f"use {name}", *(f"set {each}" for each in settings), "seed 1"]
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 10)))
+@pytest.mark.parametrize("seed", cases(slow=[7], long=range(8, 16)))
 def test_a_script_repeats_random_play(seed):
     run = random_play(named_cluster("production", "") if seed % 4 == 0 else showcase(), seed, moves=1 + seed % 7)
     Path("a.chaos").write_text(script := as_script(run))

@@ -11,6 +11,7 @@ from playground.debug.travel.comparison import Divergence, divergence
 from playground.debug.travel.differences import OBJECTIVES, Column, RunFigures, measured
 from playground.debug.travel.keyframes import Keyframes
 from playground.io.amounts import duration
+from playground.io.job import measure_progress
 from playground.session.events.sentences import sentence
 from playground.session.recording import Recording
 from playground.session.session import play_again
@@ -61,13 +62,18 @@ class Side(NamedTuple):
         first = self.branch.first if self.branch else None
         return f"{self.name}, with {in_words([first.text])}" if first and first.at == 0 else self.name
 
-    def glimpse(self, at: int, service: str) -> Glimpse:
-        """Play to this instant (us). Each glimpse has a run of its own, which a later one cannot move on."""
-        at = max(0, at + self.delay)
+    def before(self, at: int) -> Replay:
+        """A run at the last keyframe before this instant (us). It is a new one, so it moves no earlier glimpse on."""
         recording = self.recording
-        run = Replay(recording.spec, recording.seed, start=self.keyframes.before(at, recording.interventions))
+        start = self.keyframes.before(max(0, at + self.delay), recording.interventions)
+        return Replay(recording.spec, recording.seed, start=start)
+
+    def glimpse(self, at: int, service: str, run: Replay | None = None) -> Glimpse:
+        """Play to this instant (us), in the `run` from `before` if the caller has it."""
+        recording = self.recording
+        run = run or self.before(at)
         run.stop_checking()
-        play_again(run.session, recording, at)
+        play_again(run.session, recording, max(0, at + self.delay))
         service = service if service in run.log.services else recording.spec.services[0].name
         last = next((each for each in reversed(run.log.lines) if each.service in ("", service)), None)
         # It is one of two tiles, so on a small screen it is as calm as those of the dashboard.
@@ -77,7 +83,11 @@ class Side(NamedTuple):
 
 def glimpses(sides: Sequence[Side], at: int, service: str) -> list[Glimpse]:
     """Both histories at this instant (us)."""
-    return [side.glimpse(at, service) for side in sides]
+    runs = [side.before(at) for side in sides]
+    began = sum(run.now for run in runs)
+    whole = sum(at + side.delay for side in sides) - began
+    measure_progress(lambda: (sum(run.now for run in runs) - began) / max(1, whole))
+    return [side.glimpse(at, service, run) for side, run in zip(sides, runs, strict=True)]
 
 
 class Pair:

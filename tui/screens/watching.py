@@ -32,6 +32,7 @@ def first_glimpses(answer: Answer, seed: int | str) -> list[Glimpse]:
     """The service that the answer is about, at the moment that shows the difference best."""
     repetition = answer.repetition
     run = Replay(repetition.session.spec, seed)
+    run.session.kept = repetition.session.kept
     before = max(0, answer.effects[1].since - SOON)
     began = repetition.session.world.now
     whole = max(0, repetition.end - began) + before + SOON

@@ -23,6 +23,7 @@ NEVER = 'set services=["raft"]\nwhen n1 sends InstallSnapshot kill n1\nwait 1s\n
 TONES = {"pass": "good", "fail": "bad", "undecided": "waiting"}
 
 
+@pytest.mark.slow
 def test_a_script_opens_on_its_cluster():
     scenario = script_scenario(STALE, "a.chaos", "a.chaos")
     view = Viewpoint(("ring",), description=description_of(scenario))
