@@ -16,6 +16,7 @@ and pickles. The playground's own code uses the new ones.
 
 from cluster_playground.moved_28f93e45 import OF_0_3_0
 from cluster_playground.moved_49eb6c43 import OF_0_2_0
+from cluster_playground.moved_828a549d import OF_0_8_0
 from cluster_playground.moved_c06ae8ac import OF_0_7_0
 from cluster_playground.moved_f575810 import EARLIER
 
@@ -34,6 +35,7 @@ _NOW_METHODS = {
 """The functions of each system's module `system` that have become methods of its parts."""
 
 MOVED = {
+    **OF_0_8_0,
     **OF_0_7_0,
     "playground.runs.narration.console:answered": "cluster_playground.earlier_console",
     "algorithms.broker.replication.follower:BACKOFF": "algorithms.broker.settings:FETCH_BACKOFF",

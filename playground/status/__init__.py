@@ -2,7 +2,7 @@
 
 A system says what its service looks like now, in a subclass of `state.ServiceState`. A `timeline.Timeline` turns the
 successive states into leaderships, times without a leader and changes of health. A `story.Narrator` puts the changes
-into sentences, and gives the `response` to the latest action.
+into sentences, and gives the `response` to the latest faults.
 Pictures, reports, questions, the settle phase and the exported page read the state and the timeline.
 
 Start with `state`, then read `timeline`.

@@ -39,7 +39,7 @@ def rows_of_outcome(width: int, height: int, is_lesson: bool) -> int:
         return 2
     if is_lesson and height < 24:  # Its picture has details that need the rows.
         return 3 if width < 34 or height >= 20 else 2
-    if height >= 20 and width >= TABLE_WIDTH and not is_lesson:
+    if height >= 19 and width >= TABLE_WIDTH and not is_lesson:
         return WITH_TABLE
     return 4 if height >= 13 else 3
 

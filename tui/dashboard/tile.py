@@ -59,7 +59,7 @@ def _frame(canvas: Canvas, picture: Picture, service: str) -> None:
 
 def _remedy(picture: Picture, service: str, room: int) -> list[str]:
     """The hint for the key that ends the faults, if the service cannot recover by itself. A page has no keys."""
-    if not picture.outcome(service).needs_help:
+    if not picture.outcome(service).cannot_recover:
         return []
     world = picture.run.session.world
     nodes = [name for name in picture.machines if service in world.node(name).factories]

@@ -73,6 +73,18 @@ def test_keys_that_are_pressed_while_time_stands_are_one_action(board):
     assert "since you killed n3, n1 and n2 at " in board.text("header", (120, 1))
 
 
+def test_the_released_names_for_the_latest_action_still_answer(board):
+    from playground.runs.narration.story.outcome import Got, SinceAction
+    from tui.dashboard.narrative import last_action
+
+    watched = board.run.monitor.services["raft"]
+    counted = SinceAction(watched.meter, board.run.now)
+    board.do("kill n1 n2 n3", then=400 * MS)
+    assert counted.clients(board.run.now, watched.outcome().response.stage).got is Got.SUFFERING
+    assert watched.outcome().needs_help
+    assert last_action(board.run).text == "Killed n1, n2 and n3."
+
+
 def test_a_fault_at_the_very_start_is_counted_beyond_its_repair():
     with closing(Watched(run=fresh(spec_of("raft", ()), 1, AUTOMATIC, paused=True))) as board:
         board.do("kill n1 n2 n3", then=1_500 * MS)
@@ -148,7 +160,7 @@ def test_no_key_is_advised_while_a_system_recovers_by_itself(service, fault):
     with alone(service) as board:
         board.do(fault)
         for _ in range(100):
-            assert not board.run.monitor.services[service].outcome().needs_help
+            assert not board.run.monitor.services[service].outcome().cannot_recover
             board.do(then=50 * MS)
 
 

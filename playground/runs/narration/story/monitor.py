@@ -367,9 +367,9 @@ class ServiceMonitor:
         is_unexplained = response.stage is Stage.DONE and is_suffering
         if (is_guess or is_unexplained) and (fault := self.timeline.servers.weak_links()):
             response = stuck(f"The network has {fault}.", f"It has {fault}.")
-        needs_help = response.stage is Stage.STUCK or (is_unserved and self._has_had_time(response.stage))
+        cannot_recover = response.stage is Stage.STUCK or (is_unserved and self._has_had_time(response.stage))
         cost = None if status.is_starting else self._cost()
-        return Outcome(self.losses.with_price(response, cost), cost, is_suffering, needs_help)
+        return Outcome(self.losses.with_price(response, cost), cost, is_suffering, cannot_recover)
 
     def _has_had_time(self, stage: Stage) -> bool:
         """Whether the clients would be served again by now, if the service could see to that by itself."""

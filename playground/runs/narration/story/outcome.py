@@ -26,7 +26,7 @@ class Outcome(Record, frozen=True):
     """None if no client has ever asked."""
     is_suffering: bool
     """Whether clients wait or fail now."""
-    needs_help: bool
+    cannot_recover: bool
     """Whether the service will not recover while the faults last."""
 
     @property
