@@ -22,7 +22,7 @@ import click
 import msgspec
 import pytest
 from helpers.manual import ONLY_OUR_PLUGIN, as_kept, blocks, dialogues, pages, run, write_files
-from helpers.released_manuals import released_codes
+from helpers.released_manuals import COSTLY_PAGES, released_codes
 from helpers.tiers import cases
 
 from algorithms.machine import Record
@@ -96,28 +96,15 @@ def test_a_fragment_of_a_line_is_no_transcript() -> None:
 
 TRANSCRIPTS = pages()
 QUICK = ("docs/guide/random-faults.md",)
-LONG = (
-    "docs/guide/python-services.md",
-    "docs/guide/your-own-cluster.md",
-    "docs/guide/your-own-nodes.md",
-    "docs/guide/what-if.md",
-    "docs/guide/scenarios.md",
-    "docs/guide/sweeps.md",
-    "docs/guide/reports-and-verdicts.md",
-    "docs/guide/pytest-plugin.md",
-    "docs/teaching.md",
-    "examples/README.md",
-)
-"""Their commands search for failures, or play many runs."""
 
 
 @pytest.mark.parametrize(
     ("name", "warm"),
     cases(
         quick=[(name, True) for name in QUICK],
-        slow=[(name, True) for name in TRANSCRIPTS if name not in (*QUICK, *LONG)],
+        slow=[(name, True) for name in TRANSCRIPTS if name not in (*QUICK, *COSTLY_PAGES)],
         # One page also starts a fresh interpreter for each command, as a user's shell does.
-        long=[*((name, True) for name in LONG), ("README.md", False)],
+        long=[*((name, True) for name in COSTLY_PAGES), ("README.md", False)],
     ),
 )
 def test_every_transcript_is_true(name: str, warm: bool, tmp_path: Path) -> None:

@@ -6,23 +6,12 @@ same files, and `test_readme.py` compares the exit codes of the pages that are s
 
 import pytest
 from helpers.manual import ONLY_OUR_PLUGIN, run, write_files
-from helpers.released_manuals import MANUALS, RELEASED, commands_left, expected_code, mentioned_files
+from helpers.released_manuals import COSTLY_PAGES, MANUALS, RELEASED, commands_left, expected_code, mentioned_files
 from helpers.tiers import cases
 
 BEFORE_0_4_0 = {"f575810", "0be8155", "49eb6c43", "28f93e45"}
 LEFT = commands_left()
-SEARCHES = ("playground test", "playground explore", "playground sweep")
-MANY_RUNS = (
-    "examples/README.md",
-    "docs/guide/reports-and-verdicts.md",
-    "docs/guide/what-if.md",
-    "docs/guide/your-own-nodes.md",
-)
-
-
-def takes_long(page):
-    """Such a page searches or plays many runs, and today's pages and the search's own tests do much the same."""
-    return page[1] in MANY_RUNS or any(command.startswith(SEARCHES) for command, _ in LEFT[page])
+LONG = [(release, name) for release, name in LEFT if name in COSTLY_PAGES]
 
 
 def test_every_release_from_0_4_0_on_has_its_manual():
@@ -35,9 +24,7 @@ def test_a_command_depends_on_the_files_that_it_names_and_on_those_that_they_nam
     assert set(mentioned_files("playground grade ./lab", files)) == {"lab/e.toml"}
 
 
-@pytest.mark.parametrize(
-    ("release", "name"), cases(slow=[page for page in LEFT if not takes_long(page)], long=filter(takes_long, LEFT))
-)
+@pytest.mark.parametrize(("release", "name"), cases(slow=[page for page in LEFT if page not in LONG], long=LONG))
 def test_the_commands_of_a_released_page_keep_their_exit_codes(release, name, tmp_path):
     write_files(MANUALS[release][name]["files"], tmp_path)
     for command, released in LEFT[release, name]:

@@ -1,16 +1,19 @@
 # What `make test` runs, with the same versions, on Linux, macOS and Windows. Windows has no make, so it is spelt out.
+# Once a week, and when it is started by hand, also `make test-long` on Linux.
 name: Tests
 on:
   push:
     branches: [main]
   pull_request:
   workflow_dispatch:
+  schedule:
+    - cron: "17 3 * * 0"
 
 permissions:
   contents: read
 
 concurrency:
-  group: tests-${{ github.ref }}
+  group: tests-${{ github.event_name }}-${{ github.ref }} # A push must not cancel the weekly run.
   cancel-in-progress: true
 
 jobs:
@@ -37,3 +40,21 @@ jobs:
       - run: uv run --no-sync python -m pytest --numprocesses auto --dist worksteal
       - if: ${{ !cancelled() }}
         run: uv run --no-sync mypy
+
+  long:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      # Tests that need one of these programs are skipped where it is missing.
+      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends tmux kcat redis-server zookeeper zsh fish
+      - run: make test-long

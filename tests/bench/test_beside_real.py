@@ -15,8 +15,8 @@ from real_systems.experiment import all_experiments
 NAMES = [experiment.name for experiment in all_experiments()]
 LEAST_RUNS = 5
 QUICK = ("etcd-majority-returns",)
-SLOW = ("kafka-leader-back-after-1s", "cassandra-two-killed-quorum")
-"""These vary so little between runs that one seed stands for the median."""
+VARYING = ("cassandra-replica-returns", "kafka-consumer-leaves-eager")
+"""These vary so much between runs that one seed does not stand for the median."""
 
 
 def test_every_experiment_was_run_five_times_on_a_named_version():
@@ -32,8 +32,8 @@ def test_every_experiment_was_run_five_times_on_a_named_version():
     ("name", "seeds"),
     cases(
         quick=[(name, [1]) for name in QUICK],
-        slow=[(name, [1]) for name in SLOW],
-        long=[(name, SEEDS) for name in NAMES],
+        slow=[(name, SEEDS if name in VARYING else [1]) for name in NAMES if name not in QUICK],
+        long=[(name, SEEDS) for name in NAMES if name not in VARYING],
     ),
 )
 def test_the_simulation_agrees_with_the_real_system(name, seeds):

@@ -10,6 +10,14 @@ RELEASED = Path(__file__).parents[1] / "released"
 NEWEST_FIRST = ("828a549d", "c06ae8ac", "6c4476b2", "32cb93d9", "eb81e2bd")
 MANUALS = {release: json.loads((RELEASED / "manuals" / f"{release}.json").read_bytes()) for release in NEWEST_FIRST}
 
+COSTLY_PAGES = (
+    "docs/guide/python-services.md",
+    "docs/guide/your-own-cluster.md",
+    "docs/guide/what-if.md",
+    "examples/README.md",
+)
+"""Their commands play many seeds, so they are long in every manual."""
+
 CORRECTED = {}
 """By release and command: today's exit code, and the wrong result that was corrected. Nothing else is an excuse."""
 

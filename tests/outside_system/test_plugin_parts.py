@@ -219,7 +219,7 @@ def test_forms_that_do_not_fit_are_refused_and_spoil_no_other_cluster(changes, s
     assert write(parse("put x 1")) == "put x 1"
 
 
-@pytest.mark.parametrize("command", cases(slow=["run"], long=["shrink"]))
+@pytest.mark.parametrize("command", cases(slow=["run", "shrink"]))
 def test_the_command_line_knows_it(command, tmp_path):
     story = tmp_path / "story.toml"
     text = STORY.read_text(encoding="utf-8")

@@ -31,7 +31,7 @@ sys.exit(_main(["run", sys.argv[2]]))
 """
 
 
-@pytest.mark.parametrize("release", cases(slow=["49eb6c43"], long=["28f93e45"]))
+@pytest.mark.parametrize("release", cases(slow=["49eb6c43", "28f93e45"]))
 @pytest.mark.parametrize(
     ("folder", "name", "scenario"),
     [("counters", "counters", "counters/forgotten.toml"), ("package", "token_ring", "token-ring.toml")],

@@ -59,8 +59,10 @@ def flag_after(told, words):
 @pytest.mark.parametrize(
     ("body", "flags", "words"),
     cases(
-        slow=[(REGISTER, (), "it may be meant for one, but it gets several. To change that: ")],
-        long=[(REGISTER + BROKEN_CAS, ("--nodes", "1"), "or a register without cas, add ")],
+        slow=[
+            (REGISTER, (), "it may be meant for one, but it gets several. To change that: "),
+            (REGISTER + BROKEN_CAS, ("--nodes", "1"), "or a register without cas, add "),
+        ]
     ),
     ids=lambda value: "class" if "def " in value else None,
 )

@@ -2,7 +2,9 @@
 
 import json
 import shutil
+from itertools import count
 from pathlib import Path
+from time import monotonic
 
 import msgspec
 import pytest
@@ -142,7 +144,9 @@ for number in range(10**6):
     [(SPIN, "spins without waiting (server.py, line 3)"), (POLL, "1 ms (server.py, line 3)"), (ECHO, 'like "beat N"')],
     ids=["spin", "poll", "echo"],
 )
-def test_a_slow_run_shows_where_its_time_goes(source, words):
+def test_a_slow_run_shows_where_its_time_goes(source, words, monkeypatch):
+    """Each turn takes the same time on this clock. On the real one, a busy machine makes the start take longest."""
+    monkeypatch.setattr("playground.own_code.slowness.monotonic", count(monotonic(), 0.0001).__next__)
     (remark,) = where_the_time_goes(scenario(source, steps="wait 2s", nodes=2), 1, 1_000)
     assert words in remark.fact
 

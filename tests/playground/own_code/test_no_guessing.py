@@ -49,7 +49,7 @@ def planned(path, source):
     return hosting.workload_of(experiment.scenario.spec), experiment.plan
 
 
-@pytest.mark.parametrize("kind", cases(slow=["ids"], long=["store", "counter"]))
+@pytest.mark.parametrize("kind", cases(slow=["ids", "store", "counter"]))
 def test_names_of_files_and_comments_change_no_plan(kind):
     handlers = ECHO + {"store": STORE, "counter": COUNTER, "ids": IDS}[kind]
     rng, plain = random.Random(1), planned(Path("app.py"), CLASS + handlers)

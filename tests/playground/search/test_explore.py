@@ -91,8 +91,8 @@ def test_a_violation_counts_only_if_a_cluster_repeats_it() -> None:
 @pytest.mark.parametrize(
     ("name", "bug", "depth"),
     cases(
-        slow=[("synod-third-ballot", "first-report-taken", 14)],
-        long=[
+        slow=[
+            ("synod-third-ballot", "first-report-taken", 14),
             ("synod", "late-accept-taken", 14),
             ("synod", "reported-value-ignored", 14),
             ("synod", "acceptance-dropped-by-a-promise", 15),
@@ -100,7 +100,7 @@ def test_a_violation_counts_only_if_a_cluster_repeats_it() -> None:
             ("synod-restart", "acceptor-not-saved", 15),
             ("synod-restart", "old-promise-counted", 13),
             ("synod-learner", "ballots-counted-together", 14),
-        ],
+        ]
     ),
 )
 def test_paxos_needs_each_of_its_rules(name: str, bug: str, depth: int) -> None:

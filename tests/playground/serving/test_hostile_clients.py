@@ -63,7 +63,7 @@ def survives(kind: str, attacks: list[bytes]) -> None:
     assert settled(run) == {}
 
 
-@pytest.mark.parametrize("client", cases(slow=["expiry"], long=["kazoo", "java", "redis-py"]))
+@pytest.mark.parametrize("client", cases(slow=["expiry", "kazoo", "java", "redis-py"]))
 def test_any_request_of_a_pipeline_may_meet_any_fault(client: str) -> None:
     kind, requests = HANDSHAKES[client]
     run = warmed_up(cluster_of(kind, nodes=1))

@@ -72,10 +72,7 @@ def test_random_faults_strike_while_the_program_runs_and_are_healed() -> None:
     assert (code, "victims: leader" in report["drawn"][0], "warnings" in report) == (0, True, False)
 
 
-OTHER_PROFILES = [name for name, each in PROFILES.items() if not each.is_for_programs and name != "leaders"]
-
-
-@pytest.mark.parametrize("profile", cases(slow=["leaders"], long=OTHER_PROFILES))
+@pytest.mark.parametrize("profile", cases(slow=[name for name, each in PROFILES.items() if not each.is_for_programs]))
 def test_the_random_faults_of_any_profile_alone_fail_no_check(profile: str) -> None:
     run = Run(served_scenario(["broker", "keeper", "raft"], None, (), print))
     warm_up(run)

@@ -53,7 +53,7 @@ def who_is_served(session, monitor, service, before):
     return LARGE_SIDE if large >= session.spec.work(service).rate - 1 else SOME_ON_LARGE_SIDE
 
 
-@pytest.mark.parametrize(("fault", "ring", "majority", "broker"), cases(slow=TABLE[1::2], long=TABLE[::2]))
+@pytest.mark.parametrize(("fault", "ring", "majority", "broker"), cases(slow=TABLE))
 def test_each_system_serves_those_whom_its_documents_promise(fault, ring, majority, broker):
     session = started()
     monitor = Monitor(session.world, session.spec)

@@ -58,13 +58,11 @@ SETTINGS = [
     for table, settings, ranges in places(system)
     for name, is_time, allowed in numbers(settings, ranges)
 ]
-FLOODS = [each for each in SETTINGS if each.id.endswith("-workload-rate") and each.id != "paxos-workload-rate"]
-"""At the highest rate, one of these costs as much as fifty other settings. Paxos stands for all in CI."""
 
 
 @pytest.mark.parametrize(
     ("system", "table", "name", "is_time", "allowed"),
-    cases(slow=[each for each in SETTINGS if each not in FLOODS], long=FLOODS),
+    cases(slow=SETTINGS),
 )
 def test_a_cluster_lives_with_a_setting_at_either_end(
     system: str, table: str, name: str, is_time: bool, allowed: Range

@@ -48,7 +48,7 @@ skew c3 864000s --monotonic
 
 @pytest.mark.parametrize(
     ("early", "late"),
-    cases(slow=[(FAR, "skew n1 0s\nskew n3 -864000s --monotonic\nskew c3 0s")], long=[(FAR, ""), ("", FAR)]),
+    cases(slow=[(FAR, "skew n1 0s\nskew n3 -864000s --monotonic\nskew c3 0s"), (FAR, ""), ("", FAR)]),
 )
 def test_no_system_minds_what_the_clocks_show(early: str, late: str) -> None:
     result = run(read_scenario(WORK.format(early=early, late=late) + WORKLOADS, "clocks", "clocks.toml"))

@@ -40,7 +40,7 @@ def test_a_lesson_uses_the_words_of_the_field(name: str) -> None:
     assert [word for word in WORDS[name] if word not in text] == []
 
 
-@pytest.mark.parametrize("name", cases(slow=UNHURRIED[:1], long=UNHURRIED[1:]))
+@pytest.mark.parametrize("name", cases(slow=UNHURRIED))
 def test_a_reader_who_types_each_solution_slowly_never_upsets_the_lesson(name: str) -> None:
     """Unlike the lesson itself, a reader takes time between commands, and stops the moment the goal is reached."""
     with closing(LessonPlayer(load(name))) as player:

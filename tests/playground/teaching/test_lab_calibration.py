@@ -48,7 +48,7 @@ def test_the_skeleton_runs_and_fails_the_first_test(name: str) -> None:
     assert complaint.startswith(("availability", "steps"))
 
 
-@pytest.mark.parametrize("mistake", cases(slow=list(WRONG)[::2], long=list(WRONG)[1::2]))
+@pytest.mark.parametrize("mistake", cases(slow=WRONG))
 def test_a_wrong_raft_fails_in_its_part_under_a_visible_seed(mistake: str) -> None:
     test, *change = WRONG[mistake]
     assert failing(changed(change), [f"raft-lab/{test}"], VISIBLE)
@@ -89,7 +89,7 @@ def test_a_wrong_raft_passes_the_parts_before(mistake: str) -> None:
     assert failing(changed(change), earlier, [1]) == {}
 
 
-@pytest.mark.parametrize("design", cases(slow=list(RIGHT)[:1], long=list(RIGHT)[1:]))
+@pytest.mark.parametrize("design", cases(slow=RIGHT))
 def test_a_raft_of_another_design_passes(design: str) -> None:
     scripted = ("1-election/4-late-votes", "2-log/4-figure-8", "3-persistence/4-power-loss", "4-snapshot/2-restart")
     assert failing(changed(*RIGHT[design]), [f"raft-lab/{test}" for test in scripted], [1]) == {}

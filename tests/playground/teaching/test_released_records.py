@@ -42,7 +42,6 @@ def one_for_each(*fields):
 FORMATS = [key for key in RECORDS if key[1] == "first-look"]
 SOLUTIONS = [key for key in one_for_each("lesson", "moves", "marks") if key not in FORMATS]
 EDITIONS = [key for key in one_for_each("lesson", "moves", "marks", "edition") if key not in FORMATS + SOLUTIONS]
-OTHERS = [key for key in SOLUTIONS + EDITIONS if key not in SOLUTIONS[::4]]
 
 
 @pytest.mark.slow
@@ -53,7 +52,7 @@ def test_every_record_has_reached_all_goals_of_its_edition():
         assert score.reached == score.goals, (release, name)
 
 
-@pytest.mark.parametrize(("release", "name"), cases(slow=FORMATS + SOLUTIONS[::4], long=OTHERS))
+@pytest.mark.parametrize(("release", "name"), cases(slow=FORMATS + SOLUTIONS + EDITIONS))
 def test_a_record_of_the_lessons_own_solution_keeps_its_marks(release, name, graded):
     record = json.loads(RECORDS[release, name])
     result = graded(record)

@@ -130,7 +130,7 @@ def test_advice_does_what_it_promises(shell, arguments, code, words, then, promi
     assert (told.code, promise in told.text) == (then, True), told.text
 
 
-@pytest.mark.parametrize("step", cases(slow=["search"], long=["pdb", "fixed"]))
+@pytest.mark.parametrize("step", cases(slow=["search", "pdb", "fixed"]))
 def test_the_advice_after_a_saved_failure_keeps_its_flags(shell, monkeypatch, step):
     app = written("print('bad news')\nprint('worse news')")
     assert shell.test(app, "--never", "bad", "--seeds", 1).code == 1
@@ -186,8 +186,12 @@ NODE = "\nimport sys\nfor line in sys.stdin:\n    print('init_ok')"
 @pytest.mark.parametrize(
     ("line", "blames_python"),
     cases(
-        slow=[("from outbox_fixed import nothing", False)],
-        long=[("import jobs.nothing", False), ("from . import outbox", False), ("from typing import Nothing", True)],
+        slow=[
+            ("from outbox_fixed import nothing", False),
+            ("import jobs.nothing", False),
+            ("from . import outbox", False),
+            ("from typing import Nothing", True),
+        ]
     ),
 )
 def test_only_what_another_python_may_have_is_blamed_on_ours(shell, line, blames_python):
@@ -312,7 +316,7 @@ TRAFFIC = {
 }
 
 
-@pytest.mark.parametrize("kind", cases(slow=["retries"], long=[kind for kind in TRAFFIC if kind != "retries"]))
+@pytest.mark.parametrize("kind", cases(slow=TRAFFIC))
 def test_a_flood_is_told_from_other_traffic(kind):
     source, is_flood = TRAFFIC[kind]
     remarks = where_the_time_goes(scenario(source, steps="wait 3s", nodes=3), 1, 1)

@@ -61,7 +61,7 @@ def test_the_failure_of_plain_programs_repeats(file):
     assert (ran.code, f"digest {SCENARIOS[file]}" in ran.out) == (1, True), ran.both
 
 
-@pytest.mark.parametrize("file", cases(slow=[file for file in FAILURES if file != IN_REAL_TIME], long=[IN_REAL_TIME]))
+@pytest.mark.parametrize("file", cases(slow=FAILURES))
 def test_a_saved_failure_is_tried_again(file):
     if file == IN_REAL_TIME and sys.platform == "win32":
         pytest.skip("The program is a shell script.")

@@ -12,13 +12,10 @@ from playground.runs.chaos.profiles import PROFILES
 from playground.runs.playing.run import Run
 
 DIGESTS = json.loads(Path(__file__).with_name("released_profiles.json").read_text(encoding="utf-8"))
-QUICK = ("raft", "paxos", "synod", "primary-backup", "balancer")
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "name", [pytest.param(each, marks=() if each.startswith(QUICK) else pytest.mark.long) for each in DIGESTS]
-)
+@pytest.mark.parametrize("name", DIGESTS)
 def test_a_seed_keeps_its_run(name):
     run = Run.of(named(name))
     run.play_to(4_000_000)
@@ -26,5 +23,5 @@ def test_a_seed_keeps_its_run(name):
 
 
 def test_every_profile_for_the_built_in_systems_is_pinned():
-    pinned = {each.partition(":")[2] for each in DIGESTS if each.startswith(QUICK)}
+    pinned = {each.partition(":")[2] for each in DIGESTS}
     assert pinned == {name for name, each in PROFILES.items() if not each.is_for_programs}

@@ -142,7 +142,7 @@ WRONG = (
 )
 
 
-@pytest.mark.parametrize(("scenario", "selected"), cases(slow=[("", "raft")], long=[("file-on-three-nodes", "ring")]))
+@pytest.mark.parametrize(("scenario", "selected"), cases(slow=[("", "raft"), ("file-on-three-nodes", "ring")]))
 def test_whatever_is_suggested_is_carried_out(scenario, selected):
     situation = console(selected, scenario)
     situation.session.do(f"kill {situation.servers[1]}")

@@ -35,18 +35,6 @@ def failed(result: RunResult) -> list[tuple[str, str]]:
 
 HEAVY = ("ring-hot-key", "ring-cascade")
 """Each takes as long as fifty others, for its amount of data."""
-LONG_CHAOS = ("broker-random-chaos", "ring-strict-chaos")
-"""CI runs `broker-consumer-protocol-chaos` and `ring-random-chaos` in their place."""
-LARGE = (
-    "broker-hot-partition",
-    "broker-rebalance-side-by-side",
-    "broker-rebalance-storm",
-    "broker-rebalance-three-protocols",
-    "one-cut-five-reactions",
-    "paxos-vs-raft",
-)
-"""They are large, and smaller scenarios use the same code."""
-LONG = (*HEAVY, *LONG_CHAOS, *LARGE)
 QUICK = (
     "balancer-scale-out",
     "broker-leader-crash",
@@ -64,11 +52,8 @@ QUICK = (
 
 STORIES = cases(
     quick=[(name, None) for name in QUICK],
-    slow=[(name, None) for name in built_in() if name not in (*QUICK, *LONG)],
-    long=[
-        *((name, None) for name in LONG),
-        *((name, seed) for name in built_in() if name not in HEAVY for seed in OTHER_SEEDS),
-    ],
+    slow=[(name, None) for name in built_in() if name not in QUICK],
+    long=[(name, seed) for name in built_in() if name not in HEAVY for seed in OTHER_SEEDS],
 )
 """A seed of None is the scenario's own."""
 

@@ -54,7 +54,7 @@ def stale_bounds(history):
     return certain, possible
 
 
-@pytest.mark.parametrize("seed", cases(slow=[0, 1], long=range(2, 8)))
+@pytest.mark.parametrize("seed", cases(slow=[0], long=range(1, 8)))
 def test_the_figures_agree_with_the_clients_history(seed):
     run, result = script(random_script(random.Random(seed)), *["broker.client.acks=1"][: seed % 2], seed=seed)
     end, table = run.recording_before_settling.until, json.loads(as_json(result, 1.0))["figures"]
@@ -187,7 +187,7 @@ def test_a_fault_lasts_until_all_of_it_is_repaired(commands, spans):
 
 @pytest.mark.parametrize(
     "text",
-    cases(slow=[SPLIT, "wait 1ms", f"use dashboard\n{SPLIT}"], long=[ALL_DEAD, "every 100ms for 2s restart random"]),
+    cases(slow=[SPLIT, "wait 1ms", f"use dashboard\n{SPLIT}", ALL_DEAD, "every 100ms for 2s restart random"]),
 )
 def test_a_report_fits_80_by_24_cells_and_has_a_form_in_ascii(text):
     *lines, _ = report(script(text)[1]).splitlines()

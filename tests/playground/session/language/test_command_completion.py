@@ -165,7 +165,7 @@ def begins_a_sentence(text: str) -> bool:
 EXAMPLES = list(dict.fromkeys(each.example for each in COMMANDS))
 
 
-@pytest.mark.parametrize("example", cases(quick=EXAMPLES[:1], slow=EXAMPLES[1:30], long=EXAMPLES[30:]))
+@pytest.mark.parametrize("example", cases(quick=EXAMPLES[:1], slow=EXAMPLES[1:]))
 def test_every_completion_leaves_the_beginning_of_a_sentence(example: str) -> None:
     """Within a word, only some of the offers for its beginning are left, so the beginnings are enough."""
     for start in sorted({WORD.search(example[:end]).start() for end in range(len(example) + 1)}):

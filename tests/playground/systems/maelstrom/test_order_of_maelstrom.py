@@ -225,7 +225,7 @@ def test_messages_to_a_service_or_oneself_may_overtake_but_arrive_exactly_once(v
         assert [cluster.deliver(packet) for packet in (second, first, first, second)] == possible
 
 
-@pytest.mark.parametrize("via", cases(slow=["me"], long=['"lin-tso"']))
+@pytest.mark.parametrize("via", cases(slow=["me", '"lin-tso"']))
 def test_the_search_finds_a_program_that_relies_on_their_order_and_the_simulator_repeats_it(via):
     node = written(IN_TURN.replace("VIA", via))
     failure = search_node(planned(node, "echo", "faults=reorder"), 2_000).failure

@@ -44,10 +44,7 @@ def test_force_is_not_offered_without_a_majority():
 
 @pytest.mark.parametrize(
     ("steps", "seconds", "members"),
-    cases(
-        slow=[(SECOND_DEATH, 4.1, "n1 n4 n5"), (TWO_REMOVED, 4, "n1 n4 n5")],
-        long=[(TWO_REPLACED, 5, "n1 n4 n5 n6 n7")],
-    ),
+    cases(slow=[(SECOND_DEATH, 4.1, "n1 n4 n5"), (TWO_REMOVED, 4, "n1 n4 n5"), (TWO_REPLACED, 5, "n1 n4 n5 n6 n7")]),
 )
 def test_the_command_that_is_offered_ends_the_move(steps, seconds, members):
     (clause,) = state_at(steps, "ring", seconds).blocked_moves()

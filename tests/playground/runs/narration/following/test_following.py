@@ -226,7 +226,7 @@ def under_faults(kind, seed, is_followed):
     return digest.hexdigest(), followers, session
 
 
-@pytest.mark.parametrize("seed", cases(quick=[0], slow=[1, 2]))
+@pytest.mark.parametrize("seed", cases(quick=[0], slow=[1], long=[2]))
 @pytest.mark.parametrize("kind", KINDS)
 def test_following_under_any_fault_keeps_the_history_and_tells_the_true_outcome(kind, seed):
     digest, followers, session = under_faults(kind, seed, is_followed=True)

@@ -201,7 +201,7 @@ def untrue_steps(seed):
     return false_steps(session, evidence, CLAIMS, drive)
 
 
-@pytest.mark.parametrize("seed", cases(quick=[0], slow=range(1, 6), long=range(6, 24)))
+@pytest.mark.parametrize("seed", cases(quick=[0], slow=[1, 2], long=range(3, 24)))
 def test_each_sentence_on_zab_is_true_under_random_faults(seed):
     assert untrue_steps(seed) == []
 

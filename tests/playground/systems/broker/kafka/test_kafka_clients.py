@@ -88,7 +88,7 @@ def test_a_library_reads_what_it_has_produced_and_committed_but_not_what_was_abo
     assert served.look(acknowledged) == 150
 
 
-@pytest.mark.parametrize("library", cases(slow=LIBRARIES[:1], long=LIBRARIES[1:]))
+@pytest.mark.parametrize("library", cases(slow=LIBRARIES))
 def test_nothing_is_lost_or_doubled_when_a_leader_dies_with_records_under_way(library, served: Served) -> None:
     values, seen = numbered("v", 150), []
 
@@ -116,7 +116,7 @@ RETRIABLE = {
 }  # fmt: skip
 
 
-@pytest.mark.parametrize("library", cases(slow=LIBRARIES[:1], long=LIBRARIES[1:]))
+@pytest.mark.parametrize("library", cases(slow=LIBRARIES))
 def test_a_library_understands_each_injected_error_and_tries_again(library, served: Served) -> None:
     values, seen = numbered("v"), []
     for request, error in RETRIABLE.items():
