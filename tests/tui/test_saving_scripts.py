@@ -13,6 +13,7 @@ from rich.console import Console
 
 from playground.checks.verdict import CheckResult
 from playground.debug.travel.as_script import as_script, header_of
+from playground.runs.commands.add_and_remove_nodes import behind_the_wall
 from playground.runs.playing.background import in_background
 from playground.runs.playing.run import Run, played
 from playground.runs.reports.terminal import print_report
@@ -24,7 +25,6 @@ from playground.session.session import Session
 from playground.session.variation import varied
 from tui.dashboard.sides import partition_command
 from tui.dialogs.waiting import Waiting
-from tui.input.actions import add_machine
 
 pytestmark = pytest.mark.slow
 
@@ -94,7 +94,7 @@ def test_a_saved_partition_and_its_report_name_only_what_the_screen_has_shown():
     session.run_until(600_000)
     session.do(partition_command(session, {"n3", "n5", "app2"}))
     session.do("slow n1 -- * 5ms")
-    for command in add_machine(session).commands:
+    for command in ("ring: add node n6", *behind_the_wall(session, "n6", "n3")):
         session.do(command)
     session.do(partition_command(session, {"n1"}, {"n6", "app1"}))
     session.run_until(900_000)

@@ -128,7 +128,7 @@ def groups_of(topology: Topology) -> list[set[str]]:
 
 def partition_command(session: Session, *sides: set[str], apart: Collection[str] = ()) -> str:
     """The command that puts every other machine on a side of its own. Only the clients `apart` still reach all."""
-    names = session.world.names
+    names = sorted(session.world.names, key=lambda name: name in session.spec.clients)
     groups = ([name for name in names if name in side] for side in (*sides, set(names).difference(apart, *sides)))
     return "partition " + " | ".join(" ".join(group) for group in groups if group)
 

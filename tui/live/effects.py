@@ -48,7 +48,7 @@ class Effect(Struct, frozen=True):
     stale_reads: int
     recovery: dict[str, int]
     failed: int = 0
-    """Those of the `unserved` requests that have ended."""
+    """How many of the `unserved` requests have ended."""
 
     @classmethod
     def of_cost(cls, cost: Cost, history: RequestHistory) -> Effect:

@@ -94,7 +94,7 @@ class KeyBar(Widget):
 
     @property
     def actions(self) -> list[str]:
-        """Those of the buttons that fit."""
+        """The actions of the buttons that fit."""
         return [each.action for row in _rows(self._buttons, self.app.size.width) for each in row]
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:

@@ -111,9 +111,10 @@ def _with_star(command: Partition | OnLinks, machines: Group, clients: Sequence[
         sources, targets = (star if end == machines else end for end in (command.sources, command.targets))
         return replace(command, sources=sources, targets=targets)
     sides = list(command.groups)
-    for place, side in enumerate(command.groups[1:], 1):
+    servers_first = sorted(machines, key=lambda who: who in [Named(name) for name in clients])
+    for place, side in enumerate(command.groups):
         elsewhere = {who for other in (*sides[:place], *sides[place + 1 :]) for who in other}
-        if Named(clients[-1]) in side and side == tuple(who for who in machines if who not in elsewhere):
+        if Named(clients[-1]) in side and side == tuple(who for who in servers_first if who not in elsewhere):
             sides[place] = star
     return Partition(tuple(sides))
 

@@ -15,7 +15,7 @@ from playground.session.recording import Intervention
 def in_background(
     scenario: Scenario, commands: Iterable[Intervention], checks: Sequence[CheckResult]
 ) -> tuple[str, ...]:
-    """Those that no step or command names, whose settings are the usual ones, and whose checks all hold."""
+    """The services that no step or command names, whose settings are the usual ones, and whose checks all hold."""
     if scenario.cluster != SCREEN:
         return ()
     spec = scenario.spec

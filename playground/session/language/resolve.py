@@ -270,8 +270,12 @@ class Resolution:
         others = (Some(Choice.EVERYONE),)
         done: dict[int, Group] = {}
         for place, group in sorted(enumerate(groups), key=lambda each: (each[1] == others, _has_rest(each[1]))):
-            placed = {who for side in done.values() for who in side} if group == others else set()
-            done[place] = tuple(who for who in self.group(group) if who not in placed)
+            if group == others:
+                placed = {who for side in done.values() for who in side}
+                servers_first = sorted(self.world.names, key=lambda name: name in self.spec.clients)
+                done[place] = tuple(who for who in _named(servers_first) if who not in placed)
+            else:
+                done[place] = self.group(group)
         if any(not group for group in done.values()):
             raise BadInput("one of the groups would be empty")
         return Partition(tuple(done[place] for place in range(len(groups))))
