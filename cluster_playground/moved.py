@@ -36,6 +36,7 @@ _NOW_METHODS = {
 
 MOVED = {
     **OF_0_8_0,
+    "tui.control.playback:READS": "tui.live.answer_line",
     **OF_0_7_0,
     "tui.control.playback:READS": "tui.live.answer_line",
     "playground.runs.narration.console:answered": "cluster_playground.earlier_console",
