@@ -36,10 +36,7 @@ _NOW_METHODS = {
 
 MOVED = {
     **OF_0_8_0,
-    "tui.control.playback:READS": "tui.live.answer_line",
     **OF_0_7_0,
-    "tui.control.playback:READS": "tui.live.answer_line",
-    "playground.runs.narration.console:answered": "cluster_playground.earlier_console",
     "algorithms.broker.replication.follower:BACKOFF": "algorithms.broker.settings:FETCH_BACKOFF",
     # Paths and names of 0.5.0 that chaos scripts share with the screen and with tests.
     "playground.session.cluster": "playground.runs.cluster",

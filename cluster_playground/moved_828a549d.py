@@ -1,10 +1,12 @@
 """The part of `moved.MOVED` for 0.8.0 (commit 828a549d), after which figures replaced the tiles' sentences."""
 
 OF_0_8_0 = {
+    "playground.runs.narration.console:answered": "cluster_playground.earlier_console",
     "playground.runs.narration.story.outcome:Clients": "cluster_playground.earlier_outcomes",
     "playground.runs.narration.story.outcome:Got": "cluster_playground.earlier_outcomes",
     "playground.runs.narration.story.outcome:PAUSE": "playground.status.patience",
     "playground.runs.narration.story.outcome:SinceAction": "cluster_playground.earlier_outcomes",
+    "tui.control.playback:READS": "tui.live.answer_line",
     "tui.dashboard.narrative:last_action": "cluster_playground.earlier_outcomes",
     "tui.dashboard.outcome:Part": "cluster_playground.earlier_outcomes",
     "tui.live.replaying:PROMPTLY": "cluster_playground.earlier_outcomes",

@@ -110,7 +110,7 @@ def partial_outage(cost: Cost) -> Iterator[Figure]:
         return
     if cost.wholly_down:
         time = in_tenths(cost.wholly_down)
-        yield Figure(Weight.GRAVE, (f"wholly down for only {time}", f"wholly down {time}"))
+        yield Figure(Weight.GRAVE, (f"wholly down for {time}", f"wholly down {time}"))
     elif extent := _extent(cost):
         yield Figure(Weight.SOME, (f"the outage hit {extent}", f"outage: {extent}", "partial outage"))
     else:

@@ -84,12 +84,12 @@ class HistoryRecorder:
 
     def history(self, now: int) -> RequestHistory:
         """The result does not change when the run goes on."""
-        outages = self._meter.outages.certain(now)
+        outages = self._meter.outages
         waiting = [(request.began, now) for request in self._meter.overdue(now)[:1]]
-        partial = [(outage.since, outage.until) for outage in outages if outage.is_partial]
+        down = [(outage.since, outage.until) for outage in outages.certain(now)]
         return RequestHistory(
             until=now,
             served=tuple(self._served.all),
-            troubled=(*self._troubled.all, *waiting, *partial),
-            outages=tuple((outage.since, outage.until) for outage in outages if not outage.is_partial),
+            troubled=(*self._troubled.all, *waiting, *down),
+            outages=tuple((outage.since, outage.until) for outage in outages.whole(now)),
         )

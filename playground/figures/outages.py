@@ -317,12 +317,15 @@ class Outages:
         joined = self._joined(self.all(now, since))
         return [range(max(time.start, since), time.stop) for time in joined if time.stop > since]
 
+    def whole(self, now: int, since: int = 0) -> list[Outage]:
+        """The outages in which everything was down. One shard's is none, since it may outlast those of the others."""
+        return [one.outage for one in self._found(now, since) if one.shard == WHOLE and not one.outage.is_partial]
+
     def wholly_down(self, now: int, since: int) -> int:
-        """How long everything was down. One shard's outage proves nothing, since it may outlast those of the others."""
-        whole = [one.outage for one in self._found(now, since) if one.shard == WHOLE and not one.outage.is_partial]
+        """How long everything was down."""
         total = 0
         reached = since
-        for outage in sorted(whole, key=lambda outage: outage.since):
+        for outage in sorted(self.whole(now, since), key=lambda outage: outage.since):
             total += outage.overlap(reached, now)
             reached = max(reached, outage.until)
         return total

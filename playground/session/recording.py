@@ -402,7 +402,7 @@ def _listed_services(spec: Spec, settings: Sequence[str]) -> list[str]:
 
 
 def services_with(key: str, spec: Spec, names: Sequence[str]) -> list[str]:
-    """Those of these services whose workloads have this key, or may have it because their system is not known yet."""
+    """The named services whose workloads have this key, or may have it because their system is not known yet."""
     kinds = {name: name for name in BUILT_IN} | {each.name: each.kind for each in spec.services}
 
     def has_key(name: str) -> bool:

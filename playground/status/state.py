@@ -217,12 +217,12 @@ class ServiceState:
         """The servers whose faults can make requests to this shard late. `WHOLE` stands for any shard."""
         return self.servers.names
 
-    @property
+    @cached_property
     def retry_time(self) -> int | None:
         """After how long a client sends an unanswered request again (us); None if it never does."""
         return getattr(self.timeline.spec.client, self.client_timeout.removeprefix("client."), None)
 
-    @property
+    @cached_property
     def client_timeout(self) -> str:
         """The setting that says how long a client waits for a silent server."""
         return "client.try_timeout"

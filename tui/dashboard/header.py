@@ -73,6 +73,8 @@ def _spans(picture: Picture) -> list[str]:
     episode = run.monitor.episode
     if episode.since is None or picture.view.hidden & {"status", "captions"}:
         return []
+    if picture.view.telling == RESULT:  # Its figures cover the whole run.
+        return []
     if all(picture.outcome(service).cost is None for service in picture.view.tiles):
         return []
     since = f"{episode.since / 1e6:.1f} s"

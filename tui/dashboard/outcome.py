@@ -80,9 +80,11 @@ def _draw_text(canvas: Canvas, sentence: Sentence, figures: Sequence[Figure], ro
     """Draw into the last rows, and into `spare` ones above them if need be. Returns how many it has taken."""
     least = rows_of(fitted_phrases(figures, canvas.width, rows=0))
     choices = [_rows(wording, canvas.width) for wording in sentence.wordings]
-    rows = max(rows, min(rows + spare, min(map(len, choices)) + least))
-    lines = next((each for each in choices if len(each) + least <= rows), None)
-    lines = lines or wrapped(sentence.wordings[-1], canvas.width, rows)
+    shortest = min(map(len, choices))
+    rows = max(rows, min(rows + spare, shortest + least))
+    lines = next(each for each in choices if len(each) <= max(shortest, rows - least))
+    if len(lines) > rows:
+        lines = wrapped(sentence.wordings[-1], canvas.width, rows)
     for y, line in enumerate(lines, canvas.height - rows):
         canvas.text(0, y, line, sentence.color, bold=True)
     left = rows - len(lines)
@@ -120,7 +122,7 @@ def _alarm(picture: Picture, service: str, cost: Cost | None) -> list[Figure]:
     words = picture.harm(service)
     harm = picture.run.monitor.services[service].harm
     counted = (cost.figures.lost_writes or 0, cost.figures.stale_reads or 0) if cost is not None else (0, 0)
-    is_in_figures = words == harm.alarm and counted == (harm.lost, harm.stale)
+    is_in_figures = words == harm.words and counted == (harm.lost, harm.stale)
     if not words or is_in_figures:
         return []
     return [Figure(Weight.GRAVE, (f"in this run: {words}", words))]

@@ -206,7 +206,7 @@ class MainScreen(SteadyScreen[None]):
         """The footer's actions that have nothing to act on now."""
         run = self.run
         world = run.session.world
-        has_acted = any(each.at for each in reversed(run.session.interventions))
+        has_acted = run.monitor.episode.acted_at > 0
         is_of_use = {
             "heal": has_bad_links(world, world.names),
             "calm": remedy_for(world, world.names, self.selection.node) is not None,

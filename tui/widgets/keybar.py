@@ -92,11 +92,6 @@ class KeyBar(Widget):
             self._buttons = buttons
             self.refresh(layout=len(_rows(buttons, self.size.width)) != self.size.height)
 
-    @property
-    def actions(self) -> list[str]:
-        """The actions of the buttons that fit."""
-        return [each.action for row in _rows(self._buttons, self.app.size.width) for each in row]
-
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
         return len(_rows(self._buttons, width))
 

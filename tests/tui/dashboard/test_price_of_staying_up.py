@@ -14,10 +14,12 @@ from algorithms.machine import Answer, Invoke, Ok
 from algorithms.ring.commands import Found
 from nodes.observation import Turn
 from playground.debug.stored.saving import origin_of
+from playground.runs.reports.on_screen.conclusion import conclude
 from playground.session.session import Session
 from playground.session.variation import varied
 from playground.systems.ring.checks.reads import Reads
 from tui.dashboard.sides import partition_command
+from tui.live.finale import Finale
 
 SECOND = 1_000_000
 SPLIT = "partition n1 n2 app2 | n3 n4 n5 app1"
@@ -98,3 +100,13 @@ def test_the_ring_claims_to_have_stayed_up_only_if_it_has():
         board.do("kill n1 n2 n3 n4 n5", then=2 * SECOND)
         board.do("calm", then=3 * SECOND)
         assert "! It gave old values." in board.text("ring")
+
+
+@pytest.mark.slow
+def test_the_result_of_a_saved_run_raises_no_alarm_for_them_either():
+    with alone("ring") as board:
+        board.do(SPLIT, then=3 * SECOND)
+        run = board.run
+        conclusion = conclude(Finale.of_recording(run.session.recording(), run.branches.current, run.monitor).ending)
+    assert "stale read" in conclusion.headline.text
+    assert (conclusion.headline.tone, conclusion.harm) == ("waiting", {})

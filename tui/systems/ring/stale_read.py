@@ -36,11 +36,11 @@ def stale_wordings(read: StaleRead) -> Wordings:
 
 def draw_stale_row(row: Canvas, read: StaleRead) -> bool:
     """For a ring whose middle is too small. Returns whether the read fits into the row."""
-    found = f"{read.key}={'|'.join(read.got)}" if read.got else f"no {read.key}"
+    found = f"{read.key}={'|'.join(read.got)}, {read.instead}"
+    brief = (f"{read.client} read {found}", f"{read.client}: {found}") if read.got else ()
     wordings = (
         f"{read.client} read {read.key} and got {read.answer}, {read.instead}",
-        f"{read.client} read {found}, {read.instead}",
-        f"{read.client}: {found}, {read.instead}",
+        *brief,
         f"{read.client} missed {read.key}{'' if read.written is None else f'={read.written}'}",
     )
     for text in map(visible, wordings):

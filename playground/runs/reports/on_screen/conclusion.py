@@ -115,8 +115,11 @@ def conclude(ending: Ending) -> Conclusion:
     headline, gist = _summed_up(_headline(harm, checks, unmet, ending.remarks, titles), services, checks, ending)
     if scenario.is_script:
         headline, gist = _with_verdict(headline, gist, checks, unmet)
+    is_price = not scenario.is_script and not unmet and _is_accepted(harm, results, checks, recording.spec)
+    if is_price:
+        headline = headline._replace(tone="waiting")
     passes = scenario.is_script and headline.tone == "good"
-    if passes:  # As during the run, only a lost write marks a tile.
+    if passes or is_price:  # As during the run, only a lost write marks a tile.
         harm = {name: words for name, words in harm.items() if name and figures[name].lost_writes}
     sentence = Cell(as_sentence(gist.text, (*nodes, *figures)) + (LATE if is_late else ""), headline.tone)
     rows = tuple(_rows(services, patience_on(scenario.spec.network.slowest)))
@@ -124,7 +127,7 @@ def conclude(ending: Ending) -> Conclusion:
     # A scenario's own words may be false if the run has gone otherwise.
     is_as_written = not unmet and not scenario.is_edited
     because = as_sentence(expect.because.strip(), nodes) if expect.because and is_as_written else ""
-    notes = list(_check_notes(checks, because, scenario.is_script))
+    notes = list(_check_notes(checks, because, is_by_design=scenario.is_script or is_price))
     if unmet:  # Only the first is told, because later steps build on it.
         notes.append(Cell(unmet[0], "bad"))
     if allowed := [service.title for service in services if service.figures.stale_reads and not service.broken]:
@@ -219,6 +222,17 @@ def _harm_by_service(services: Mapping[str, ServiceResult], checks: Sequence[Che
     return harm
 
 
+def _is_accepted(
+    harm: Mapping[str, str], services: Mapping[str, ServiceResult], checks: Sequence[CheckResult], spec: Spec
+) -> bool:
+    """Whether the only harm is stale reads that the clients accept. The dashboard has raised no alarm for them."""
+    if not harm or "" in harm or outcome_of(checks) != "pass":
+        return False
+    if any(services[name].figures.lost_writes or not services[name].figures.stale_reads for name in harm):
+        return False
+    return all(getattr(spec.work(name), "accepts_stale_reads", False) for name in harm)
+
+
 def _harm(service: ServiceResult) -> str:
     if words := Harm(service.figures.lost_writes or 0, service.figures.stale_reads or 0).words:
         return words
@@ -270,8 +284,8 @@ def _rows(services: Sequence[ServiceResult], patience: int) -> Iterator[Row]:
 
     if any(own.longest_wait is not None for own in figures):
         yield Row(first_sentence.ANSWERED, tuple(Cell(f"{own.served:,}") for own in figures))
-    yield from counts("requests that failed", [own.failed - own.unknown for own in figures], "waiting")
-    yield from counts("outcome unknown", [own.unknown for own in figures], "waiting")
+    yield from counts("requests that failed", [own.failed for own in figures], "waiting")
+    yield from counts("of those, perhaps done", [own.unknown for own in figures], "waiting")
     yield from counts("still waiting", [own.waiting for own in figures], "waiting")
     if any(service.figures.lost_writes or (service.is_cleared and service.unit) for service in services):
         yield Row(first_sentence.LOST, tuple(map(_lost, services)))
@@ -298,12 +312,12 @@ def _glossed(names: Sequence[str]) -> str:
     return listed([f"{name} (acting as one copy)" if name == LINEARIZABLE else name for name in names], 6)
 
 
-def _check_notes(checks: Sequence[CheckResult], because: str, is_script: bool) -> Iterator[Cell]:
+def _check_notes(checks: Sequence[CheckResult], because: str, is_by_design: bool) -> Iterator[Cell]:
     failed = [check for check in checks if check.holds is False]
     if unexpected := _names([check for check in failed if not check.is_expected_failure]):
         yield Cell(f"Checks that fail: {_glossed(unexpected)}.", "bad")
     if expected := [name for name in _names(failed) if name not in (*unexpected, INVARIANTS)]:
-        if is_script:
+        if is_by_design:
             yield Cell(f"Checks that fail by design: {_glossed(expected)}.", "waiting")
         else:
             yield Cell(f"Checks that fail as expected: {_glossed(expected)}.", "bad")
