@@ -58,14 +58,25 @@ class Truth:
     def states(self, service):
         return {name: each.state for name in self.servers if (each := self.world.machine(name, service))}
 
-    def runs(self, name):
-        return self.world.node(name).up and not self.world.node(name).paused
+    def runs(self, name, service=""):
+        node = self.world.node(name)
+        return node.up and not node.paused and (not service or service in node.machines)
 
     def linked(self, one, other):
-        return not (self.world.network.blocked(one, other) or self.world.network.blocked(other, one))
+        return self.world.network.carries(one, other) and self.world.network.carries(other, one)
 
-    def reach(self, name, among):
-        return [each for each in among if self.runs(name) and self.runs(each) and self.linked(name, each)]
+    def reach(self, name, among, service=""):
+        running = [each for each in among if self.runs(name, service) and self.runs(each, service)]
+        return [each for each in running if self.linked(name, each)]
+
+    def voters(self):
+        """Raft's, by the newest log."""
+        logs = [state.log for state in self.states("raft").values()]
+        newest = max(logs, key=lambda log: (log.last_term, log.last_index), default=None)
+        return newest.configuration.voters if newest is not None else self.session.spec.nodes
+
+    def waits_for_disk(self, name):
+        return bool(self.world.node(name).disk.peek("broker").blocked)
 
     def sides(self):
         blocked, groups = self.world.network.blocked, []
@@ -75,12 +86,12 @@ class Truth:
         return groups
 
     def working_leaders(self):
-        states, voters = self.states("raft"), self.session.spec.nodes
+        states, voters = self.states("raft"), self.voters()
         leading = (name for name, state in states.items() if state.role == "leader")
         return [
             name
             for name in leading
-            if 2 * sum(states[n].current_term <= states[name].current_term for n in self.reach(name, voters))
+            if 2 * sum(states[n].current_term <= states[name].current_term for n in self.reach(name, voters, "raft"))
             > len(voters)
         ]
 
@@ -101,15 +112,17 @@ class Truth:
         return [each["billing"] for each in coordinated if "billing" in each]
 
     def is_leaderless(self, record):
-        return not record.leader or not self.runs(record.leader) or self.has_restarted(record)
+        return not record.leader or not self.runs(record.leader, "broker") or self.has_restarted(record)
 
     def takes_no_writes(self, record):
         """With acks=all, a write needs every in-sync replica, and `min.insync.replicas` of them."""
         if self.is_leaderless(record):
             return True
         in_sync = record.in_sync_replicas
-        least = self.states("broker")[record.leader].settings.min_insync_replicas
-        return len(in_sync) < least or len(self.reach(record.leader, in_sync)) < len(in_sync)
+        least = self.states("broker")[record.leader].topic_setting(record.partition.topic, "min_insync_replicas")
+        if len(in_sync) < min(int(least), len(record.replicas)) or any(map(self.waits_for_disk, in_sync)):
+            return True
+        return len(self.reach(record.leader, in_sync, "broker")) < len(in_sync)
 
     def lag_bounds(self, group):
         """Records beyond the furthest reader, and beyond the committed offsets.
@@ -171,7 +184,7 @@ class Truth:
                 self.claim("absence", holds, f"{name} is {trouble}")
 
     def check_raft(self, text):
-        states, working, voters = self.states("raft"), self.working_leaders(), self.session.spec.nodes
+        states, working, voters = self.states("raft"), self.working_leaders(), self.voters()
         said = outcome_of(text)
         self.check_votes(text)
         for name, term in re.findall(r"(n\d+) leads term (\d+)", text):
@@ -183,11 +196,11 @@ class Truth:
         if health_of(text) == "✓":
             self.claim("health", working, said)
         if "reaches all" in text:
-            self.claim("health", working and len(self.reach(working[0], voters)) == len(voters), said)
+            self.claim("health", working and len(self.reach(working[0], voters, "raft")) == len(voters), said)
         for count in re.findall(r"(\d+) of \d+ are enough", said):
-            self.claim("count", working and int(count) == len(self.reach(working[0], voters)), said)
+            self.claim("count", working and int(count) == len(self.reach(working[0], voters, "raft")), said)
         for count, whole in re.findall(r"[Oo]nly (\d+) of (\d+) voters", text):
-            most = max(len(self.reach(name, voters)) for name in voters)
+            most = max(len(self.reach(name, voters, "raft")) for name in voters)
             self.claim("count", (int(count), int(whole)) == (most, len(voters)), f"only {count} of {whole}")
 
     def check_votes(self, text):
@@ -226,8 +239,10 @@ class Truth:
     def check_ring(self, text):
         states = self.states("ring")
         for count, names in re.findall(rf"keeps? (\d+) writes? for {NAMES}", outcome_of(text)):
-            kept = sum(n for state in states.values() for target, n in state.hints.counts() if target in names)
-            self.claim("count", int(count) <= kept, f"{count} writes")
+            targets = re.findall(r"n\d+", names)
+            hints = (hint for state in states.values() for target in targets for hint in state.hints.of(target))
+            kept = {(hint.key, version.value) for hint in hints for version in hint.versions.siblings}
+            self.claim("count", int(count) <= len(kept), f"{count} writes")
         if "Each key belongs" in text and health_of(text) == "✓":
             members = max((state.ring for state in states.values()), key=lambda ring: ring.epoch).names
             self.claim("health", all(len(self.reach(name, members)) == len(members) for name in members), "ring")

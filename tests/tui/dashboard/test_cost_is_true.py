@@ -9,6 +9,7 @@ from helpers.play import MS, random_play
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import spec_of
 from helpers.screen.pictures import figures_of, outcome_of
+from helpers.screen.truth import Truth
 from helpers.tiers import cases
 
 from nodes.faults import Kill, Pause, PowerLoss, Restart
@@ -40,6 +41,7 @@ class Audit:
         self._lost = {}
         """By service and episode: the lost writes that the tile has shown last."""
         with closing(Watched(run=fresh(recording.spec, recording.seed, AUTOMATIC, paused=True))) as self._board:
+            self._truth = Truth(self._board.run.session)
             for command in recording.interventions:
                 self._check_at(command.at)
                 self._board.do(command.text)
@@ -49,6 +51,7 @@ class Audit:
             self._checked.session.do("calm")
             self._check_at(recording.until + SETTLING)
             self._check_losses()
+        self.wrong += (("sentence", each) for each in self._truth.wrong)
 
     def _note_stop(self, seen):
         if type(seen) is Injected and isinstance(seen.fault, Kill | Pause | PowerLoss | Restart):
@@ -76,6 +79,8 @@ class Audit:
 
     def _check_tile(self, service, since, until):
         tile = self._board.text(service, LARGE)
+        self._truth.check_absences(tile)
+        getattr(self._truth, f"check_{service}")(tile)
         shown = figures_of(tile)
         history = self._checked.histories[service]
         requests = [self._as_lived(each, until) for each in history if each.f not in ("poll", "commit")]
@@ -115,8 +120,8 @@ class Audit:
         silent = []
         for begin, end in pairwise((since, *successes, until)):
             asked = [began for began, _, _ in requests if begin <= began < end]
-            if asked and end - min(asked) >= PATIENCE:
-                silent.append((end - min(asked), max(asked) - min(asked), len(asked)))
+            if asked and end - begin >= PATIENCE:
+                silent.append((end - begin, max(asked) - min(asked), len(asked)))
         busy = sum(asking for _, asking, count in silent if asking >= 1_000 * MS and count >= asking / (100 * MS))
         self._claim("down while all ask in vain", down >= busy - ROUNDING, service, down, busy)
         words = outcome_of(tile)

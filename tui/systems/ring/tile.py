@@ -124,7 +124,10 @@ class _Tile:
         if read is not None and not has_stale_read and draw_stale_row(last_row, read):
             return
         if cut_off := [name for side in self._scene.topology.sides[1:] for name in side.servers]:
-            last_row.centred(canvas.width // 2, 0, f"{they(cut_off, 'is', 'are', 3)} cut off", canvas.colors.vermilion)
+            words = f"{they(cut_off, 'is', 'are', 3)} cut off"
+            if len(words) > canvas.width:
+                words = f"{counted(len(cut_off), 'node')} cut off"
+            last_row.centred(canvas.width // 2, 0, words, canvas.colors.vermilion)
 
     def in_outline(self, canvas: Canvas) -> None:
         """The shares stand beside the ring, or below it if that leaves it the full width. The last row is a note.
