@@ -120,7 +120,8 @@ class Truth:
             return True
         in_sync = record.in_sync_replicas
         least = self.states("broker")[record.leader].topic_setting(record.partition.topic, "min_insync_replicas")
-        if len(in_sync) < min(int(least), len(record.replicas)) or any(map(self.waits_for_disk, in_sync)):
+        replicas = len(record.replicas) - len(record.adding)
+        if len(in_sync) < min(int(least), replicas) or any(map(self.waits_for_disk, in_sync)):
             return True
         return len(self.reach(record.leader, in_sync, "broker")) < len(in_sync)
 
@@ -139,7 +140,7 @@ class Truth:
             )
             committed = group.offsets[key].offset if key in group.offsets else 0
             least += max(0, end - max([committed, *(each.position for each in read if each.partition == key)]))
-            most += max(0, end - committed, self.watermarks[key] - committed if self.is_leaderless(record) else 0)
+            most += max(0, end - committed, self.watermarks[key] - committed)
         return least, most
 
     # ------------------------------------------------------------ the screen
@@ -239,7 +240,7 @@ class Truth:
     def check_ring(self, text):
         states = self.states("ring")
         for count, names in re.findall(rf"keeps? (\d+) writes? for {NAMES}", outcome_of(text)):
-            targets = re.findall(r"n\d+", names)
+            targets = self.servers if names.endswith(" and ") else re.findall(r"n\d+", names)  # "and 3 more"
             hints = (hint for state in states.values() for target in targets for hint in state.hints.of(target))
             kept = {(hint.key, version.value) for hint in hints for version in hint.versions.siblings}
             self.claim("count", int(count) <= len(kept), f"{count} writes")
@@ -279,7 +280,7 @@ class Truth:
         groups = self.groups()
         if health_of(text) == "✓" and groups and not any(each.members for each in groups):
             self.claim("lag", self.lag_bounds(groups[0])[0] <= 5, "healthy without consumers")
-        if groups:
+        if groups and "audit" not in text:  # The lag would be that of the other group.
             for count in re.findall(r"billing: (\d+) consumers?", text):
                 self.claim("consumers", int(count) in [len(each.members) for each in groups], f"{count} consumers")
             lags = re.findall(r"(?:, lag (\d+)|(\d+) records? behind)", text)
