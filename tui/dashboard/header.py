@@ -5,7 +5,7 @@ from __future__ import annotations
 from rich.cells import cell_len
 
 from tui.dashboard.followed import SIGNS
-from tui.dashboard.layout import RESULT, ROOMY
+from tui.dashboard.layout import RESULT, ROOMY, TILE
 from tui.dashboard.narrative import action_at, actor_of
 from tui.dashboard.picture import Picture, tone_color
 from tui.drawing.canvas import Canvas
@@ -73,7 +73,7 @@ def _spans(picture: Picture) -> list[str]:
     episode = run.monitor.episode
     if episode.since is None or picture.view.hidden & {"status", "captions"}:
         return []
-    if picture.view.telling == RESULT:  # Its figures cover the whole run.
+    if picture.view.telling == RESULT or picture.view.zoom not in ("", TILE):  # These show other figures.
         return []
     if all(picture.outcome(service).cost is None for service in picture.view.tiles):
         return []

@@ -120,8 +120,7 @@ class Truth:
             return True
         in_sync = record.in_sync_replicas
         least = self.states("broker")[record.leader].topic_setting(record.partition.topic, "min_insync_replicas")
-        replicas = len(record.replicas) - len(record.adding)
-        if len(in_sync) < min(int(least), replicas) or any(map(self.waits_for_disk, in_sync)):
+        if len(in_sync) < min(int(least), len(record.replicas)) or any(map(self.waits_for_disk, in_sync)):
             return True
         return len(self.reach(record.leader, in_sync, "broker")) < len(in_sync)
 
@@ -266,7 +265,7 @@ class Truth:
         for each in partitions:
             row = re.search(rf"\bp{each.partition.partition} +♛{each.leader}[^\n]*", text)
             if row and len(self.reach(each.leader, each.in_sync_replicas)) < len(each.in_sync_replicas):
-                self.claim("stuck", re.search("wait|needs|stuck|paused", row[0]), row[0])
+                self.claim("stuck", re.search("wait|needs|stuck|paused|disk full", row[0]), row[0])
         stuck = sum(map(self.takes_no_writes, partitions))
         for count, whole in re.findall(r"(?:(\d+) of|All) (\d+) partitions", said.partition(". ")[0]):
             self.claim("count", (int(count or whole), int(whole)) == (stuck, len(partitions)), said)

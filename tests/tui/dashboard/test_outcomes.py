@@ -209,6 +209,19 @@ def test_a_request_that_outlasts_the_outage_is_not_called_served():
         assert outlasted
 
 
+@pytest.mark.slow
+def test_a_single_replica_that_refuses_writes_while_it_moves_is_counted():
+    with alone("broker") as board:
+        board.do("topic create news --partitions 1 --replicas 1", then=300 * MS)
+        leader = next(each.leader for each in board.run.session.state("broker").partitions if not each.replicas[1:])
+        target = "n4" if leader != "n4" else "n5"
+        board.do(f"cut {target} -- {leader}", f"reassign news/0 {target}", then=200 * MS)
+        number = board.run.do("produce news k v --acks all").request_id
+        board.do(then=200 * MS)
+        assert board.run.session.outcome(number) is None
+        assert "news/0" in board.run.session.state("broker").down_shards(is_read=False)
+
+
 def test_a_short_outage_does_not_vanish_from_a_long_strip():
     history = RequestHistory(until=1_000, served=((0, 1_000),), outages=((510, 511),))
     assert history.slices(4, 0, 1_000) == [Quality.SERVED, Quality.SERVED, Quality.OUTAGE, Quality.SERVED]

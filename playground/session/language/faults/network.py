@@ -44,12 +44,11 @@ NETWORK = (
     Description(
         "partition",
         "partition NODES | NODES ...",
-        "cut all links between groups; a node in two groups is a bridge, a node in none keeps its links",
+        "cut all links between groups; a node in two is a bridge, one in none keeps its links, and `*` is all others",
         "partition n1 n2 | n3 n4 n5",
         samples=(faults.Partition((_LINK, ("n3", "n4"))),),
     ),
     Description("partition", "partition NODES", "cut these nodes off from the other servers", "partition n1 n2"),
-    Description("partition", "partition NODES | *", "cut them off from all others, clients too", "partition n1 n2 | *"),
     Description(
         "isolate",
         "isolate NODES",

@@ -90,7 +90,7 @@ class BrokerReaction(SparingReaction):
         if not short:
             return ""
         partitions = several(each.partition for each in short)
-        lacking = they(state.out_of_sync(short), "is", "are")
+        lacking = they(state.outside_isr(short), "is", "are")
         return f"Writes with acks=all to {partitions} are refused (NOT_ENOUGH_REPLICAS): {lacking} out of sync."
 
     def conclusion(self) -> str:

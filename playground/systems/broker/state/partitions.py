@@ -305,9 +305,15 @@ class PartitionState(ServiceState):
         """The brokers whose replicas of these partitions are not in sync."""
         return sorted({name for it in partitions for name in {*it.replicas} - {*it.in_sync_replicas, *it.adding}})
 
+    def outside_isr(self, partitions: Iterable[PartitionRecord]) -> list[str]:
+        """The brokers that are `out_of_sync`, and those that a reassignment is still adding."""
+        return sorted({name for it in partitions for name in it.replicas if name not in it.in_sync_replicas})
+
     def too_few(self) -> list[PartitionRecord]:
         """The partitions that refuse writes with acks=all, because too few of their replicas are in sync."""
-        thin = (each for each in self.under_replicated() if each.partition not in self.zombies)
+        # A replica that a reassignment adds counts too, so a partition with one replica refuses while it moves.
+        lacking = (each for each in self.partitions if len(each.in_sync_replicas) < len(each.replicas))
+        thin = (each for each in lacking if each.partition not in self.zombies)
         return [each for each in thin if len(each.in_sync_replicas) < self.needed(each)]
 
     def needed(self, record: PartitionRecord) -> int:

@@ -124,7 +124,7 @@ class BrokerState(PartitionState):
             sentence = f"A safe write to {self.listed(short)} needs more in-sync replicas."
             if any(each.cannot_rebalance for each in self.groups.values()):
                 sentence = "Safe writes and the rebalance need more in-sync replicas."
-            episode = "repair" if any(name not in self.gone for name in self.out_of_sync(short)) else ""
+            episode = "repair" if any(name not in self.gone for name in self.outside_isr(short)) else ""
             return Status(self._health, self._stuck_headline, sentence, episode)
         if self.zombies:
             return Status(Health.DEGRADED, "a leader is fenced", self.zombie_sentence([*self.zombies]))
