@@ -11,7 +11,7 @@ from playground.figures.meter import ServiceMeter
 from playground.figures.requests import Request
 from playground.status.response import Stage
 from playground.status.values import Line
-from tui.dashboard.narrative import action_at
+from tui.dashboard.narrative import action_at, given_at
 
 if TYPE_CHECKING:
     from tui.live.live import LiveRun
@@ -78,11 +78,11 @@ class SinceAction:
 
 def last_action(run: LiveRun) -> Line | None:
     """The latest action after the start."""
-    at = run.monitor.episode.acted_at
+    at = given_at(run, run.monitor.episode.acted_at)
     return action_at(run, at) if at else None
 
 
 def last_change(run: LiveRun, since: int) -> int | None:
     """The instant of the latest action, if that came after `since`."""
-    at = run.monitor.episode.acted_at
+    at = given_at(run, run.monitor.episode.acted_at)
     return at if at > since else None

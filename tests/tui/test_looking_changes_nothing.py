@@ -19,7 +19,7 @@ from playground.session.default_cluster import PRODUCTION, named_cluster, showca
 from playground.session.digest import Digest
 from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.saved_files import keep_recording
-from playground.session.session import replay
+from playground.session.session import Session, replay
 from tui.capture.log import ScreenLog
 from tui.dashboard import layout
 from tui.live.pace import AUTOMATIC
@@ -131,8 +131,12 @@ def test_random_play_has_one_digest_however_it_is_watched(name, seed, moves):
 
 @pytest.mark.slow
 def test_a_view_that_decides_the_order_of_messages_is_noticed(monkeypatch):
-    with monkeypatch.context() as patch:
-        patch.setattr(Ownership, "strays", property(Ownership.strays_to_send))
-        runs = (random_play(cluster("ring"), seed, 4) for seed in range(40))
-        changed = next(run for run in runs if len(set(digests_of(run).values())) > 1)
-    assert len(set(digests_of(changed).values())) == 1
+    """A node returns to a ring that has changed meanwhile, so it has keys to hand over just after its start."""
+    session = Session(cluster("ring"), 1)
+    for at, command in ((500, "kill n5"), (850, "add node n6"), (3_000, "calm")):
+        session.run_until(at * MS)
+        session.do(command)
+    session.run_until(4_500 * MS)
+    assert len(set(digests_of(session.recording()).values())) == 1
+    monkeypatch.setattr(Ownership, "strays", property(Ownership.strays_to_send))
+    assert len(set(digests_of(session.recording()).values())) > 1

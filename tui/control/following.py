@@ -17,6 +17,7 @@ from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.travel import Travel
 from tui.control.voice import Voice
+from tui.dashboard.narrative import given_at
 from tui.input.key_commands import CannotNow
 from tui.live.following import FIRST_VALUE, Following, Present
 from tui.live.replaying import reacting
@@ -198,7 +199,7 @@ class FollowControl:
         run.arrive()
         following = run.following
         if following is None or following.follower is None:
-            began = run.monitor.episode.acted_at
+            began = given_at(run, run.monitor.episode.acted_at)
             if not began:
                 raise CannotNow("Nothing has happened yet that could be replayed.")
             services = sorted(reacting(run, run.watched, began), key=lambda name: name != selected)

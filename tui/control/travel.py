@@ -23,7 +23,7 @@ from tui.control.menus import Menus
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
-from tui.dashboard.narrative import action_at
+from tui.dashboard.narrative import action_at, given_at
 from tui.input.completion import PLACES, TRAVEL
 from tui.input.key_commands import CannotNow, Choice
 from tui.live.live import LiveRun
@@ -136,7 +136,7 @@ class Travel:
             raise BadInput(f"write go {way} {'|'.join(UNITS)}")
         self._refuse_in_a_lesson()
         run, self.unit = self._run, unit
-        if (way, unit) == ("previous", "fault") and (acted_at := run.monitor.episode.acted_at):
+        if (way, unit) == ("previous", "fault") and (acted_at := given_at(run, run.monitor.episode.acted_at)):
             return self.go_to_moment(acted_at - 1, action=action_at(run, acted_at))
         run.note_branch()
         services = self._selection.service, run.watched

@@ -6,7 +6,7 @@ from rich.cells import cell_len
 
 from tui.dashboard.followed import SIGNS
 from tui.dashboard.layout import RESULT, ROOMY, TILE
-from tui.dashboard.narrative import action_at, actor_of
+from tui.dashboard.narrative import action_at, actor_of, given_at
 from tui.dashboard.picture import Picture, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
@@ -80,7 +80,7 @@ def _spans(picture: Picture) -> list[str]:
     since = f"{episode.since / 1e6:.1f} s"
     until = "" if episode.until is None else f", until {episode.until / 1e6:.1f} s"
     spans = [f"figures since {since}{until}", f"figures since {since}", f"since {since}"]
-    line = action_at(run, episode.since)
+    line = action_at(run, given_at(run, episode.since))
     if line is not None and actor_of(run, line) == "you":
         did = line.text[0].lower() + line.text[1:].removesuffix(".")
         spans.insert(0, f"figures since you {did} at {since}{until}")

@@ -34,6 +34,15 @@ def is_action(line: Line) -> bool:
     return not line.service and line.kind is not LineKind.REQUEST
 
 
+def given_at(run: LiveRun, at: int) -> int:
+    """When the action was given that took effect at this instant. A busy client takes a request up a little later."""
+    recent = takewhile(lambda line: line.at >= at, reversed(run.monitor.story))
+    if any(line.at == at and not line.service for line in recent):
+        return at
+    commands = reversed(run.session.interventions[-SEARCHED:])
+    return next((each.at for each in commands if each.at <= at and not is_socket_line(each.text)), at)
+
+
 def action_at(run: LiveRun, at: int) -> Line | None:
     """The line for the action of this instant, or for the first of several; None if the story has dropped it."""
     recent = takewhile(lambda line: line.at >= at, lines_of(run, ()))

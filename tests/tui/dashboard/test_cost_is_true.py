@@ -148,7 +148,7 @@ class Audit:
             self._claim("lost", shown == (figures.lost_writes or 0), service, shown, figures.lost_writes)
 
 
-@pytest.mark.parametrize(("seed", "moves"), cases(slow=[(1, 5), (2, 5)], long=[(seed, 8) for seed in range(3, 15)]))
+@pytest.mark.parametrize(("seed", "moves"), cases(slow=[(2, 6)], long=[(seed, 8) for seed in range(3, 15)]))
 def test_each_tile_has_the_figures_of_its_history(seed, moves):
     assert Audit(random_play(showcase(), seed, moves)).wrong == []
 

@@ -15,6 +15,7 @@ from playground.figures import cost
 from playground.figures.cost import main_figures
 from playground.figures.history import Quality, RequestHistory, Spans
 from playground.session.spec import Spec
+from tui.dashboard.narrative import given_at
 from tui.input.keys import KEYS
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import fresh
@@ -83,6 +84,12 @@ def test_the_released_names_for_the_latest_action_still_answer(board):
     assert counted.clients(board.run.now, watched.outcome().response.stage).got is Got.SUFFERING
     assert watched.outcome().needs_help
     assert last_action(board.run).text == "Killed n1, n2 and n3."
+
+
+def test_a_request_that_waits_for_its_client_dates_from_when_it_was_given(board):
+    asked_at = board.run.now
+    board.do("slow-node app1 5ms", "put x 1 on app1", "transfer n1 on app1", then=50 * MS)
+    assert given_at(board.run, board.run.monitor.episode.acted_at) == asked_at < board.run.monitor.episode.acted_at
 
 
 def test_a_fault_at_the_very_start_is_counted_beyond_its_repair():
