@@ -60,7 +60,8 @@ def start(state: State) -> None:
 def round(state: State) -> None:
     """Compare with the next peer that shares ranges with this node and seems to be alive."""
     state.set_timer("anti_entropy", state.settings.anti_entropy_interval)
-    busy = state.exchanges and any(exchange.purpose is REPAIR for exchange in state.exchanges.values())
+    # A node that was restored from a keyframe has a copy of `REPAIR`, so only the type tells.
+    busy = state.exchanges and any(isinstance(exchange.purpose, Repair) for exchange in state.exchanges.values())
     peers = () if busy else state.partners
     for _ in peers:
         state.rotation += 1

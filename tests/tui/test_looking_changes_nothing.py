@@ -13,13 +13,14 @@ from msgspec.structs import replace
 from algorithms.ring.ownership import Ownership
 from playground.debug.stored.loading import playable
 from playground.debug.stored.saving import origin_of
+from playground.debug.travel.keyframes import Keyframe
 from playground.runs.narration.following.action import ActionFollower
 from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import PRODUCTION, named_cluster, showcase
 from playground.session.digest import Digest
 from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.saved_files import keep_recording
-from playground.session.session import Session, replay
+from playground.session.session import Session, play_again, replay
 from tui.capture.log import ScreenLog
 from tui.dashboard import layout
 from tui.live.pace import AUTOMATIC
@@ -42,6 +43,18 @@ def cluster(name):
 def unwatched(recording):
     digest = Digest()
     replay(recording, observers=(digest.observe,))
+    return digest.hexdigest()
+
+
+def through_keyframes(recording, count):
+    """The digest of a run that goes on in a restored copy of itself, at so many instants."""
+    digest = Digest()
+    session = Session(recording.spec, recording.seed, (digest.observe,))
+    for at in sorted(random.Random(recording.seed).sample(range(recording.until), count)):
+        play_again(session, recording, at)
+        session, _ = Keyframe(session, ()).restore()
+        session.world.add_observer(digest.observe)
+    play_again(session, recording)
     return digest.hexdigest()
 
 
@@ -93,7 +106,7 @@ def watch_until(board, end, chance, walks=()):
 def digests_of(recording):
     """By the way in which the run was played."""
     chance = random.Random(recording.seed)
-    found = {"unwatched": unwatched(recording)}
+    found = {"unwatched": unwatched(recording), "restored often": through_keyframes(recording, 10)}
     with pytest.MonkeyPatch.context() as patch:
         history = History(patch)
         with closing(Watched(run=fresh(recording.spec, recording.seed, AUTOMATIC, paused=True))) as board:
@@ -127,6 +140,15 @@ def digests_of(recording):
 def test_random_play_has_one_digest_however_it_is_watched(name, seed, moves):
     digests = digests_of(random_play(cluster(name), seed, moves))
     assert len(set(digests.values())) == 1, digests
+
+
+@pytest.mark.slow
+def test_a_restored_ring_node_knows_that_its_repair_is_still_under_way():
+    """A slow node's exchanges outlast the interval of anti-entropy, and it must not begin a second one."""
+    session = Session(cluster("ring"), 1)
+    session.do("slow-node n5 30ms")
+    session.run_until(6_000 * MS)
+    assert through_keyframes(session.recording(), 40) == unwatched(session.recording())
 
 
 @pytest.mark.slow

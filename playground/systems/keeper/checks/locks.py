@@ -122,12 +122,12 @@ class LockRules:
         The client's own session may have expired, too: after a pause it gets the outcome late.
         """
         check, recipe = (LOCKS, "lock") if isinstance(command, Lock) else (ELECTIONS, "election")
-        self.granted += check is LOCKS
-        self.elected += check is ELECTIONS
+        self.granted += check == LOCKS
+        self.elected += check == ELECTIONS
         mine = self._believer(client, recipe, command.path)
         if mine is not None:
             self._sessions[client] = mine[0].state.session_id, mine[0]
-        if check is ELECTIONS and mine is not None and self._is_valid(*mine):
+        if check == ELECTIONS and mine is not None and self._is_valid(*mine):
             self._leads(client, command.path, mine[1].token)
         grant = Grant(token, command.shared, command.permits) if isinstance(command, Lock) else Grant(token, False, 1)
         earlier = self._granted_with(client, recipe, command.path, token)
@@ -142,7 +142,7 @@ class LockRules:
             if not limits:
                 continue
             if not (self._is_valid(*mine) and self._is_valid(*theirs)):
-                self.two_believers += check is LOCKS
+                self.two_believers += check == LOCKS
             elif (holders := holders + 1) > (permits := min(permits, *limits)):
                 what = (
                     f"{client} holds {command.path} with {mine[1].znode} while {other} holds it with {theirs[1].znode}"

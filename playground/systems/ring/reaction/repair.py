@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 
 from algorithms.machine import Received
 from algorithms.ring import rules
-from algorithms.ring.anti_entropy import REPAIR
+from algorithms.ring.anti_entropy import Repair
 from algorithms.ring.messages import Differ, FetchKeys
 from algorithms.ring.state import State
 from nodes.observation import Turn
@@ -32,7 +32,7 @@ class RepairSteps:
         if type(event) is not Received or not isinstance(event.message, Differ):
             return
         exchange, peer = state.exchanges.get(event.message.exchange), event.source
-        if not self._away & {node, peer} or (exchange is not None and exchange.purpose is not REPAIR):
+        if not self._away & {node, peer} or (exchange is not None and not isinstance(exchange.purpose, Repair)):
             return
         fetches = [(target, each) for target, each in sends(turn, FetchKeys) if exchange and target == peer]
         if fetches and self._walk.trail.is_first("repair"):
