@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from algorithms.machine import Record, counted
 from playground.figures.record import Outage, ServiceFigures
-from playground.figures.wording import extent_of
+from playground.figures.wording import extent_of, what_is_down
 from playground.status.backlog import LONG_UNREAD
 from playground.status.words import in_tenths, listed
 
@@ -72,7 +72,7 @@ def main_figures(cost: Cost) -> tuple[Figure, ...]:
 
 def _down(cost: Cost) -> Figure:
     if not cost.figures.total_outage:
-        return Figure(Weight.NOTHING, ("down 0 s",), "down", ("0 s",))
+        return Figure(Weight.NOTHING, (), "down", ("0 s",))
     time = in_tenths(cost.figures.total_outage)
     cells = (time, f"{cost.figures.total_outage / 1e6:.0f} s")
     if not cost.is_partial:
@@ -81,13 +81,9 @@ def _down(cost: Cost) -> Figure:
     if cost.wholly_down:
         wholly = in_tenths(cost.wholly_down)
         phrases[:1] = [f"down for {time} (wholly for {wholly})", f"down {time}, wholly {wholly}"]
-    elif extent := _extent(cost):
-        phrases.insert(0, f"{extent.removesuffix(' only')} down for {time}")
+    elif cost.extent is not None and cost.extent.is_partial:
+        phrases.insert(0, f"{what_is_down(cost.extent, cost.figures.shard_noun)} for {time}")
     return Figure(Weight.SOME, tuple(phrases), "down", cells)
-
-
-def _extent(cost: Cost) -> str:
-    return extent_of(cost.extent, cost.figures.shard_noun) if cost.extent is not None else ""
 
 
 def _failed(figures: ServiceFigures) -> Figure:
@@ -111,7 +107,8 @@ def partial_outage(cost: Cost) -> Iterator[Figure]:
     if cost.wholly_down:
         time = in_tenths(cost.wholly_down)
         yield Figure(Weight.GRAVE, (f"wholly down for {time}", f"wholly down {time}"))
-    elif extent := _extent(cost):
+    elif cost.extent is not None and cost.extent.is_partial:
+        extent = extent_of(cost.extent, cost.figures.shard_noun)
         yield Figure(Weight.SOME, (f"the outage hit {extent}", f"outage: {extent}", "partial outage"))
     else:
         yield Figure(Weight.SOME, ("the outage was partial", "partial outage"))

@@ -318,17 +318,12 @@ class Outages:
         return [range(max(time.start, since), time.stop) for time in joined if time.stop > since]
 
     def whole(self, now: int, since: int = 0) -> list[Outage]:
-        """The outages in which everything was down. One shard's is none, since it may outlast those of the others."""
+        """The outages of the whole service. A single shard's outage is left out, since it may last longer."""
         return [one.outage for one in self._found(now, since) if one.shard == WHOLE and not one.outage.is_partial]
 
     def wholly_down(self, now: int, since: int) -> int:
         """How long everything was down."""
-        total = 0
-        reached = since
-        for outage in sorted(self.whole(now, since), key=lambda outage: outage.since):
-            total += outage.overlap(reached, now)
-            reached = max(reached, outage.until)
-        return total
+        return _covered(since, now, self.whole(now, since))
 
     def as_one(self, now: int, since: int) -> Outage | None:
         """An outage with every shard, and every kind of request, that has been down at some time."""
@@ -404,7 +399,7 @@ class Outages:
 
     def not_shared_with(self, service: Outages, now: int, since: int = 0) -> Outage | None:
         """The longest of these outages of one client, among those that the service's own do not explain."""
-        explained = sorted(service.all(now), key=lambda outage: outage.since)
+        explained = service.all(now)
         return _longest_of([found for found in self._found(now, since) if self._is_apart(found, explained)])
 
     def _found(self, now: int, since: int = 0) -> list[Found]:
@@ -423,15 +418,21 @@ class Outages:
             return False
         # For a while, all requests of a client may happen to need the shards that are down.
         is_coincidence = shard == WHOLE and not (symptom.is_cut_off and outage.length >= VERY_LONG * self._patience)
-        covered = 0
-        reached = outage.since
-        for other in explained:
-            if not other.shards or is_coincidence or shard in other.shards:
-                covered += other.overlap(reached, outage.until)
-                reached = max(reached, other.until)
+        alike = (other for other in explained if not other.shards or is_coincidence or shard in other.shards)
+        covered = _covered(outage.since, outage.until, alike)
         alone = outage.length - covered
         # A client's retries may outlast the service's outage, but hardly by more than the outage itself.
         return alone >= VERY_LONG * self._patience or (alone >= LONG * self._patience and alone > covered)
+
+
+def _covered(since: int, until: int, outages: Iterable[Outage]) -> int:
+    """How much of this time lies in any of the outages, which may overlap."""
+    covered = 0
+    reached = since
+    for outage in sorted(outages, key=lambda outage: outage.since):
+        covered += outage.overlap(reached, until)
+        reached = max(reached, outage.until)
+    return covered
 
 
 def _from(since: int, found: Found) -> Found:

@@ -8,6 +8,7 @@ from itertools import chain, zip_longest
 
 from msgspec.structs import replace
 
+from playground.figures.cost import Cost
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.what_if import edited
@@ -73,7 +74,7 @@ def suggestions(run: LiveRun, present: WhatIf, fault: LastFault, services: Seque
 
 def _questions(run: LiveRun, fault: LastFault, service: str) -> Iterator[Question]:
     """The questions of a service, the best first."""
-    episode = _seen_episode(run, service)
+    cost = run.monitor.services[service].account.cost(run.now)
     spec = run.session.spec
     timeline = run.session.timelines[service]
     situation = Situation(
@@ -82,15 +83,15 @@ def _questions(run: LiveRun, fault: LastFault, service: str) -> Iterator[Questio
         title=run.monitor.title(service),
         servers=spec.members(service),
         leader=next((term.node for term in reversed(timeline.leaderships) if term.since < fault.at), ""),
-        has_stale_reads=bool(episode.cost.figures.stale_reads),
+        has_stale_reads=bool(cost.figures.stale_reads),
     )
     for question in run.log.displays[service].questions(situation):
-        yield replace(question, service=service, episode=episode if question.is_about_stale_reads else None)
+        episode = _seen_episode(run, service, cost) if question.is_about_stale_reads else None
+        yield replace(question, service=service, episode=episode)
 
 
-def _seen_episode(run: LiveRun, service: str) -> SeenEpisode:
+def _seen_episode(run: LiveRun, service: str, cost: Cost) -> SeenEpisode:
     watched = run.monitor.services[service]
-    cost = watched.account.cost(run.now)
     commands = run.session.interventions
     # An episode can begin with an action that is no fault, such as a change of the load.
     instants = (each.at for each in commands if each.at >= cost.since)

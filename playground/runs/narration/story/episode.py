@@ -37,7 +37,7 @@ class Episode:
         """The instant of the latest action."""
 
     def note_action(self, at: int) -> None:
-        """What happens at time 0 is part of the start, unless it leaves a fault in force."""
+        """Begin an episode, unless one goes on. An action at time 0 begins one only if it leaves a fault in force."""
         self.acted_at = at
         if at > 0 and (self.since is None or self.until is not None):
             self.since = at
@@ -46,7 +46,7 @@ class Episode:
                 service.open_account(at)
 
     def look(self) -> None:
-        """Trouble that shows late, such as a lost write, has no other cause. So it opens the episode again."""
+        """End the episode once all is well, and open it again if trouble such as a lost write shows late."""
         now = self._world.now
         if now == 0:
             self.since = 0 if self._has_faults() else None

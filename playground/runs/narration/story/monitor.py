@@ -171,7 +171,7 @@ class Monitor:
             self.tell(Line(seen.at, "", text, (seen.node,), kind=LineKind.MACHINE_ADDED))
 
     def _is_action(self, fault: Fault) -> bool:
-        """A command that changes nothing is none, so a needless `heal` leaves the figures on the screen."""
+        """Whether a command changes anything. A needless `heal` must leave the figures on the screen."""
         return not self._world.is_exiting and not is_void(fault, self._world)
 
     def _end_command(self) -> None:
@@ -391,7 +391,7 @@ class ServiceMonitor:
 
     @property
     def _sees_losses(self) -> bool:
-        """Whether the watcher counts lost writes, or has seen the rules hold that rule them out."""
+        """Whether the watcher counts lost writes, or its passing checks prove that there are none."""
         if hasattr(self._watcher, "harm"):
             return not self.harm.misses_losses
         return self.is_checked and bool(self.system.checking.durability) and not self._has_violations

@@ -75,7 +75,7 @@ class LostRecords:
             self._asked[client, request_id] = command
 
     def _acknowledge(self, record: ProduceRecord, place: Produced) -> None:
-        if place.offset >= 0:
+        if not place.is_unconfirmed:
             receipts = self._partitions.get(place.partition) or _Receipts()
             receipts.new.append(_Receipt(place.offset, record.value, place.topic_id))
             self._partitions[place.partition], self.has_news = receipts, True
