@@ -33,6 +33,10 @@ class Arrival(Record, frozen=True):
     message: Record
     sent: int
     number: int = 0
+    socket: int = 0
+    """The number of the socket that it goes to; 0 without TCP."""
+    sequence: int = 0
+    """Its place among the messages for that socket."""
 
 
 @final
@@ -88,7 +92,41 @@ class Wake(Record, frozen=True):
     key: int
 
 
-Item = Arrival | TimerDue | Synced | Ready | Question | Exit | Wake
+@final
+class Launched(Record, frozen=True):
+    """The process that was started on `node` has taken its start time, unless it was ended meanwhile."""
+
+    node: str
+    service: str = ""
+
+
+class SocketItem(Record, frozen=True):
+    """Work for the operating system of `node`, on the socket with this number (`nodes/tcp`)."""
+
+    node: str
+    service: str
+    socket: int
+
+
+@final
+class Handshake(SocketItem, frozen=True):
+    """A request to connect has been there and back."""
+
+
+@final
+class Acknowledgement(SocketItem, frozen=True):
+    """The other end has all messages before the sequence `expected`, and the `early` ones."""
+
+    expected: int
+    early: tuple[int, ...]
+
+
+@final
+class SocketDue(SocketItem, frozen=True):
+    """The socket's timer may have run out."""
+
+
+Item = Arrival | TimerDue | Synced | Ready | Question | Exit | Wake | Launched | SocketItem
 
 Entry = tuple[int, int, Item]
 

@@ -10,8 +10,9 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Sequence
 from functools import partial
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
+from algorithms.connections import Disconnected
 from algorithms.hindsight import Hindsight
 from algorithms.machine import (
     Answer,
@@ -42,6 +43,9 @@ from nodes.node import LOST_POWER, Fence, Node, Timer
 from nodes.observation import Audience, Crashed, Lost, Observation, Observer, Watch
 from nodes.random_streams import BatchedStream, RandomStream
 
+if TYPE_CHECKING:
+    from nodes.tcp.transport import Transport
+
 
 class Wiring(Protocol):
     """Connects the machines of different services on one node, which messages cannot. It is pickled with the world."""
@@ -54,7 +58,7 @@ class Wiring(Protocol):
 
 
 class Environment:
-    """The lower half of a `World`, which adds the nodes and their turns. `now` is true time (us)."""
+    """The lower half of a `World`, which adds the nodes' turns. `now` is true time (us)."""
 
     def __init__(self, seed: int | str, latency: Latency, shuffle_ties: bool) -> None:
         self.seed = seed
@@ -65,6 +69,9 @@ class Environment:
         """How many syncs the disks have finished."""
         self.agenda = Agenda(seed if shuffle_ties else None)
         self.network = Network(latency, seed)
+        self.nodes: dict[str, Node] = {}
+        self.transport: Transport | None = None
+        """TCP, for the services that have it. Set it before the first boot."""
         self.held: list[Arrival] = []
         """Packets that a fault holds back, in the order in which they were sent."""
         self.outcomes: dict[int, Record] = {}
@@ -107,14 +114,23 @@ class Environment:
         for watch in self._audience.watches:
             watch.observer(observation)
 
-    def _lose(self, packet: Arrival, reason: str) -> None:
-        """Report that the packet will not arrive."""
+    def lose(self, packet: Arrival, reason: str) -> None:
+        """Report that the message will not arrive."""
+        if type(packet.message) is Disconnected:
+            return  # Mostly the other end has closed the connection too, and nobody misses it.
         if self._audience.tap is not None:
             self._audience.tap(packet, reason)
         if watching := self._audience.of_losses:
             lost = Lost(self.now, packet.sent, packet.source, packet.target, packet.service, packet.message, reason)
             for observer in watching:
                 observer(lost)
+
+    def lose_on_link(self, packet: Arrival, reason: str) -> None:
+        """A packet is lost on its way. So is its message, unless TCP sends it again."""
+        if not (packet.socket and self.transport is not None and self.transport.repeats(packet)):
+            self.lose(packet, reason)
+        elif self._audience.tap is not None:
+            self._audience.tap(packet, reason)
 
     # ------------------------------------------------------------ effects
 
@@ -155,7 +171,9 @@ class Environment:
 
     def _send(self, node: Node, service: str, effect: Send) -> None:
         """Put a packet on its link. It leaves when the turn's service time is over."""
-        self.messages += 1
+        if self.transport is not None and self.transport.send(node, service, effect):
+            return
+        self.messages += 1  # `packet_of`, without a call for each packet.
         name = node.name
         target = effect.target
         packet = Arrival(name, target, service, effect.message, self.now, self.messages)
@@ -168,25 +186,35 @@ class Environment:
         if link is not None and link.plain and self.draws is None:
             self.agenda.push(link.passes(service, leaves), packet)
         elif link is not None:
-            self._send_over_disturbed(link, leaves, packet)
+            self.put_on_link(link, leaves, (packet,))
         elif target == name:  # A message to oneself has no link, but must not overtake an earlier one.
             node.self_due = max(leaves, node.self_due)
             self.agenda.push(node.self_due, packet)
         else:
-            self._lose(packet, "the target does not exist")
+            self.lose(packet, "the target does not exist")
 
-    def _send_over_disturbed(self, link: Link, leaves: int, packet: Arrival) -> None:
-        draws = self.draws
-        carried = draws.carry(link, leaves, packet) if draws else link.carry(packet.service, leaves, packet.message)
-        if isinstance(carried, str):
-            self._lose(packet, carried)
-        elif not carried:
-            self.held.append(packet)
-        else:
-            if len(carried) > 1:
-                self._duplicated[packet.source] = None
-            for due in carried:
-                self.agenda.push(due, packet)
+    def packet_of(self, source: str, service: str, effect: Send, socket: int = 0, sequence: int = 0) -> Arrival:
+        """Give a message that is sent its number."""
+        self.messages += 1
+        packet = Arrival(source, effect.target, service, effect.message, self.now, self.messages, socket, sequence)
+        if self._audience.tap is not None:
+            self._audience.tap(packet, effect)
+        return packet
+
+    def put_on_link(self, link: Link, leaves: int, packets: Sequence[Arrival]) -> None:
+        """Send packets over a link that may have faults. All share the fate of the first."""
+        draws, first = self.draws, packets[0]
+        carried = draws.carry(link, leaves, first) if draws else link.carry(first.service, leaves, first.message)
+        for packet in packets:
+            if isinstance(carried, str):
+                self.lose_on_link(packet, carried)
+            elif not carried:
+                self.held.append(packet)
+            else:
+                if len(carried) > 1 and not packet.socket:
+                    self._duplicated[packet.source] = None
+                for due in carried:
+                    self.agenda.push(due, packet)
 
     def _reply(self, node: Node, effect: Answer) -> None:
         """Pass a result to the caller outside. The operations of a workload have no caller."""
@@ -329,9 +357,11 @@ class Environment:
             file.blocked.clear()
         self._lose_inbox(inbox)
         for packet in self.agenda.take_arrivals(partial(is_between, node.name, node.name)):
-            self._lose(packet, "the node went down")
+            self.lose(packet, "the node went down")
         for request_id in asked:
             self._answer(request_id, Unknown(f"{node.name} went down"))
+        if self.transport is not None:
+            self.transport.end_processes(node)
         if reason == LOST_POWER:
             return
         node.refusals = refusals
@@ -368,16 +398,18 @@ class Environment:
         for packet in self.agenda.take_arrivals(
             lambda packet: packet.service == service and is_between(node.name, node.name, packet)
         ):
-            self._lose(packet, "the service was stopped")
+            self.lose(packet, "the service was stopped")
         for request_id in [number for number, asked in node.asked.items() if asked == service]:
             del node.asked[request_id]
             self._answer(request_id, Unknown(f"{service} was stopped on {node.name}"))
+        if self.transport is not None:
+            self.transport.end_processes(node)
         if isinstance(machine, Listens):
             self._close_connections(node, service, machine)
 
     def _lose_inbox(self, inbox: deque[Item]) -> None:
         for item in inbox:
             if isinstance(item, Arrival):
-                self._lose(item, "the node went down")
+                self.lose(item, "the node went down")
             elif isinstance(item, Question):
                 self._answer(item.request_id, Failed(f"{item.node} went down"))

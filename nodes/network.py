@@ -187,6 +187,23 @@ class Link:
         """Whether no packet passes."""
         return self.cut or self.parted
 
+    @property
+    def is_lossy(self) -> bool:
+        """Whether any packet can get lost, whatever it carries."""
+        return self.blocked or self.loss > 0
+
+    @property
+    def one_way(self) -> int:
+        """How long a packet takes on average, without the time in a queue (us)."""
+        return self._floor + self._span // 2 + self._mean + self.extra
+
+    def lets_through(self, service: str) -> bool:
+        """Draw whether a packet without a message arrives, such as an acknowledgement."""
+        if not self.undelivered:
+            return True
+        lane = self._lanes.get(service) or self._lane(service)
+        return lane.disorder.random() >= self.undelivered
+
     def _lane(self, service: str) -> Lane:
         lane = self._lanes[service] = Lane(self._seed, "link", self.source, self.target, service)
         return lane

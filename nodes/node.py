@@ -72,6 +72,8 @@ class Node:
         self.life = 0
         self.down_reason = "not started yet"
         self.booted_at = 0
+        self.has_power = True
+        """Whether its operating system runs, which it also does after a kill."""
         self.clear()
 
     @property
@@ -84,6 +86,8 @@ class Node:
     def clear(self) -> None:
         """Drop everything that belongs to a life."""
         self.up = False
+        self.starts_at: int | None = None
+        """While it is down: when the process that is starting will run."""
         self.paused = False
         self.machines: dict[str, Machine] = {}
         self.refusals: dict[str, Refusal] = {}

@@ -85,7 +85,7 @@ class Traffic(Environment):
     def _lose_packets(self, concerned: Callable[[Arrival], bool], reason: str) -> list[Arrival]:
         lost = self._take_held(concerned) + self.agenda.take_arrivals(concerned)
         for packet in lost:
-            self._lose(packet, reason)
+            self.lose_on_link(packet, reason)
         return lost
 
     def _release_packets(self, concerned: Callable[[Arrival], bool]) -> None:
@@ -109,7 +109,7 @@ class Traffic(Environment):
                 case HoldMessage():
                     self.held.append(packet)
                 case DropMessage():
-                    self._lose(packet, "it was dropped")
+                    self.lose_on_link(packet, "it was dropped")
                 case DelayMessage(_, extra):
                     self.agenda.push(at + extra, packet)
 

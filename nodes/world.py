@@ -7,7 +7,7 @@ whole world can be pickled, without its observers. All times are true time in mi
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from heapq import heappop, heappush
 from typing import assert_never
@@ -26,7 +26,7 @@ from algorithms.machine import (
     TimerFired,
     WallClock,
 )
-from nodes.agenda import Arrival, Entry, Exit, Item, Question, Ready, Synced, TimerDue, Wake
+from nodes.agenda import Arrival, Entry, Exit, Item, Launched, Question, Ready, SocketItem, Synced, TimerDue, Wake
 from nodes.disk import Disk
 from nodes.faults import (
     GRACE,
@@ -86,7 +86,8 @@ class World(Traffic):
     def __init__(self, seed: int | str, latency: Latency = USUAL_LATENCY, shuffle_ties: bool = False) -> None:
         super().__init__(seed, latency, shuffle_ties)
         self.turns = 0
-        self.nodes: dict[str, Node] = {}
+        self.start_time = 0
+        """How long a process takes from a restart to its first turn."""
         self.drop_notes = False
         self._awaited: dict[When, int] = {}
         """Faults that wait for a point, each with the instant at which it was last reached; -1 if it never was."""
@@ -200,7 +201,10 @@ class World(Traffic):
             self.now, _, item = entry
             if type(item) is Arrival:
                 node, service = nodes[item.target], item.service
-                if service in node.machines and not node.held and node.busy_until <= self.now:
+                if item.socket:
+                    assert self.transport is not None
+                    self._deliver(node, self.transport.receive(item))
+                elif service in node.machines and not node.held and node.busy_until <= self.now:
                     self._turn(node, service, Received(item.source, item.message))
                 else:
                     self._arrive(node, item)
@@ -220,35 +224,48 @@ class World(Traffic):
             self._arrive(self.nodes[item.target], item)
         elif type(item) is TimerDue:
             self._look_at_timer(item)
-        elif type(item) is Synced:
-            node = self.nodes[item.node]
-            if node.life == item.life:
-                node.disk.file(item.service).syncing = False
-                self._finish_sync(node, item.service, item.writes)
-        elif type(item) is Ready:
+        elif type(item) is Synced or type(item) is Ready or type(item) is Exit:
             if self.nodes[item.node].life == item.life:
-                self._drain(self.nodes[item.node])
+                self._do_in_life(self.nodes[item.node], item)
         elif type(item) is Question:
             self._question(item)
-        elif type(item) is Exit:
-            if self.nodes[item.node].life == item.life:
-                self._exit(self.nodes[item.node], item.service)
         elif type(item) is Wake:
             self.woken.append(item.key)
+        elif type(item) is Launched:
+            self._launched(self.nodes[item.node])
+        elif isinstance(item, SocketItem):
+            assert self.transport is not None
+            self._deliver(self.nodes[item.node], self.transport.do(item))
         else:
             assert_never(item)
 
+    def _do_in_life(self, node: Node, item: Synced | Ready | Exit) -> None:
+        if type(item) is Synced:
+            node.disk.file(item.service).syncing = False
+            self._finish_sync(node, item.service, item.writes)
+        elif type(item) is Ready:
+            self._drain(node)
+        else:
+            self._exit(node, item.service)
+
     # ------------------------------------------------------------ turns
+
+    def _deliver(self, node: Node, packets: Sequence[Arrival]) -> None:
+        """Pass on what a socket has put in order."""
+        for packet in packets:
+            if packet is not self._recent[-1][2]:
+                self._recent.append((self.now, 0, packet))
+            self._arrive(node, packet)
 
     def _arrive(self, node: Node, item: Arrival) -> None:
         if item.service not in node.machines:
-            self._lose(item, "the node has no such service" if node.up else "the node is down")
+            self.lose(item, "the node has no such service" if node.up else "the node is down")
             refusal = node.refusals.get(item.service)
             if refusal is not None and (answer := refusal(item.message)) is not None:
                 self._send(node, item.service, Send(item.source, answer))
         elif node.held or node.busy_until > self.now:
             self._queue(node, item)
-        else:
+        elif not item.socket or (self.transport is not None and self.transport.read(item)):
             self._turn(node, item.service, Received(item.source, item.message))
 
     def _look_at_timer(self, item: TimerDue) -> None:
@@ -432,6 +449,8 @@ class World(Traffic):
             self._turn(node, service, Started(node.disk.saved(service)))
 
     def _strike(self, node: Node, fault: LifeFault) -> None:
+        if not isinstance(fault, Pause | Resume):
+            node.starts_at = None
         match fault:
             case Kill():
                 if node.up:
@@ -440,15 +459,11 @@ class World(Traffic):
                 if node.up and not node.is_shutting_down:
                     self._shut_down(node)
             case PowerLoss():
-                if node.up:
-                    self.end(node, LOST_POWER)
-                node.refusals.clear()
-                overrule = partial(self.draws.spared, node.name) if self.draws else None
-                node.disk.lose_power(partial(RandomStream, self.seed, "power loss", node.name, node.life), overrule)
+                self._lose_power(node)
             case Restart():
                 if node.up:
                     self.end(node, KILLED)
-                self.boot(node.name)
+                self._launch(node)
             case Pause():
                 node.paused = node.held = node.up
             case Resume():
@@ -456,6 +471,16 @@ class World(Traffic):
                     self._resume(node)
             case _:
                 assert_never(fault)
+
+    def _lose_power(self, node: Node) -> None:
+        node.has_power = False
+        if node.up:
+            self.end(node, LOST_POWER)
+        elif self.transport is not None:
+            self.transport.end_processes(node)
+        node.refusals.clear()
+        overrule = partial(self.draws.spared, node.name) if self.draws else None
+        node.disk.lose_power(partial(RandomStream, self.seed, "power loss", node.name, node.life), overrule)
 
     def _shut_down(self, node: Node) -> None:
         node.is_shutting_down = True
@@ -473,11 +498,28 @@ class World(Traffic):
             self.inject(Kill(node.name))
         self.is_exiting = False
 
+    def _launch(self, node: Node) -> None:
+        """Start the process of a node that is down. It stays so for the `start_time`."""
+        if not self.start_time:
+            self.boot(node.name)
+            return
+        node.has_power = True
+        node.starts_at = self.now + self.start_time
+        self.agenda.push(node.starts_at, Launched(node.name))
+
+    def _launched(self, node: Node) -> None:
+        if node.starts_at != self.now:
+            return
+        self.boot(node.name)
+        if self.wiring is not None:
+            self.wiring.follow(None)
+
     def boot(self, name: str) -> None:
         """Start a new life of a node that is down."""
         node = self.nodes[name]
         assert not node.up, f"{name} is up already."
         node.clear()
+        node.has_power = True
         node.disk.recover()
         if reason := node.disk.why_unusable():
             node.down_reason = reason

@@ -15,6 +15,7 @@ from nodes.world import World
 from playground.session import editions
 from playground.session.plugin.adapter import Adapter
 from playground.session.plugin.registry import system_of
+from playground.session.production import parts_of
 from playground.session.spec import ServiceSpec, Spec
 from playground.session.workload import working
 from playground.session.zones import settings_in_zones, zoning_with_clients
@@ -29,6 +30,9 @@ def build_world(
         world.network.zoning = zoning_with_clients(spec)
         world.network.between_zones = _as_drawn(spec, spec.network.between_zones)
     world.network.tcp_nodes = spec.gateways if spec.network.tcp else ()
+    world.start_time = spec.start_time
+    if spec.has_tcp:
+        _add_tcp(world, spec)
     if spec.quiet or spec.draws or drawn is not None:
         world.draws = Draws(
             spec.draws, spec.quiet, {each.name: system_of(each.kind).messaging.payload for each in spec.services}
@@ -47,6 +51,17 @@ def build_world(
     world.now = -spec.head_start
     world.start()
     return world
+
+
+def _add_tcp(world: World, spec: Spec) -> None:
+    from nodes.tcp.transport import Service, Transport  # The first screen does not need it.
+
+    services = {
+        service.name: Service(part.channel_of, resets=getattr(service.settings, "kill_resets_connections", True))
+        for service, part in parts_of(spec)
+        if part.channel_of
+    }
+    world.transport = Transport(world, services, spec.clients, spec.gateways)
 
 
 def _as_drawn(spec: Spec, latency: Latency) -> Latency:

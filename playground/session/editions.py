@@ -1,4 +1,4 @@
-"""The editions of the wire protocols that gateways serve, of the runtime for programs, and of the rules of zones.
+"""The editions of the wire protocols that gateways serve, of the runtime for programs, of zones and of production.
 
 The bytes that a gateway writes are part of a run's digest, and the requests that real clients sent depend on them. So a
 stored run names its edition, and is replayed with the same answers. A released edition never changes, except by a bug
@@ -28,6 +28,9 @@ EARLIER_RUNTIMES = {"0.6.0": {"runtime_edition": FIRST}}
 
 LATEST_ZONES = 2
 """The rules by which nodes get a service's own zones or racks. Releases up to 0.6.0 had the first."""
+
+LATEST_PRODUCTION = 2
+"""The servers and clients of the cluster `production`. Release 0.8.0 had the first, without TCP."""
 
 
 @runtime_checkable

@@ -12,6 +12,7 @@ from math import ceil
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
+from playground.session import editions
 from playground.session.plugin.production import Production, values_of
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ClientSpec, ServiceSpec, Spec, service_of
@@ -34,6 +35,7 @@ def in_production(demo: Spec) -> Spec:
         workload=replace(first, service=""),
         workloads=tuple(others),
         production=True,
+        production_edition=editions.LATEST_PRODUCTION,
         head_start=HEAD_START,
     )
 

@@ -37,10 +37,11 @@ from playground.session.workload import WorkloadSpec
 from playground.session.zones import zone_edition_in
 
 FORMAT = "cluster-playground recording"
-VERSION = 6
+VERSION = 7
 """Incremented whenever an older playground would misread the file, and written only for runs that need it. The files of
 f575810 have neither format nor version. Version 2 adds named draws, version 3 a planted bug, version 4 gateways
-of a later edition than the first, version 5 zones, and version 6 their first edition and the cluster `production`."""
+of a later edition than the first, version 5 zones, version 6 their first edition and the cluster `production`, and
+version 7 its second edition and a start time."""
 
 
 class Name(Record, frozen=True):
@@ -140,6 +141,8 @@ def save(recording: Recording, origin: Origin | None = None) -> bytes:
 def _version(recording: Recording) -> int:
     """The oldest version of the format that can hold this run."""
     spec = recording.spec
+    if spec.has_tcp or spec.start_time:
+        return 7
     if spec.zone_edition != editions.LATEST_ZONES or spec.production or spec.head_start:
         return 6
     if spec.zones or spec.client_zones or spec.network.between_zones:
@@ -310,6 +313,8 @@ def cluster_table(spec: Spec) -> dict[str, Any]:
         "shuffle_ties": spec.shuffle_ties,
         **({"script_rules": True} if spec.script_rules else {}),
         **({"production": True} if spec.production else {}),
+        **({"production_edition": spec.production_edition} if spec.production or spec.has_tcp else {}),
+        **({"start_time": write_duration(spec.start_time)} if spec.start_time else {}),
         **({"head_start": write_duration(spec.head_start)} if spec.head_start else {}),
         **({"zones": list(spec.zones)} if spec.zones else {}),
         **({} if spec.zone_aware else {"zone_aware": False}),

@@ -70,7 +70,13 @@ def read_spec(table: Table) -> Spec:
     younger = _without_tables_of_services(table, spec)
     spec = _with_zones(spec, younger, network)
     spec = msgspec.structs.replace(
-        spec, production=younger.flag("production", False), head_start=younger.duration("head_start", 0)
+        spec,
+        production=younger.flag("production", False),
+        head_start=younger.duration("head_start", 0),
+        production_edition=younger.whole(
+            "production_edition", editions.FIRST, Range(editions.FIRST, editions.LATEST_PRODUCTION)
+        ),
+        start_time=younger.duration("start_time", 0),
     )
     if clients and clients[0] in spec.gateways:
         raise table.wrong("gateways", f"{clients[0]} cannot be a gateway: the first client carries out the commands")

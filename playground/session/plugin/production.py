@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from algorithms.connections import ChannelOf
 from playground.session.workload import WorkloadSpec
 
 
@@ -35,6 +36,8 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     """The settings of all clients."""
     own_clients: Mapping[str, Mapping[str, Any]] = {}
     """Client machines that only this service uses, with their further settings."""
+    channel_of: ChannelOf | None = None
+    """Which TCP connection each message takes. `Machines.in_cluster` gives the machines that expect TCP."""
 
 
 def values_of(defaults: Mapping[str, Default]) -> dict[str, Any]:

@@ -1,0 +1,81 @@
+"""One end of a connection: what it has yet to send, and what has arrived too early."""
+
+from __future__ import annotations
+
+from algorithms.connections import Cause, Channel, Disconnected
+from nodes.agenda import Acknowledgement, Arrival
+from nodes.network import Link
+from nodes.tcp.recovery import Recovery
+
+Address = tuple[str, str, str, str, str]
+"""Service, node, peer, the channel's name, and the node that has opened the connection."""
+
+
+class Socket:
+    """It belongs to the operating system, so it works during a pause, and for a while after its process has ended."""
+
+    __slots__ = (
+        "attempts", "channel", "deadline", "due", "early", "expected", "has_ended", "is_closed", "is_connected", "link",
+        "missing", "number", "opener", "other", "recovery", "sent", "service", "unsent",
+    )  # fmt: skip
+
+    other: Socket
+
+    def __init__(self, number: int, service: str, link: Link, channel: Channel, opener: str) -> None:
+        self.number = number
+        self.service = service
+        self.link = link
+        """From this end to the other."""
+        self.channel = channel
+        self.opener = opener
+        self.is_connected = False
+        self.is_closed = False
+        """Whether its process has let go of it."""
+        self.has_ended = False
+        """Whether `Disconnected` waits for its process."""
+        self.attempts = 0
+        """How many of its requests to connect got no answer."""
+        self.deadline: int | None = None
+        """When one of the channel's timeouts ends it."""
+        self.due: int | None = None
+        """When its timer runs out. Agenda items for other times are outdated."""
+        self.sent = 0
+        """How many messages it was given."""
+        self.unsent: list[Arrival] = []
+        self.missing: dict[int, Arrival] = {}
+        """By sequence: the messages whose last copy was lost. This is for observers; the sender does not know it."""
+        self.recovery: Recovery | None = None
+        self.expected = 0
+        """The sequence of the next message for its process."""
+        self.early: dict[int, Arrival] = {}
+        """By sequence: the messages that have arrived behind a gap."""
+
+    @property
+    def address(self) -> Address:
+        return self.service, self.link.source, self.link.target, self.channel.name, self.opener
+
+    def ending(self, cause: Cause) -> Disconnected:
+        return Disconnected(self.channel.name, self.opener, cause)
+
+    def has(self, packet: Arrival) -> bool:
+        """Whether a copy of the packet has arrived here."""
+        return packet.sequence < self.expected or packet.sequence in self.early
+
+    def put_in_order(self, packet: Arrival) -> list[Arrival]:
+        """Take a packet. Returns the messages that the process can read now."""
+        if not self.has(packet):
+            self.early[packet.sequence] = packet
+            self.other.missing.pop(packet.sequence, None)
+        readable = []
+        while self.expected in self.early:
+            readable.append(self.early.pop(self.expected))
+            self.expected += 1
+        return readable
+
+    def acknowledgement(self) -> Acknowledgement:
+        """What has arrived here, for the other end."""
+        return Acknowledgement(self.link.target, self.service, self.other.number, self.expected, tuple(self.early))
+
+    def held_up(self) -> list[Arrival]:
+        """The messages that wait at this end, to be sent, to be repeated, or for an earlier one."""
+        return [*self.missing.values(), *self.unsent, *self.early.values()]

@@ -1,0 +1,347 @@
+"""Opens connections, carries their messages over the links, and ends them.
+
+Each message is an ordinary packet with a sequence number, so every fault of a link acts on it. Handshakes and
+acknowledgements are agenda items that no observer sees. While nothing can get lost, there are no acknowledgements.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+from algorithms.connections import Cause, Channel, ChannelOf, Disconnected
+from algorithms.machine import Send
+from algorithms.units import SECOND
+from nodes.agenda import Acknowledgement, Arrival, Handshake, SocketDue, SocketItem
+from nodes.node import Node
+from nodes.tcp.recovery import Recovery, Segment
+from nodes.tcp.socket import Address, Socket
+
+if TYPE_CHECKING:
+    from nodes.environment import Environment
+
+SYN_WAITS = (1, 1, 1, 1, 1, 2, 4, 8, 16, 32, 64)
+"""Seconds after each request to connect: `tcp_syn_linear_timeouts` is 4, and `tcp_syn_retries` 6."""
+RETRIES = 15
+"""`tcp_retries2`: about 15 minutes."""
+ORPHAN_RETRIES = 8
+"""The same for a socket that its process has closed: about 100 s."""
+OUT_OF_ORDER = -1
+"""The sequence of a reset, which waits for no other packet and is never repeated."""
+NO_CONNECTION = "the connection has ended"
+
+
+class Service(NamedTuple):
+    """How a service uses TCP."""
+
+    channel_of: ChannelOf
+    resets: bool = True
+    """Whether the operating system speaks for a process that has ended. If not, that is as silent as a power loss."""
+
+
+class Transport:
+    """The sockets of all nodes. `gateways` have none: they imitate the connections of real clients themselves."""
+
+    def __init__(
+        self,
+        world: Environment,
+        services: Mapping[str, Service],
+        clients: Collection[str] = (),
+        gateways: Collection[str] = (),
+    ) -> None:
+        self._world = world
+        self.services = services
+        self._clients = dict.fromkeys(clients)
+        self._gateways = dict.fromkeys(gateways)
+        self._count = 0
+        self._sockets: dict[int, Socket] = {}
+        """By number: those that an operating system knows. The two ends' numbers differ in the last bit."""
+        self._in_use: dict[Address, Socket] = {}
+        """Those into which the processes write."""
+
+    def held_up(self) -> Iterator[Arrival]:
+        """The messages that are neither on a link nor lost, because they wait in a socket."""
+        for socket in self._sockets.values():
+            yield from socket.held_up()
+
+    # ------------------------------------------------------------ sending
+
+    def send(self, node: Node, service: str, effect: Send) -> bool:
+        """Put a message into its connection. Returns False if it does not travel by TCP."""
+        name, target, message = node.name, effect.target, effect.message
+        if service not in self.services or target == name:
+            return False
+        if type(message) is Disconnected:
+            if socket := self._in_use.get((service, name, target, message.channel, message.opener)):
+                self._close(socket, effect)
+            return True
+        channel = self.services[service].channel_of(message, name not in self._clients and target not in self._clients)
+        socket = self._in_use.get((service, name, target, channel.name, target if channel.is_reply else name))
+        if socket is None:
+            if name in self._gateways or target in self._gateways or target not in self._world.nodes:
+                return False
+            if not channel.is_reply:
+                socket = self._open(service, name, target, channel)
+        if socket is None or socket.has_ended:
+            self._report_loss(self._world.packet_of(name, service, effect))
+        else:
+            self._write(socket, effect, self._world.now + node.service_time)
+        return True
+
+    def _write(self, socket: Socket, effect: Send, leaves: int) -> None:
+        world, link = self._world, socket.link
+        packet = world.packet_of(link.source, socket.service, effect, socket.other.number, socket.sent)
+        socket.sent += 1
+        is_calm = socket.recovery is None and socket.is_connected and link.plain and socket.other.link.plain
+        if is_calm and world.draws is None:
+            world.agenda.push(link.passes(socket.service, leaves), packet)
+        else:
+            socket.unsent.append(packet)
+            self._flush(socket)
+
+    def _flush(self, socket: Socket) -> None:
+        """Send what may leave now, and set the timer."""
+        if not socket.is_connected:
+            return
+        recovery = socket.recovery
+        needs_acknowledgements = socket.is_closed or socket.link.is_lossy or socket.other.link.is_lossy
+        if needs_acknowledgements or (recovery and (recovery.unacknowledged or socket.link.limit)):
+            recovery = socket.recovery = recovery or Recovery()
+            for segment in [*recovery.sendable(socket.unsent, self._world.now, _merges(socket))]:
+                self._transmit(socket, segment)
+            self._await_acknowledgement(socket, recovery)
+            return
+        socket.recovery = socket.due = socket.deadline = None
+        unsent, socket.unsent = socket.unsent, []
+        for packet in unsent:
+            self._transmit(socket, Segment([packet]))
+
+    def _transmit(self, socket: Socket, segment: Segment) -> None:
+        world = self._world
+        for packet in segment.packets:
+            socket.missing.pop(packet.sequence, None)
+        leaves = world.now + world.nodes[socket.link.source].service_time
+        world.put_on_link(socket.link, leaves, segment.packets)
+
+    def repeats(self, packet: Arrival) -> bool:
+        """A link has lost the packet. Returns False if its message is lost with it."""
+        socket = self._sockets.get(packet.socket ^ 1)
+        if packet.sequence == OUT_OF_ORDER or (socket is not None and socket.other.has(packet)):
+            return True
+        if socket is None or socket.has_ended:
+            return False
+        socket.missing[packet.sequence] = packet
+        recovery = socket.recovery = socket.recovery or Recovery()
+        recovery.adopt(packet, self._world.now)
+        self._await_acknowledgement(socket, recovery)
+        return True
+
+    # ------------------------------------------------------------ receiving
+
+    def receive(self, packet: Arrival) -> Sequence[Arrival]:
+        """A packet reaches the operating system. Returns the messages that its process can read now."""
+        socket = self._sockets.get(packet.socket)
+        if packet.sequence == OUT_OF_ORDER:
+            return self._break(socket, packet) if socket else ()
+        if socket is None or socket.is_closed:
+            self._turn_away(packet, socket)
+            return ()
+        is_calm = socket.recovery is None and socket.other.recovery is None and not socket.early
+        if is_calm and packet.sequence == socket.expected:
+            socket.expected += 1
+            return (packet,)
+        readable = socket.put_in_order(packet)
+        if socket.other.recovery is not None:
+            self._acknowledge(socket, packet)
+        self._take_acknowledgement(socket, socket.other.acknowledgement())  # Every packet carries one.
+        return readable
+
+    def _acknowledge(self, socket: Socket, packet: Arrival) -> None:
+        assert socket.other.recovery is not None
+        if any(packet in segment.packets[:-1] for segment in socket.other.recovery.unacknowledged):
+            return
+        if socket.link.lets_through(socket.service):
+            self._world.agenda.push(self._world.now + socket.link.one_way, socket.acknowledgement())
+
+    def _take_acknowledgement(self, socket: Socket, ack: Acknowledgement) -> None:
+        if socket.is_closed and ack.expected == socket.sent:
+            self._forget(socket)
+        elif socket.recovery is not None:
+            socket.recovery.acknowledge(ack, self._world.now)
+            if not socket.recovery.timeouts:
+                socket.deadline = None
+            self._flush(socket)
+
+    def read(self, packet: Arrival) -> bool:
+        """The process comes to a message. Returns False if it no longer reads from that connection."""
+        socket = self._sockets.get(packet.socket)
+        if socket is None or socket.is_closed:
+            self._report_loss(packet)
+            return False
+        if type(packet.message) is Disconnected:
+            is_in_use = self._in_use.get(socket.address) is socket
+            self._forget(socket)
+            return is_in_use
+        if packet.sequence == 0 and self._in_use.get(socket.address, socket).number <= socket.number:
+            self._in_use[socket.address] = socket  # Replies go to the peer's latest connection.
+        return True
+
+    def _turn_away(self, packet: Arrival, closed: Socket | None) -> None:
+        """Nobody reads from this connection any more. An operating system that runs answers with a reset."""
+        world = self._world
+        if closed is not None:
+            self._forget(closed)
+        world.lose_on_link(packet, self._why_lost(packet))
+        sender = self._sockets.get(packet.socket ^ 1)
+        if sender is not None and self._answers(packet.target, packet.service):
+            world.put_on_link(sender.other.link, world.now, (self._notice(sender, "reset"),))
+
+    # ------------------------------------------------------------ connecting
+
+    def _open(self, service: str, name: str, target: str, channel: Channel) -> Socket:
+        network = self._world.network
+        self._count += 2
+        socket = Socket(self._count, service, network.link(name, target), channel, name)
+        socket.other = Socket(self._count + 1, service, network.link(target, name), channel, name)
+        socket.other.other = socket
+        self._sockets[socket.number] = self._in_use[socket.address] = socket
+        if channel.connect_timeout:
+            socket.deadline = self._world.now + channel.connect_timeout
+        self._request_connection(socket)
+        return socket
+
+    def _request_connection(self, socket: Socket) -> None:
+        now, service = self._world.now, socket.service
+        if socket.link.lets_through(service) and socket.other.link.lets_through(service):
+            self._world.agenda.push(now + _round_trip(socket), Handshake(socket.link.source, service, socket.number))
+        self._set_timer(socket, now + SYN_WAITS[socket.attempts] * SECOND)
+
+    def _shake_hands(self, socket: Socket) -> Sequence[Arrival]:
+        peer = socket.link.target
+        if socket.is_connected or not self._answers(peer, socket.service):
+            return ()
+        if socket.service not in self._world.nodes[peer].machines:
+            return self._break(socket, self._notice(socket, "refused"))
+        self._sockets[socket.other.number] = socket.other
+        socket.is_connected = socket.other.is_connected = True
+        socket.deadline = None
+        self._flush(socket)
+        return ()
+
+    def _answers(self, name: str, service: str) -> bool:
+        node = self._world.nodes[name]
+        return service in node.machines or (node.has_power and self.services[service].resets)
+
+    # ------------------------------------------------------------ timers
+
+    def do(self, item: SocketItem) -> Sequence[Arrival]:
+        """Do an agenda item. Returns what the socket's process can read now."""
+        socket = self._sockets.get(item.socket)
+        if socket is None or socket.has_ended:
+            return ()
+        if type(item) is Handshake:
+            return self._shake_hands(socket)
+        if type(item) is Acknowledgement:
+            self._take_acknowledgement(socket, item)
+        elif socket.due == self._world.now:
+            socket.due = None
+            if self._is_hopeless(socket):
+                return self._break(socket, self._notice(socket, "timed out"))
+            self._try_again(socket)
+        return ()
+
+    def _is_hopeless(self, socket: Socket) -> bool:
+        if socket.deadline is not None and socket.deadline <= self._world.now:
+            return True
+        if socket.recovery is None:
+            return socket.attempts + 1 == len(SYN_WAITS)
+        return socket.recovery.timeouts >= (ORPHAN_RETRIES if socket.is_closed else RETRIES)
+
+    def _try_again(self, socket: Socket) -> None:
+        recovery, now = socket.recovery, self._world.now
+        if recovery is None:
+            socket.attempts += 1
+            self._request_connection(socket)
+            return
+        if recovery.may_probe:
+            self._transmit(socket, recovery.probe(socket.unsent, now, _merges(socket)))
+        else:
+            recovery.time_out()
+            if socket.deadline is None and socket.channel.user_timeout and socket.opener == socket.link.source:
+                socket.deadline = now + socket.channel.user_timeout
+        self._flush(socket)
+
+    def _await_acknowledgement(self, socket: Socket, recovery: Recovery) -> None:
+        if recovery.unacknowledged:
+            # Linux would have measured the time that packets spend in the queue of a limited link.
+            queued = max(0, socket.link.sent_until - recovery.waits_since)
+            self._set_timer(socket, recovery.due(_round_trip(socket)) + queued)
+        else:
+            socket.due = None
+
+    def _set_timer(self, socket: Socket, due: int) -> None:
+        if socket.deadline is not None:
+            due = min(due, socket.deadline)
+        due = max(due, self._world.now)
+        if due != socket.due:
+            socket.due = due
+            self._world.agenda.push(due, SocketDue(socket.link.source, socket.service, socket.number))
+
+    # ------------------------------------------------------------ ending
+
+    def end_processes(self, node: Node) -> None:
+        """Close the sockets of the node's services that no longer run. Without power, they just vanish."""
+        for socket in [each for each in self._sockets.values() if each.link.source == node.name]:
+            if not self._answers(node.name, socket.service):
+                self._forget(socket)
+            elif socket.service not in node.machines and not socket.is_closed:
+                self._close(socket, Send(socket.link.target, socket.ending("closed")))
+
+    def _close(self, socket: Socket, effect: Send) -> None:
+        if socket.has_ended or not socket.is_connected:
+            self._forget(socket)
+            return
+        self._let_go(socket)
+        socket.recovery = socket.recovery or Recovery()  # The socket lives until its last packet is acknowledged.
+        self._write(socket, effect, self._world.now)
+
+    def _notice(self, socket: Socket, cause: Cause) -> Arrival:
+        """The packet that tells a socket of its end."""
+        effect = Send(socket.link.source, socket.ending(cause))
+        return self._world.packet_of(socket.link.target, socket.service, effect, socket.number, OUT_OF_ORDER)
+
+    def _break(self, socket: Socket, notice: Arrival) -> Sequence[Arrival]:
+        """End a connection at once. Returns the notice, if a process has yet to read it."""
+        if socket.is_closed:
+            self._forget(socket)
+        if socket.is_closed or socket.has_ended:
+            return ()
+        socket.has_ended = True
+        socket.recovery = None
+        return (notice,)
+
+    def _let_go(self, socket: Socket) -> None:
+        socket.is_closed = True
+        if self._in_use.get(socket.address) is socket:
+            del self._in_use[socket.address]
+
+    def _forget(self, socket: Socket) -> None:
+        self._let_go(socket)
+        del self._sockets[socket.number]
+        for packet in socket.held_up():
+            self._report_loss(packet)
+
+    def _report_loss(self, packet: Arrival) -> None:
+        self._world.lose(packet, self._why_lost(packet))
+
+    def _why_lost(self, packet: Arrival) -> str:
+        return NO_CONNECTION if self._world.nodes[packet.target].up else "the node is down"
+
+
+def _round_trip(socket: Socket) -> int:
+    return socket.link.one_way + socket.other.link.one_way
+
+
+def _merges(socket: Socket) -> bool:
+    """Whether waiting messages may share a packet. A limit and a fault of one kind must see each of them."""
+    return not socket.link.limit and not socket.link.kinds
