@@ -122,6 +122,11 @@ class Acknowledgement(SocketItem, frozen=True):
 
 
 @final
+class AcknowledgementDue(SocketItem, frozen=True):
+    """The socket sends an acknowledgement, unless a message has taken it along."""
+
+
+@final
 class SocketDue(SocketItem, frozen=True):
     """The socket's timer may have run out."""
 

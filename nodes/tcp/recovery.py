@@ -22,10 +22,12 @@ CUBIC_BETA = 0.7
 class Segment:
     """Messages that share one packet, and so one fate."""
 
-    __slots__ = ("is_lost", "order", "packets")
+    __slots__ = ("is_lost", "is_repeated", "order", "packets", "sent_at")
 
-    def __init__(self, packets: list[Arrival]) -> None:
+    def __init__(self, packets: list[Arrival], sent_at: int) -> None:
         self.packets = packets
+        self.sent_at = sent_at
+        self.is_repeated = False
         self.order = 0
         """The place of its latest transmission among all of the sender's."""
         self.is_lost = False
@@ -35,7 +37,9 @@ class Segment:
 class Recovery:
     """The sender's side of one direction. A socket has it only while packets can get lost."""
 
-    def __init__(self) -> None:
+    def __init__(self, round_trip: int) -> None:
+        self._round_trip = round_trip
+        self._variation = 0
         self.unacknowledged: list[Segment] = []
         self.timeouts = 0
         """How many have run out since the oldest segment was sent."""
@@ -49,6 +53,8 @@ class Recovery:
         self._has_probed = False
         self._recovers_until = -1
         """After a loss: the last message that was sent by then. Losses up to there count as one."""
+        self._is_fast_recovery = False
+        """Whether it repairs a loss, and no timeout has run out meanwhile."""
 
     def adopt(self, packet: Arrival, now: int) -> None:
         """Take care of a lost packet, which may have left when nothing could get lost."""
@@ -61,7 +67,7 @@ class Recovery:
         if not self.unacknowledged:
             self.waits_since = now
         self._sent_at = now
-        self.unacknowledged.append(Segment(packets))
+        self.unacknowledged.append(Segment(packets, now))
         return self.unacknowledged[-1]
 
     def sendable(self, unsent: list[Arrival], now: int, merges: bool) -> Iterator[Segment]:
@@ -85,6 +91,7 @@ class Recovery:
 
     def _numbered(self, segment: Segment) -> Segment:
         self._transmissions += 1
+        segment.is_repeated = segment.is_lost or segment.order > 0
         segment.order = self._transmissions
         segment.is_lost = False
         return segment
@@ -101,17 +108,28 @@ class Recovery:
         ]
         if not arrived:
             return
+        if sampled := [segment for segment in arrived if not segment.is_repeated]:
+            self._measure(now - sampled[0].sent_at)
         if arrived[0] is self.unacknowledged[0]:
             self.timeouts = 0
             self.waits_since = self._sent_at = now
             self._has_probed = False
-        if ack.expected > self._recovers_until:
-            self._recovers_until = -1
         self._grow(len(arrived))
+        if ack.expected > self._recovers_until >= 0:
+            self._end_recovery()
         latest = max(segment.order for segment in arrived)
-        if overtaken := [each for each in self.unacknowledged if each.order < latest and each not in arrived]:
+        left = [segment for segment in self.unacknowledged if segment not in arrived]
+        if overtaken := [segment for segment in left if segment.order < latest]:
             self._take_for_lost(overtaken)
-        self.unacknowledged = [segment for segment in self.unacknowledged if segment not in arrived]
+        self.unacknowledged = left
+        if self._is_fast_recovery:  # A segment may leave for each that has arrived (RFC 6937).
+            under_way = sum(not segment.is_lost for segment in left)
+            self._window = min(under_way + len(arrived), max(self._threshold, under_way + 1))
+
+    def _measure(self, sample: int) -> None:
+        """RFC 6298. An acknowledgement that was delayed or lost makes the round trip seem longer."""
+        self._variation += (abs(sample - self._round_trip) - self._variation) // 4
+        self._round_trip += (sample - self._round_trip) // 8
 
     def _grow(self, segments: int) -> None:
         if self._window < self._threshold:
@@ -119,10 +137,17 @@ class Recovery:
         elif len(self.unacknowledged) >= int(self._window) and self._recovers_until < 0:
             self._window += segments / self._window  # Only a window that is used grows.
 
+    def _end_recovery(self) -> None:
+        if self._is_fast_recovery:
+            self._window = self._threshold
+        self._is_fast_recovery = False
+        self._recovers_until = -1
+
     def _take_for_lost(self, segments: list[Segment]) -> None:
         for segment in segments:
             segment.is_lost = True
         if self._recovers_until < 0:
+            self._is_fast_recovery = True
             self._recovers_until = self.unacknowledged[-1].packets[-1].sequence
             self._window = self._threshold = max(2, int(self._window * CUBIC_BETA))
 
@@ -132,14 +157,15 @@ class Recovery:
     def may_probe(self) -> bool:
         return not self._has_probed and self._recovers_until < 0
 
-    def due(self, round_trip: int) -> int:
+    def due(self) -> int:
         """When to `probe` or to `time_out`, if no acknowledgement comes."""
-        timeout = self.waits_since + min((round_trip + RTO_MIN) << self.timeouts, RTO_MAX)
+        first = self._round_trip + max(RTO_MIN, 4 * self._variation)
+        timeout = self.waits_since + min(first << self.timeouts, RTO_MAX)
         if not self.may_probe:
             return timeout
         # The receiver may be delaying the acknowledgement of a single packet.
         allowance = RTO_MIN if len(self.unacknowledged) == 1 else PROBE_MIN
-        return min(timeout, self._sent_at + 2 * round_trip + allowance)
+        return min(timeout, self._sent_at + 2 * self._round_trip + allowance)
 
     def probe(self, unsent: list[Arrival], now: int, merges: bool) -> Segment:
         """One segment beyond the window, whose acknowledgement will show what is missing."""
@@ -150,5 +176,6 @@ class Recovery:
     def time_out(self) -> None:
         """Take everything for lost, and begin again with one segment."""
         self._take_for_lost(self.unacknowledged)
+        self._is_fast_recovery = False
         self._window = 1
         self.timeouts += 1

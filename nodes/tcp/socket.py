@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from algorithms.connections import Cause, Channel, Disconnected
+from algorithms.units import LONG_AGO
 from nodes.agenda import Acknowledgement, Arrival
 from nodes.network import Link
 from nodes.tcp.recovery import Recovery
@@ -15,8 +16,9 @@ class Socket:
     """It belongs to the operating system, so it works during a pause, and for a while after its process has ended."""
 
     __slots__ = (
-        "attempts", "channel", "deadline", "due", "early", "expected", "has_ended", "is_closed", "is_connected", "link",
-        "missing", "number", "opener", "other", "recovery", "sent", "service", "unsent",
+        "acknowledges_at", "attempts", "channel", "deadline", "due", "early", "expected", "has_ended", "is_closed",
+        "is_connected", "is_in_dialogue", "link", "missing", "number", "opener", "other", "received_at", "recovery",
+        "sent", "service", "unsent",
     )  # fmt: skip
 
     other: Socket
@@ -49,10 +51,24 @@ class Socket:
         """The sequence of the next message for its process."""
         self.early: dict[int, Arrival] = {}
         """By sequence: the messages that have arrived behind a gap."""
+        self.received_at = LONG_AGO
+        self.acknowledges_at: int | None = None
+        self.is_in_dialogue = False
+        """Whether it has lately replied so soon that an acknowledgement can wait for the reply (Linux's `pingpong`)."""
 
     @property
     def address(self) -> Address:
         return self.service, self.link.source, self.link.target, self.channel.name, self.opener
+
+    @property
+    def round_trip(self) -> int:
+        return self.link.one_way + self.other.link.one_way
+
+    def expect_losses(self) -> Recovery:
+        """Keep account of what is sent from now on."""
+        if self.recovery is None:
+            self.recovery = Recovery(self.round_trip)
+        return self.recovery
 
     def ending(self, cause: Cause) -> Disconnected:
         return Disconnected(self.channel.name, self.opener, cause)

@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.connections import Cause, Channel, ChannelOf, Disconnected
 from algorithms.machine import Send
-from algorithms.units import SECOND
-from nodes.agenda import Acknowledgement, Arrival, Handshake, SocketDue, SocketItem
+from algorithms.units import MS, SECOND
+from nodes.agenda import Acknowledgement, AcknowledgementDue, Arrival, Handshake, SocketDue, SocketItem
 from nodes.node import Node
-from nodes.tcp.recovery import Recovery, Segment
+from nodes.tcp.recovery import Recovery
 from nodes.tcp.socket import Address, Socket
 
 if TYPE_CHECKING:
@@ -26,6 +26,8 @@ RETRIES = 15
 """`tcp_retries2`: about 15 minutes."""
 ORPHAN_RETRIES = 8
 """The same for a socket that its process has closed: about 100 s."""
+DELAYED_ACK = 40 * MS
+"""`TCP_DELACK_MIN`."""
 OUT_OF_ORDER = -1
 """The sequence of a reset, which waits for no other packet and is never repeated."""
 NO_CONNECTION = "the connection has ended"
@@ -106,22 +108,26 @@ class Transport:
         recovery = socket.recovery
         needs_acknowledgements = socket.is_closed or socket.link.is_lossy or socket.other.link.is_lossy
         if needs_acknowledgements or (recovery and (recovery.unacknowledged or socket.link.limit)):
-            recovery = socket.recovery = recovery or Recovery()
+            recovery = socket.expect_losses()
             for segment in [*recovery.sendable(socket.unsent, self._world.now, _merges(socket))]:
-                self._transmit(socket, segment)
+                self._transmit(socket, segment.packets)
             self._await_acknowledgement(socket, recovery)
             return
         socket.recovery = socket.due = socket.deadline = None
         unsent, socket.unsent = socket.unsent, []
         for packet in unsent:
-            self._transmit(socket, Segment([packet]))
+            self._transmit(socket, [packet])
 
-    def _transmit(self, socket: Socket, segment: Segment) -> None:
+    def _transmit(self, socket: Socket, packets: list[Arrival]) -> None:
         world = self._world
-        for packet in segment.packets:
+        if world.now - socket.received_at < DELAYED_ACK:
+            socket.is_in_dialogue = True
+        if socket.acknowledges_at != world.now:
+            socket.acknowledges_at = None  # This packet takes the delayed acknowledgement along.
+        for packet in packets:
             socket.missing.pop(packet.sequence, None)
         leaves = world.now + world.nodes[socket.link.source].service_time
-        world.put_on_link(socket.link, leaves, segment.packets)
+        world.put_on_link(socket.link, leaves, packets)
 
     def repeats(self, packet: Arrival) -> bool:
         """A link has lost the packet. Returns False if its message is lost with it."""
@@ -131,7 +137,7 @@ class Transport:
         if socket is None or socket.has_ended:
             return False
         socket.missing[packet.sequence] = packet
-        recovery = socket.recovery = socket.recovery or Recovery()
+        recovery = socket.expect_losses()
         recovery.adopt(packet, self._world.now)
         self._await_acknowledgement(socket, recovery)
         return True
@@ -150,16 +156,26 @@ class Transport:
         if is_calm and packet.sequence == socket.expected:
             socket.expected += 1
             return (packet,)
+        is_in_order = packet.sequence == socket.expected and not socket.early
         readable = socket.put_in_order(packet)
         if socket.other.recovery is not None:
-            self._acknowledge(socket, packet)
+            # Linux waits for a reply that can carry the acknowledgement, unless something is amiss.
+            is_first = socket.acknowledges_at in (None, self._world.now + DELAYED_ACK)
+            may_wait = is_in_order and is_first and socket.is_in_dialogue
+            self._plan_acknowledgement(socket, DELAYED_ACK if may_wait else 0)
         self._take_acknowledgement(socket, socket.other.acknowledgement())  # Every packet carries one.
+        socket.received_at = self._world.now
         return readable
 
-    def _acknowledge(self, socket: Socket, packet: Arrival) -> None:
-        assert socket.other.recovery is not None
-        if any(packet in segment.packets[:-1] for segment in socket.other.recovery.unacknowledged):
-            return
+    def _plan_acknowledgement(self, socket: Socket, delay: int) -> None:
+        at = self._world.now + delay
+        if socket.acknowledges_at != at:
+            socket.acknowledges_at = at
+            self._world.agenda.push(at, AcknowledgementDue(socket.link.source, socket.service, socket.number))
+
+    def _acknowledge(self, socket: Socket) -> None:
+        socket.acknowledges_at = None
+        socket.is_in_dialogue = socket.is_in_dialogue and socket.received_at == self._world.now
         if socket.link.lets_through(socket.service):
             self._world.agenda.push(self._world.now + socket.link.one_way, socket.acknowledgement())
 
@@ -213,7 +229,7 @@ class Transport:
     def _request_connection(self, socket: Socket) -> None:
         now, service = self._world.now, socket.service
         if socket.link.lets_through(service) and socket.other.link.lets_through(service):
-            self._world.agenda.push(now + _round_trip(socket), Handshake(socket.link.source, service, socket.number))
+            self._world.agenda.push(now + socket.round_trip, Handshake(socket.link.source, service, socket.number))
         self._set_timer(socket, now + SYN_WAITS[socket.attempts] * SECOND)
 
     def _shake_hands(self, socket: Socket) -> Sequence[Arrival]:
@@ -243,6 +259,9 @@ class Transport:
             return self._shake_hands(socket)
         if type(item) is Acknowledgement:
             self._take_acknowledgement(socket, item)
+        elif type(item) is AcknowledgementDue:
+            if socket.acknowledges_at == self._world.now:
+                self._acknowledge(socket)
         elif socket.due == self._world.now:
             socket.due = None
             if self._is_hopeless(socket):
@@ -264,7 +283,7 @@ class Transport:
             self._request_connection(socket)
             return
         if recovery.may_probe:
-            self._transmit(socket, recovery.probe(socket.unsent, now, _merges(socket)))
+            self._transmit(socket, recovery.probe(socket.unsent, now, _merges(socket)).packets)
         else:
             recovery.time_out()
             if socket.deadline is None and socket.channel.user_timeout and socket.opener == socket.link.source:
@@ -275,7 +294,7 @@ class Transport:
         if recovery.unacknowledged:
             # Linux would have measured the time that packets spend in the queue of a limited link.
             queued = max(0, socket.link.sent_until - recovery.waits_since)
-            self._set_timer(socket, recovery.due(_round_trip(socket)) + queued)
+            self._set_timer(socket, recovery.due() + queued)
         else:
             socket.due = None
 
@@ -302,7 +321,7 @@ class Transport:
             self._forget(socket)
             return
         self._let_go(socket)
-        socket.recovery = socket.recovery or Recovery()  # The socket lives until its last packet is acknowledged.
+        socket.expect_losses()  # The socket lives until its last packet is acknowledged.
         self._write(socket, effect, self._world.now)
 
     def _notice(self, socket: Socket, cause: Cause) -> Arrival:
@@ -336,10 +355,6 @@ class Transport:
 
     def _why_lost(self, packet: Arrival) -> str:
         return NO_CONNECTION if self._world.nodes[packet.target].up else "the node is down"
-
-
-def _round_trip(socket: Socket) -> int:
-    return socket.link.one_way + socket.other.link.one_way
 
 
 def _merges(socket: Socket) -> bool:
