@@ -1,6 +1,7 @@
 """The part of `moved.MOVED` for 0.8.0 (commit 828a549d), after which figures replaced the tiles' sentences."""
 
 OF_0_8_0 = {
+    "playground.debug.causes.absence:ENDS": "playground.debug.causes.graph",
     "playground.runs.narration.console:answered": "cluster_playground.earlier_console",
     "playground.runs.narration.story.outcome:Clients": "cluster_playground.earlier_outcomes",
     "playground.runs.narration.story.outcome:Got": "cluster_playground.earlier_outcomes",

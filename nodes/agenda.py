@@ -214,6 +214,13 @@ class Agenda:
             heapify(self.heap)
         return [item for _, _, item in taken if isinstance(item, Arrival)]
 
+    def hurry_syncs(self, node: str, latest: int) -> None:
+        """Let the syncs under way on this node's disk end by the instant `latest`."""
+        for place, (at, ticket, item) in enumerate(self.heap):
+            if type(item) is Synced and item.node == node:
+                self.heap[place] = min(at, latest), ticket, item
+        heapify(self.heap)
+
 
 def _order(entry: Entry) -> tuple[int, int]:
     return entry[0], entry[1]

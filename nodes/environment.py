@@ -115,7 +115,7 @@ class Environment:
             watch.observer(observation)
 
     def lose(self, packet: Arrival, reason: str) -> None:
-        """Report that the message will not arrive."""
+        """Report that the packet will not arrive."""
         if type(packet.message) is Disconnected:
             return  # Mostly the other end has closed the connection too, and nobody misses it.
         if self._audience.tap is not None:
@@ -127,10 +127,10 @@ class Environment:
 
     def lose_on_link(self, packet: Arrival, reason: str) -> None:
         """A packet is lost on its way. So is its message, unless TCP sends it again."""
-        if not (packet.socket and self.transport is not None and self.transport.repeats(packet)):
+        if packet.socket and self.transport is not None:
+            self.transport.miss(packet, reason)
+        else:
             self.lose(packet, reason)
-        elif self._audience.tap is not None:
-            self._audience.tap(packet, reason)
 
     # ------------------------------------------------------------ effects
 
@@ -334,9 +334,11 @@ class Environment:
             self._start_sync(node, service, file)
 
     def _damage(self, node: Node, fault: DiskFault) -> None:
-        disk, was_full = node.disk, node.disk.full
+        disk, was_full, latency = node.disk, node.disk.full, node.disk.latency
         assert not (node.up and type(fault) is WipeDisk), f"{node.name} is up; its disk cannot be wiped."
         disk.disturb(fault, RandomStream(self.seed, "corrupt", node.name, node.life))
+        if disk.latency < latency and self.transport is not None:  # Runs without TCP keep their digests.
+            self.agenda.hurry_syncs(node.name, self.now + disk.latency)
         if was_full and not disk.full:
             for service in [service for service, effects in node.waiting.items() if effects]:
                 self._sync(node, service)

@@ -431,3 +431,8 @@ LOSING: dict[str, tuple[type[Fault], ...]] = {
     "the link's queue is full": (Limit,),
 }
 """By the reason for which the network loses a packet: the faults behind it. Any other reason lies with the target."""
+SENT_AGAIN = {reason: f"{reason}, but TCP will try again" for reason in LOSING} | {
+    "lost in transit": "the link loses packets, but TCP will try again"
+}
+"""By those reasons: the one that is reported if only the packet is lost, and its message is late."""
+NO_CONNECTION = "the connection has ended"

@@ -197,10 +197,11 @@ class Link:
         """How long a packet takes on average, without the time in a queue (us)."""
         return self._floor + self._span // 2 + self._mean + self.extra
 
-    def lets_through(self, service: str) -> bool:
+    def lets_through(self, service: str, at: int) -> bool:
         """Draw whether a packet without a message arrives, such as an acknowledgement."""
         if not self.undelivered:
             return True
+        self.met_at = at
         lane = self._lanes.get(service) or self._lane(service)
         return lane.disorder.random() >= self.undelivered
 

@@ -13,6 +13,7 @@ from algorithms.connections import Cause, Channel, ChannelOf, Disconnected
 from algorithms.machine import Send
 from algorithms.units import MS, SECOND
 from nodes.agenda import Acknowledgement, AcknowledgementDue, Arrival, Handshake, SocketDue, SocketItem
+from nodes.faults import NO_CONNECTION, SENT_AGAIN
 from nodes.node import Node
 from nodes.tcp.recovery import Recovery
 from nodes.tcp.socket import Address, Socket
@@ -30,7 +31,6 @@ DELAYED_ACK = 40 * MS
 """`TCP_DELACK_MIN`."""
 OUT_OF_ORDER = -1
 """The sequence of a reset, which waits for no other packet and is never repeated."""
-NO_CONNECTION = "the connection has ended"
 
 
 class Service(NamedTuple):
@@ -129,18 +129,20 @@ class Transport:
         leaves = world.now + world.nodes[socket.link.source].service_time
         world.put_on_link(socket.link, leaves, packets)
 
-    def repeats(self, packet: Arrival) -> bool:
-        """A link has lost the packet. Returns False if its message is lost with it."""
+    def miss(self, packet: Arrival, reason: str) -> None:
+        """A packet has not reached its socket. Its sender will find that out, if it is still there."""
         socket = self._sockets.get(packet.socket ^ 1)
         if packet.sequence == OUT_OF_ORDER or (socket is not None and socket.other.has(packet)):
-            return True
+            return
         if socket is None or socket.has_ended:
-            return False
+            self._world.lose(packet, reason)
+            return
+        if reason in SENT_AGAIN:
+            self._world.lose(packet, SENT_AGAIN[reason])
         socket.missing[packet.sequence] = packet
         recovery = socket.expect_losses()
         recovery.adopt(packet, self._world.now)
         self._await_acknowledgement(socket, recovery)
-        return True
 
     # ------------------------------------------------------------ receiving
 
@@ -176,7 +178,7 @@ class Transport:
     def _acknowledge(self, socket: Socket) -> None:
         socket.acknowledges_at = None
         socket.is_in_dialogue = socket.is_in_dialogue and socket.received_at == self._world.now
-        if socket.link.lets_through(socket.service):
+        if socket.link.lets_through(socket.service, self._world.now):
             self._world.agenda.push(self._world.now + socket.link.one_way, socket.acknowledgement())
 
     def _take_acknowledgement(self, socket: Socket, ack: Acknowledgement) -> None:
@@ -207,7 +209,7 @@ class Transport:
         world = self._world
         if closed is not None:
             self._forget(closed)
-        world.lose_on_link(packet, self._why_lost(packet))
+        self.miss(packet, self._why_lost(packet))
         sender = self._sockets.get(packet.socket ^ 1)
         if sender is not None and self._answers(packet.target, packet.service):
             world.put_on_link(sender.other.link, world.now, (self._notice(sender, "reset"),))
@@ -228,7 +230,7 @@ class Transport:
 
     def _request_connection(self, socket: Socket) -> None:
         now, service = self._world.now, socket.service
-        if socket.link.lets_through(service) and socket.other.link.lets_through(service):
+        if socket.link.lets_through(service, now) and socket.other.link.lets_through(service, now):
             self._world.agenda.push(now + socket.round_trip, Handshake(socket.link.source, service, socket.number))
         self._set_timer(socket, now + SYN_WAITS[socket.attempts] * SECOND)
 

@@ -19,7 +19,7 @@ from playground.session.plugin.registry import load_system, system_of
 from playground.session.plugin.showing import Showing
 from playground.session.production import in_production
 from playground.session.recording import changed, spec_of
-from playground.session.spec import ClientSpec, ServiceSpec, Spec, service_of
+from playground.session.spec import ServiceSpec, Spec, service_of
 from playground.session.workload import WorkloadSpec
 
 APPLICATION = ("app1", "app2")
@@ -70,15 +70,8 @@ def showcase() -> Spec:
     """The cluster that `playground` opens: the same systems, with data, busy clients and timeouts made for watching."""
     services = sorted(side_by_side().services, key=lambda each: _showing(each).place)
     own_clients = dict.fromkeys(name for each in services for name in _showing(each).own_clients)
-    first, *others = (
-        replace(_showing(each).workload, service=each.name, clients=APPLICATION, numbered=True) for each in services
-    )
-    return Spec(
-        clients=(*APPLICATION, *own_clients),
-        services=tuple(map(_as_shown, services)),
-        workload=replace(first, service=""),
-        workloads=tuple(others),
-    )
+    spec = Spec(clients=(*APPLICATION, *own_clients), services=tuple(map(_as_shown, services)))
+    return spec.with_application(APPLICATION, [_showing(each).workload for each in services])
 
 
 def named_cluster(name: str, where: str) -> Spec:
@@ -109,9 +102,7 @@ def _showing(service: ServiceSpec) -> Showing:
 
 def _as_shown(service: ServiceSpec) -> ServiceSpec:
     showing = _showing(service)
-    client = replace(service.client, **showing.client)
-    special = tuple(ClientSpec(name, replace(client, **own)) for name, own in showing.own_clients.items())
-    return replace(service, settings=replace(service.settings, **showing.settings), client=client, special=special)
+    return service.with_values(showing.settings, showing.client, showing.own_clients)
 
 
 def _workload(service: ServiceSpec, rate: int) -> WorkloadSpec | None:

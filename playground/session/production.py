@@ -15,7 +15,7 @@ from algorithms.units import SECOND
 from playground.session import editions
 from playground.session.plugin.production import Production, values_of
 from playground.session.plugin.registry import system_of
-from playground.session.spec import ClientSpec, ServiceSpec, Spec, service_of
+from playground.session.spec import ServiceSpec, Spec, service_of
 
 HEAD_START = 15 * SECOND
 """By then servers with the real defaults have their leaders and consumers their partitions, even after a split vote."""
@@ -25,19 +25,9 @@ def in_production(demo: Spec) -> Spec:
     """The same nodes, services and application, with the settings and workloads of production."""
     services = tuple(_with_real_defaults(each.kind) for each in demo.services)
     application = demo.workload.clients if demo.workload else ()
-    first, *others = (
-        replace(part.workload, service=service.name, clients=application, numbered=True)
-        for service, part in parts_of(demo)
-    )
-    return replace(
-        demo,
-        services=services,
-        workload=replace(first, service=""),
-        workloads=tuple(others),
-        production=True,
-        production_edition=editions.LATEST_PRODUCTION,
-        head_start=HEAD_START,
-    )
+    spec = demo.with_application(application, [part.workload for _, part in parts_of(demo)])
+    edition = editions.LATEST_PRODUCTION
+    return replace(spec, services=services, production=True, production_edition=edition, head_start=HEAD_START)
 
 
 def parts_of(spec: Spec) -> Iterator[tuple[ServiceSpec, Production]]:
@@ -65,7 +55,4 @@ def longest_reaction(spec: Spec) -> int:
 def _with_real_defaults(kind: str) -> ServiceSpec:
     part = system_of(kind).production
     assert part is not None, f"{kind} takes no part in production."
-    usual = service_of(kind)
-    client = replace(usual.client, **values_of(part.client))
-    special = tuple(ClientSpec(name, replace(client, **own)) for name, own in part.own_clients.items())
-    return replace(usual, settings=replace(usual.settings, **values_of(part.settings)), client=client, special=special)
+    return service_of(kind).with_values(values_of(part.settings), values_of(part.client), part.own_clients)

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import zip_longest
+from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from algorithms.machine import Record
 from nodes.draws import Draw, typical
@@ -45,6 +47,14 @@ class ServiceSpec(Record, frozen=True):
 
     def client_settings(self, client: str) -> Record:
         return next((special.settings for special in self.special if special.client == client), self.client)
+
+    def with_values(
+        self, settings: Mapping[str, Any], client: Mapping[str, Any], own_clients: Mapping[str, Mapping[str, Any]]
+    ) -> ServiceSpec:
+        """The service with other values for its servers, for all its clients, and for single ones."""
+        common = replace(self.client, **client)
+        special = tuple(ClientSpec(name, replace(common, **own)) for name, own in own_clients.items())
+        return replace(self, settings=replace(self.settings, **settings), client=common, special=special)
 
 
 def service_of(kind: str, name: str = "") -> ServiceSpec:
@@ -162,16 +172,24 @@ class Spec(Record, frozen=True):
             return self.workload
         return next((workload for workload in self.workloads if workload.service == service), None)
 
+    def with_application(self, clients: tuple[str, ...], workloads: Sequence[WorkloadSpec]) -> Spec:
+        """The cluster in which these clients run one of the workloads for each service, in their order."""
+        first, *others = (
+            replace(workload, service=service.name, clients=clients, numbered=True)
+            for service, workload in zip(self.services, workloads, strict=True)
+        )
+        return replace(self, workload=replace(first, service=""), workloads=tuple(others))
+
 
 def with_gateways(spec: Spec) -> Spec:
     """The cluster with one more client, `app`, that speaks for real clients, unless it has such a client already.
 
     They get the latest edition of the protocols.
     """
-    spec = msgspec.structs.replace(spec, protocol_edition=editions.LATEST)
+    spec = replace(spec, protocol_edition=editions.LATEST)
     if spec.gateways:
         return spec
     names = (f"app{number or ''}" for number in range(len(spec.nodes) + len(spec.clients) + 1))
     name = next(candidate for candidate in names if candidate not in (*spec.nodes, *spec.clients))
     # The first client makes the requests of the console and of the settle phase.
-    return msgspec.structs.replace(spec, clients=(*(spec.clients or (f"{name}_c1",)), name), gateways=(name,))
+    return replace(spec, clients=(*(spec.clients or (f"{name}_c1",)), name), gateways=(name,))

@@ -3,7 +3,7 @@
 from algorithms.connections import Channel, Disconnected
 from algorithms.machine import Asked, Received, Record, Send
 from algorithms.units import MS
-from nodes.faults import Constant
+from nodes.faults import SENT_AGAIN, Constant
 from nodes.observation import Lost, Turn
 from nodes.tcp.transport import Service, Transport
 from nodes.world import World
@@ -50,7 +50,7 @@ class Talk:
     def observe(self, seen):
         if type(seen) is Turn and type(seen.event) is Received:
             self.heard[seen.node].append((seen.at, seen.event.message))
-        elif type(seen) is Lost:
+        elif type(seen) is Lost and seen.reason not in SENT_AGAIN.values():
             self.lost.append(seen.message.number)
 
     def do(self, *steps):

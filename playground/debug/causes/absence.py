@@ -8,12 +8,13 @@ from typing import NamedTuple
 
 from nodes import faults
 from nodes.agenda import is_of_kind
+from nodes.tcp.recovery import RTO_MAX, RTO_MIN
 from playground.debug.causes.graph import Flight, Graph, Point
 from playground.debug.causes.roles import DOWN, PAUSED
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
 
-ENDS = (faults.Kill, faults.PowerLoss, faults.Restart)
+STALLING = tuple(dict.fromkeys(kind for kinds in faults.LOSING.values() for kind in kinds))
 HEALS = (faults.Heal, faults.Calm, faults.HealLink, faults.Release)
 
 
@@ -119,6 +120,8 @@ def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
 
 def lost_by(graph: Graph, flight: Flight) -> Point | None:
     """The fault that lost the message; None if it is older than the graph."""
+    if flight.loss == faults.NO_CONNECTION:
+        return stalled_by(graph, flight, flight.lost_at)
     kinds = faults.LOSING.get(flight.loss)
     if kinds is None:
         return stopped_by(graph, flight.target, flight.lost_at, DOWN, flight.sender.service)
@@ -130,6 +133,8 @@ def delayed_by(graph: Graph, flight: Flight, now: int) -> Point | None:
     for since, until, state in graph.bands(flight.target, flight.sender.service):
         if state == PAUSED and since <= now and until > flight.at:
             return stopped_by(graph, flight.target, since, PAUSED, flight.sender.service)
+    if stalling := stalled_by(graph, flight, now):
+        return stalling
     found = _last(graph, now, lambda fault: _hits(fault, faults.DELAYING, flight))
     healed = _last(graph, flight.at, lambda fault: _hits(fault, HEALS, flight))
     if found and fault_line(found.faults[0])[0] is Sort.HEALED:  # Such as `slow ... off`.
@@ -137,27 +142,49 @@ def delayed_by(graph: Graph, flight: Flight, now: int) -> Point | None:
     return None if found and healed and healed.number > found.number else found
 
 
+def stalled_by(graph: Graph, flight: Flight, now: int) -> Point | None:
+    """The fault for which TCP has held up the message, by losing it, an earlier one, or their acknowledgements."""
+    if not flight.has_tcp or not (flight.setbacks or now - flight.at >= RTO_MIN):
+        return None
+    ends = flight.sender.node, flight.target
+    for way in (ends, ends[::-1]):
+        concerning = [each for each in graph.faults if each.at <= now and _concerns(each, flight, way)]
+        healed_at = now
+        for each in reversed(concerning):
+            if fault_line(each.faults[0])[0] is Sort.HEALED:
+                healed_at = each.at
+            elif flight.at - healed_at <= min(healed_at - each.at + RTO_MIN, RTO_MAX):
+                return each  # TCP doubles its wait, which so outlasts a fault by at most the fault's own length.
+    return None
+
+
+def _concerns(point: Point, flight: Flight, way: tuple[str, ...]) -> bool:
+    """Whether the point begins or ends losses on the link `way`."""
+    return any(_hits(fault, (*STALLING, *HEALS), flight, way) for fault in point.faults)
+
+
 def stopped_by(graph: Graph, node: str, at: int, state: str, service: str) -> Point | None:
     """The fault because of which the node's service was `DOWN` or `PAUSED` at this instant."""
     if state == PAUSED:
         return _last(graph, at, lambda fault: fault == faults.Pause(node))
-    ends = *(kind(node) for kind in ENDS), faults.StopService(node, service)
-    ended = _last(graph, at, lambda fault: fault in ends)
-    crashes = (each for each in graph.faults if not each.faults and each.node == node and each.at <= at)
-    return max(filter(None, (ended, *crashes)), key=lambda each: each.number, default=None)
+    return graph.last_end(node, service, at)
 
 
 def _last(graph: Graph, at: int, wanted: Callable[[faults.Fault], bool]) -> Point | None:
     return next((each for each in reversed(graph.faults) if each.at <= at and any(map(wanted, each.faults))), None)
 
 
-def _hits(fault: faults.Fault, kinds: tuple[type[faults.Fault], ...], flight: Flight) -> bool:
+def _hits(
+    fault: faults.Fault, kinds: tuple[type[faults.Fault], ...], flight: Flight, way: tuple[str, ...] = ()
+) -> bool:
+    """Whether the fault is of these kinds and on the flight's link, or else on the link `way`."""
+    source, target = way or (flight.sender.node, flight.target)
     if isinstance(fault, faults.OfKind):
-        return is_of_kind(flight.message, fault.kind) and _hits(fault.fault, kinds, flight)
+        return is_of_kind(flight.message, fault.kind) and _hits(fault.fault, kinds, flight, way)
     if type(fault) not in kinds:
         return False
     if isinstance(fault, faults.LinkFault):
-        return (fault.source, fault.target) == (flight.sender.node, flight.target)
+        return (fault.source, fault.target) == (source, target)
     if isinstance(fault, faults.Mute | faults.Deafen):
-        return fault.node == (flight.sender.node if isinstance(fault, faults.Mute) else flight.target)
+        return fault.node == (source if isinstance(fault, faults.Mute) else target)
     return not isinstance(fault, faults.MessageFault) or fault.number == flight.number

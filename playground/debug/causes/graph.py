@@ -13,6 +13,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from operator import attrgetter
 
+from algorithms.connections import Disconnected
 from algorithms.machine import (
     Answer,
     Asked,
@@ -25,9 +26,10 @@ from algorithms.machine import (
     SetTimer,
     Started,
     TimerFired,
+    counted,
 )
 from nodes.agenda import Arrival
-from nodes.faults import Fault, LinkFault
+from nodes.faults import SENT_AGAIN, Fault, Kill, LinkFault, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Turn, Watch
 from playground.debug.causes.roles import Roles
 from playground.debug.causes.sentences import contents_words, outcome_words, request_words
@@ -42,6 +44,7 @@ from playground.session.recording import Recording
 from playground.session.session import Session
 from playground.session.spec import ServiceSpec
 
+ENDS = (Kill, PowerLoss, Restart)
 TURNS_PER_STATE = 1_000
 """A machine's state is kept after this many of its turns, so that `evidence` need not repeat its whole life."""
 
@@ -152,6 +155,9 @@ class Flight:
     lost_at: int = 0
     is_own: bool = False
     """Whether a user's code has sent it. That writes no notes as the built-in systems do, so `contents` are shown."""
+    has_tcp: bool = False
+    setbacks: tuple[int, ...] = ()
+    """When packets with it were lost, which TCP was to send again."""
 
     @property
     def contents(self) -> str:
@@ -161,6 +167,8 @@ class Flight:
 
     def __str__(self) -> str:
         fate = f", lost: {self.loss}" if self.loss else "" if self.receiver else ", under way"
+        if self.setbacks and not self.loss:
+            fate += f", held up by {counted(len(self.setbacks), 'lost packet')}"
         return f"{self.kind} #{self.number} from {self.sender.node} to {self.target}{self.contents}{fate}"
 
 
@@ -276,12 +284,16 @@ class Graph:
             flight = point.received = self.flights.get(self.session.world.taken)
             if flight is not None:
                 point.cause, flight.receiver, flight.loss = flight.sender, flight.receiver or point, ""
+            elif type(event.message) is Disconnected and event.message.cause in ("closed", "refused"):
+                point.cause = self.last_end(event.source, turn.service, turn.at)
         elif type(event) is TimerFired:
             point.cause = life.timers.pop(event.name, None)
         elif type(event) is Asked:
             point.command = self._requests.pop(event.request_id, "")
         elif self.faults and self.faults[-1].at == turn.at:
             point.cause = self.faults[-1]
+        else:  # It has taken its start time.
+            point.cause = next((each for each in reversed(self.faults) if Restart(turn.node) in each.faults), None)
         self._effects(turn, point, life)
         if self._is_booted:
             clock = self.session.world.node(turn.node).clock
@@ -306,7 +318,9 @@ class Graph:
     def _tap(self, packet: Arrival, what: Send | str) -> None:
         if isinstance(what, str):
             flight = self.flights.get(packet.number)
-            if flight is not None and flight.receiver is None:
+            if flight is not None and what in SENT_AGAIN.values():
+                flight.setbacks += (self.session.world.now,)
+            elif flight is not None and flight.receiver is None:
                 flight.loss, flight.lost_at = what, self.session.world.now if self._is_booted else 0
             return
         life = self._machines.get((packet.source, packet.service))
@@ -316,6 +330,7 @@ class Graph:
             sender, kind = unsent.pop(place)[1], self._systems[packet.service].message_name(packet.message)
             flight = Flight(packet.number, sender, packet.target, kind, packet.message, packet.sent)
             flight.is_own = packet.service in self._own
+            flight.has_tcp = packet.socket != 0
             sender.sent.append(flight)
             self.flights[packet.number] = flight
 
@@ -328,6 +343,15 @@ class Graph:
         self.roles.look_at_all(self.session.world, self._systems)
 
     # ------------------------------------------------------------ looking
+
+    def last_end(self, node: str, service: str, at: int) -> Point | None:
+        """The last fault or crash by this instant that has ended the process of a service."""
+        ends = *(kind(node) for kind in ENDS), StopService(node, service)
+        for each in reversed(self.faults):
+            is_crash = not each.faults and each.node == node
+            if each.at <= at and (is_crash or any(fault in ends for fault in each.faults)):
+                return each
+        return None
 
     @property
     def nodes(self) -> list[str]:

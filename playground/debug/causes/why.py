@@ -21,7 +21,7 @@ from algorithms.kv import Pairs
 from algorithms.machine import Invoke, Record, counted
 from nodes.faults import FireTimer
 from playground.checks.verdict import CheckResult, Finding
-from playground.debug.causes.absence import Absence, absences, delayed_by, lost_by, setter
+from playground.debug.causes.absence import Absence, absences, delayed_by, lost_by, setter, stalled_by
 from playground.debug.causes.evidence import evidence
 from playground.debug.causes.graph import Flight, Graph, Point
 from playground.debug.causes.meaning import spelt_out
@@ -247,9 +247,15 @@ def why(recording: Recording, subject: str, service: str = "", graph: Graph | No
 
 
 def of_message(graph: Graph, flight: Flight) -> Explanation:
-    """Why a message was sent, and why it was lost if it was."""
-    fault = lost_by(graph, flight) if flight.loss else None
-    loss = [_fault(graph, fault, "lost because of: ")._replace(flights=(flight,))] if fault else []
+    """Why a message was sent, and why it was lost or held up by TCP if it was."""
+    if flight.loss:
+        fault, fate = lost_by(graph, flight), "lost"
+    else:
+        fault, fate = (
+            stalled_by(graph, flight, flight.receiver.at if flight.receiver else graph.recording.until),
+            "late",
+        )
+    loss = [_fault(graph, fault, f"{fate} because of: ")._replace(flights=(flight,))] if fault else []
     return Explanation(graph, str(flight), loss + chain(graph, flight.sender))
 
 
@@ -277,9 +283,10 @@ def of_line(graph: Graph, line: Happening) -> Explanation:
     """Explain a line of the event log or the story. Many of those tell of a loss or a fault, and not of a turn."""
     nodes = tuple(line.node.split())
     if line.sort is Sort.LOST and line.words is not None:
-        lost = line.at, line.service, line.words.values.get("target")
+        lost = line.service, line.words.values.get("target")
         for flight in graph.flights.values():
-            if flight.sender.node in nodes and (flight.lost_at, flight.sender.service, flight.target) == lost:
+            is_then = line.at in (flight.lost_at, *flight.setbacks)
+            if is_then and flight.sender.node in nodes and (flight.sender.service, flight.target) == lost:
                 return of_message(graph, flight)
     found = of_event(graph, line.at, nodes, line.service)
     if line.service and any(each.point.at == line.at and each.point.actions for each in found.reasons[:1]):

@@ -25,6 +25,8 @@ class Correction(NamedTuple):
     what: str
     real_clients: bool = False
     """Whether only a run with real clients can meet it."""
+    needs_tcp: bool = False
+    """Whether only a file that says `use production` can meet it. A recording names its edition."""
 
 
 CORRECTIONS = (
@@ -88,6 +90,13 @@ CORRECTIONS = (
     # A checker or the screen changed a machine by looking at it, so a saved run did not repeat.
     Correction("0.9.0", ("ring",), "the order in which keys are handed over, which depended on who watched the run"),
     Correction("0.9.0", ("broker",), "a former follower's last stable offset, which depended on who watched the run"),
+    # At 5% packet loss, requests failed that a real cluster only delays.
+    Correction(
+        "0.9.0",
+        ("raft", "ring", "broker"),
+        "production's connections; production_edition=1 gives the old run",
+        needs_tcp=True,
+    ),
 )
 
 
@@ -95,6 +104,7 @@ def corrected_since(release: Release, spec: Spec) -> str:
     """What later releases have corrected in this cluster's systems, as in `raft (leases)`; empty if nothing."""
     later = [each for each in CORRECTIONS if release.is_before(each.release)]
     possible = [each for each in later if spec.gateways or not each.real_clients]
+    possible = [each for each in possible if spec.has_tcp or not each.needs_tcp]
     kinds = dict.fromkeys(service.kind for service in spec.services)
     found = {kind: [each.what for each in possible if kind in each.systems] for kind in kinds}
     return " and ".join(f"{kind} ({'; '.join(fixes)})" for kind, fixes in found.items() if fixes)

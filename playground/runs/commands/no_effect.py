@@ -38,7 +38,7 @@ def _node_has(node: Node, fault: Fault) -> bool:
     name, disk = node.name, node.disk
     is_damaged = disk.lying or disk.fails_next or disk.full or disk.unreadable or disk.flipped
     return fault in (
-        not node.up and faults.Kill(name),
+        not node.up and node.starts_at is None and faults.Kill(name),
         (not node.up or node.is_shutting_down) and faults.ShutDown(name),
         (not node.up or node.paused) and faults.Pause(name),
         not node.paused and faults.Resume(name),

@@ -28,6 +28,7 @@ from playground.runs.checking.checked_session import LOOK as LOOK
 from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.checking.statistics import LeaderTerm, Statistics, Stats, unserved
 from playground.runs.commands.shortfalls import Shortfall
+from playground.runs.commands.untested import untested
 from playground.runs.conditions.evaluation import calls_in
 from playground.runs.playing.background import in_background
 from playground.runs.playing.overview import Overview
@@ -286,7 +287,7 @@ class Run(CheckedSession):
             by_design=by_design,
             is_idle=all((operation.invoked_at or 0) >= self._healed_at for operation in self.operations),
             figures=figures if _is_simulated(self.scenario.spec) or overview else {},
-            shortfalls=(*remarks, *self._shortfalls),
+            shortfalls=(*untested(self.scenario.spec, self._before_settling()), *remarks, *self._shortfalls),
             short_timeouts=short_timeouts(self.scenario.spec),
             cluster_line=cluster_line(self.scenario.spec, self.scenario.cluster),
             background=in_background(self.scenario, self._before_settling(), found),

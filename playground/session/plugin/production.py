@@ -38,6 +38,8 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     """Client machines that only this service uses, with their further settings."""
     channel_of: ChannelOf | None = None
     """Which TCP connection each message takes. `Machines.in_cluster` gives the machines that expect TCP."""
+    differences: Mapping[str, str] = {}
+    """By kind of fault, as scripts call it: a clause for reports on how the real system is known to differ."""
 
 
 def values_of(defaults: Mapping[str, Default]) -> dict[str, Any]:
