@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from algorithms.listing import listed
 from playground.runs.commands.shortfalls import Shortfall
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
@@ -15,6 +14,7 @@ from playground.session.language.wire import is_wire_line
 from playground.session.production import parts_of
 from playground.session.recording import Intervention
 from playground.session.spec import Spec
+from playground.status.words import listed
 
 LOSING = ("cut", "isolate", "partition", "mute", "deafen", "lose")
 COMPARED = ("kill", "pause", "shut down", "restart", "add consumer", "remove consumer", *LOSING)

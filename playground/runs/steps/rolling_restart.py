@@ -27,7 +27,7 @@ def roll(
     """
     choice = RandomStream(session().seed, "rolling restart")
     for node in (*concerned(resolve(servers, session().world, session().spec, choice)), None):
-        latest = session().world.now + LONGEST_RECOVERY
+        latest = session().world.now + _longest_wait(session())
         while not holds(HEALTHY, Inquiry(session()), {}):
             if session().world.now >= latest:
                 return _why_halted(session(), node)
@@ -37,8 +37,12 @@ def roll(
     return ""
 
 
+def _longest_wait(session: Session) -> int:
+    return LONGEST_RECOVERY + session.spec.start_time
+
+
 def _why_halted(session: Session, node: Who | None) -> str:
-    within, why = f"not healthy within {write_duration(LONGEST_RECOVERY)}", explain(HEALTHY, session)
+    within, why = f"not healthy within {write_duration(_longest_wait(session))}", explain(HEALTHY, session)
     if node is None:
         return f"{within} at the end: {why}"
     name = write_who(node)

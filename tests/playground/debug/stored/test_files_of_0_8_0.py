@@ -59,7 +59,8 @@ def test_a_recording_is_the_saved_run(file):
 @pytest.mark.slow
 @pytest.mark.parametrize("script", SCRIPTS)
 def test_a_chaos_script_keeps_its_digest_and_tells_what_it_follows(script):
-    ran = playground("run", script, "--json", "now.json")
+    as_released = ("--set", "production_edition=1") if script.startswith("production") else ()
+    ran = playground("run", script, *as_released, "--json", "now.json")
     assert ran.code == 0, ran.both
     report = json.loads(Path("now.json").read_bytes())
     assert report["digest"][:16] == SCRIPTS[script]
