@@ -230,7 +230,9 @@ def become_leader(state: State) -> None:
     state.explain(rules.WIN, term=state.current_term, votes=votes)
     state.role = "leader"
     state.leader = state.name
-    leading = state.leading = Leading(state.name, configuration, state.log.last_index, state.settings)
+    leading = state.leading = Leading(
+        state.name, configuration, state.log.last_index, state.settings, state.window_type
+    )
     state.effects += [CANCEL_ELECTION, state.heartbeat_timer]
     _set_quorum_timer(state)
     if state.settings.no_op_on_election:

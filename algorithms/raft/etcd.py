@@ -2,19 +2,21 @@
 
 Each part has a setting. With `forward_requests`, a follower passes a request on to its leader and the answer back, and
 a member without a leader holds it. Nobody repeats a write, so one that went to a dead leader waits out its timeout.
+`member.py` adds the connections.
 """
 
 from __future__ import annotations
 
+from typing import ClassVar
+
 from algorithms import kv
-from algorithms.client import ConnectionReset
 from algorithms.machine import Effect, Event, Record, Saved, Send, SetTimer, handlers
 from algorithms.raft.machine import RaftMachine, RaftServer
 from algorithms.raft.messages import Configuration
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated import rules
 from algorithms.replicated.client_request import Identity
-from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientResponse, Connect, Connected
+from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientResponse, Connected
 from algorithms.replicated.requests import client_request
 from algorithms.replicated.server import Caller, Leadership
 from algorithms.units import SECOND
@@ -27,9 +29,13 @@ class Waiting(Record, frozen=True):
     message: ClientRequest
     arrived_at: int
 
+    @property
+    def is_read(self) -> bool:
+        return type(self.message.request.command) is kv.Get
+
 
 class EtcdServer(RaftServer):
-    """The state, with the requests of others and the connections."""
+    """The state, with the requests of others."""
 
     __slots__ = ("booted_at", "clients", "forwarded", "held", "known_leader", "orphans", "peers", "voters")
 
@@ -44,7 +50,7 @@ class EtcdServer(RaftServer):
         self.known_leader: str | None = None
         """`leader` after the last turn."""
         self.clients: dict[str, None] = {}
-        """All that have connected or sent a request in this life."""
+        """Those that are connected."""
         self.voters = Connected(configuration.voters)
         """The latest committed voters, as clients are told them."""
         self.peers: dict[str, None] = {}
@@ -55,6 +61,10 @@ class EtcdServer(RaftServer):
             timer = self.election_timer
             tick = min(settings.heartbeat_interval, timer.shortest // 2)
             self.election_timer = SetTimer(timer.name, timer.shortest - tick, timer.longest - tick)
+
+    def pass_on(self, target: str, message: Record) -> None:
+        """Forward a request, or its answer."""
+        self.effects.append(Send(target, message, at_once=True))
 
     def apply(self, payload: Record, index: int) -> None:
         """A member answers its own clients when it applies their writes, whichever leader has committed them."""
@@ -84,7 +94,6 @@ class EtcdServer(RaftServer):
 
 def take_request(state: EtcdServer, source: str, message: ClientRequest) -> None:
     """Serve a request, or have the leader serve it. It comes from a client, or from a member that forwards it."""
-    state.clients[source] = None
     is_local = type(message.request.command) is kv.Get and state.settings.reads == "local"
     if is_local or not state.settings.forward_requests:
         client_request(state, source, message)
@@ -103,7 +112,7 @@ def _route(state: EtcdServer, waiting: Waiting) -> None:
     else:
         # If it comes by here a second time, the answer still goes to the one that asked first.
         state.forwarded.setdefault((request.client_id, request.sequence), waiting)
-        state.effects.append(Send(state.leader, waiting.message, at_once=True))
+        state.pass_on(state.leader, waiting.message)
         state.explain(rules.FORWARD_REQUEST, key=request.command.key, leader=state.leader)
 
 
@@ -111,45 +120,32 @@ def pass_answer_back(state: EtcdServer, source: str, message: ClientResponse) ->
     """The leader has answered a request that this member forwarded."""
     waiting = state.forwarded.pop((message.client_id, message.sequence), None)
     if waiting is not None:
-        state.effects.append(Send(waiting.source, message, at_once=True))
+        state.pass_on(waiting.source, message)
 
 
-def _resume_requests(state: EtcdServer) -> None:
-    """There is a new leader. It gets the requests that were held, and the reads that the last one did not answer."""
+def resume_requests(state: EtcdServer) -> None:
+    """Give the leader the requests that were held, and the reads that have no answer yet."""
     _forget_expired(state)
-    reads = [name for name, each in state.forwarded.items() if type(each.message.request.command) is kv.Get]
+    reads = [name for name, each in state.forwarded.items() if each.is_read]
     held, state.held = state.held, []
     for waiting in (*[state.forwarded.pop(name) for name in reads], *held):
         _route(state, waiting)
 
 
+def request_timeout(election_timeout: int) -> int:
+    """After how long a member gives a request up (`ServerConfig.ReqTimeout`)."""
+    return 5 * SECOND + 2 * election_timeout
+
+
 def _forget_expired(state: EtcdServer) -> None:
-    """A member gives a request up after 5 s and two election timeouts (ServerConfig.ReqTimeout)."""
-    oldest = state.now - 5 * SECOND - 2 * state.settings.election_timeout_shortest
+    oldest = state.now - request_timeout(state.settings.election_timeout_shortest)
     while state.held and state.held[0].arrived_at < oldest:
         del state.held[0]
     while state.forwarded and state.forwarded[first := next(iter(state.forwarded))].arrived_at < oldest:
         del state.forwarded[first]
 
 
-# ---------------------------------------------------------------- connections
-
-
-def connect(state: EtcdServer, source: str, message: Connect) -> None:
-    """Accept the connection of a client or of a member that has just started."""
-    state.effects.append(Send(source, state.voters, at_once=True))
-    state.clients[source] = None
-    if source in state.configuration.voters:
-        _meet(state, source)
-
-
-def connected(state: EtcdServer, source: str, message: Connected) -> None:
-    """Another member runs."""
-    _meet(state, source)
-
-
-def connection_reset(state: EtcdServer, source: str, message: ConnectionReset) -> None:
-    """A member takes no notice of another's end. It waits for its election timeout."""
+# ---------------------------------------------------------------- members
 
 
 def _tell_voters(state: EtcdServer) -> None:
@@ -158,7 +154,7 @@ def _tell_voters(state: EtcdServer) -> None:
     state.effects += [Send(client, state.voters, at_once=True) for client in state.clients]
 
 
-def _meet(state: EtcdServer, peer: str) -> None:
+def meet(state: EtcdServer, peer: str) -> None:
     """With its second peer, a member that has just started skips all but two ticks of the shortest election timeout
     (EtcdServer.adjustTicks). A leader has that long to make itself known."""
     if peer in state.peers:
@@ -175,44 +171,32 @@ def _meet(state: EtcdServer, peer: str) -> None:
 # ---------------------------------------------------------------- the machine
 
 
-class EtcdMachine(RaftMachine):
-    """A Raft server with any of the settings that `imitates_etcd` names."""
+class ForwardingMachine(RaftMachine):
+    """A Raft server with these rules. A subclass connects it to its clients and peers."""
 
-    on_message = RaftMachine.on_message | handlers(take_request, pass_answer_back, connect, connected, connection_reset)
+    on_message = RaftMachine.on_message | handlers(take_request, pass_answer_back)
+    state_type: ClassVar[type[EtcdServer]] = EtcdServer
 
     state: EtcdServer
 
     def __init__(self, name: str, configuration: Configuration, settings: RaftSettings, joins_at: int = 0) -> None:
-        self.state = EtcdServer(name, configuration, settings)
+        self.state = self.state_type(name, configuration, settings)
         self.state.joins_at = joins_at
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         """One turn. Many rules can change the leader or the voters, so that is noticed here."""
-        effects = super().handle(event, now)
+        effects = RaftMachine.handle(self, event, now)
         state = self.state
         if state.leader != state.known_leader:
             state.known_leader = state.leader
             if state.leader is not None:
-                _resume_requests(state)
-        if state.configuration.voters != state.voters.voters and state.log.configuration_index <= state.commit_index:
+                resume_requests(state)
+        log = state.log
+        if log.configuration.voters != state.voters.voters and log.configuration_index <= state.commit_index:
             _tell_voters(state)
         return effects
 
     def boot(self, saved: Saved) -> None:
-        """Restore what the last life saved, and connect to the other voters."""
+        """Restore what the last life saved."""
         super().boot(saved)
-        state = self.state
-        state.booted_at = state.now
-        if state.settings.initial_tick_advance:
-            state.effects += [Send(name, Connect()) for name in state.configuration.voters if name != state.name]
-
-    def reset_connections_at_exit(self) -> list[Send]:
-        """See `HasConnections`."""
-        clients = self.state.clients if self.state.settings.kill_resets_connections else ()
-        return [Send(client, ConnectionReset()) for client in clients]
-
-
-def imitates_etcd(settings: RaftSettings) -> bool:
-    """Whether a server with these settings must be an `EtcdMachine`."""
-    has_timing = settings.election_ticks or settings.initial_tick_advance
-    return has_timing or settings.forward_requests or settings.kill_resets_connections
+        self.state.booted_at = self.state.now

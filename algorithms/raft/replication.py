@@ -69,6 +69,8 @@ def begin_round(state: State, leading: Leading) -> None:
         if progress.transmission is not None and is_being_sent(state, progress):
             continue
         wanted = progress.next_index if progress.transmission is None else FROM_THE_START
+        if state.heartbeats_overtake and not progress.probing and base_index <= progress.match_index < wanted:
+            wanted = progress.match_index + 1  # Later entries may still be on their way.
         if heartbeat is None or wanted != next_index:
             next_index = wanted
             heartbeat = _append_entries(state, leading, next_index, ())

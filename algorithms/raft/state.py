@@ -6,7 +6,7 @@ keeps for its clients is in `algorithms.replicated.server`.
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import ClassVar, Literal
 
 from algorithms.machine import CancelTimer, Save, Words
 from algorithms.raft import rules
@@ -30,6 +30,10 @@ class State(Server):
 
     settings: RaftSettings
     leading: Leading | None
+
+    heartbeats_overtake: ClassVar[bool] = False
+    """Whether heartbeats and entries take different connections."""
+    window_type: ClassVar[type[Window]] = Window
 
     def __init__(
         self, name: str, configuration: Configuration, settings: RaftSettings, state_machine: StateMachine | None = None
@@ -104,11 +108,11 @@ class Progress:
 
     __slots__ = ("match_index", "next_index", "probing", "round", "transmission", "unheard", "window")
 
-    def __init__(self, next_index: int, settings: RaftSettings) -> None:
+    def __init__(self, next_index: int, settings: RaftSettings, window_type: type[Window] = Window) -> None:
         self.next_index = next_index
         self.match_index = 0
         self.probing = True
-        self.window = Window(settings.heartbeat_interval, settings.max_in_flight_bytes)
+        self.window = window_type(settings.heartbeat_interval, settings.max_in_flight_bytes)
         """The unanswered AppendEntries with entries, by last index; or the unanswered chunks of a snapshot, by end."""
         self.round = 0
         """The latest heartbeat round it has answered."""
@@ -187,12 +191,20 @@ class Change(PendingChange):
 class Leading(Leadership):
     """One leadership. `peers` are all other servers, sorted by name."""
 
-    def __init__(self, name: str, configuration: Configuration, last_index: int, settings: RaftSettings) -> None:
+    def __init__(
+        self,
+        name: str,
+        configuration: Configuration,
+        last_index: int,
+        settings: RaftSettings,
+        window_type: type[Window] = Window,
+    ) -> None:
         self.term_start = last_index + 1
         """The first index of this term. Once it is committed, so is everything before it."""
         super().__init__(settled=self.term_start)
         self.name = name
         self.settings = settings
+        self._window_type = window_type
         self.own = Progress(last_index + 1, settings)
         """How much of the log is on the leader's own disk."""
         self.own.match_index = last_index
@@ -208,7 +220,9 @@ class Leading(Leadership):
         known = self.progress
         names = [name for name in members(configuration) if name != self.name]
         self.reads.forget_lease()
-        self.peers = tuple((name, known.get(name) or Progress(next_index, self.settings)) for name in names)
+        self.peers = tuple(
+            (name, known.get(name) or Progress(next_index, self.settings, self._window_type)) for name in names
+        )
         self.progress = {**dict(self.peers), self.name: self.own}
 
     def match_indexes(self) -> dict[str, int]:

@@ -11,6 +11,7 @@ from typing import cast, get_args
 
 from algorithms import kv
 from algorithms.client import Client, ConnectionReset
+from algorithms.connections import Disconnected
 from algorithms.lives import Life, next_life
 from algorithms.machine import (
     Answer,
@@ -35,6 +36,7 @@ __all__ = ["LogClient", "LogClientSettings", "LogClientView"]
 
 LIFE = "life"
 COMMANDS = frozenset(get_args(Asking))
+CONNECTION_NEWS = frozenset((Connected, Disconnected, ConnectionReset))
 MOST_DOUBLINGS = 4
 """How many times a timeout doubles at most."""
 
@@ -156,7 +158,7 @@ class LogClient(Client):
     # ------------------------------------------------------------ answers
 
     def _on_response(self, source: str, message: Record) -> None:
-        if type(message) is ConnectionReset or type(message) is Connected:
+        if type(message) in CONNECTION_NEWS:
             return  # This client goes by its timeouts and by hints alone.
         assert isinstance(message, ClientResponse), f"{source} sent a client {message}"
         identity = (message.client_id, message.sequence)

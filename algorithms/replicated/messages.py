@@ -112,6 +112,10 @@ class Connected(Record, frozen=True):
     index: int = 0
 
 
+class GoAway(Record, frozen=True):
+    """A server is shutting down. It still answers the open requests, and the client is to send it no more (HTTP/2)."""
+
+
 class KeepAlive(Record, frozen=True):
     """With `heartbeat_channel`: a sign of life between a leader and a follower that does not queue behind entries.
 

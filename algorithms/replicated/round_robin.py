@@ -8,27 +8,43 @@ the rules of `LogClient`.
 from __future__ import annotations
 
 from algorithms import kv
-from algorithms.client import ConnectionReset
-from algorithms.machine import CancelTimer, Failed, Record, Saved, Send, SetTimer, Unknown
+from algorithms.connections import Channel, Disconnected, close
+from algorithms.machine import CancelTimer, Failed, Outcome, Record, Saved, Send, SetTimer, Unknown
 from algorithms.replicated.client import LogClient
 from algorithms.replicated.client_request import Request
 from algorithms.replicated.client_settings import LogClientSettings
-from algorithms.replicated.messages import Connect, Connected
+from algorithms.replicated.messages import ClientResponse, Connect, Connected, GoAway
 from algorithms.units import SECOND
 
 RECONNECT = "reconnect"
 """The first word of the timers; the second is the server."""
 FIRST_PAUSE, LONGEST_PAUSE, GROWTH, JITTER = SECOND, 120 * SECOND, 1.6, 0.2
 """Between two attempts to connect: gRPC's `backoff.DefaultConfig`."""
+CONNECT_TIMEOUT = 20 * SECOND
+"""The least time that an attempt gets: gRPC's `minConnectTimeout`."""
+
+REQUESTS = Channel("grpc")
+"""The client sends no keep-alives by default, so only Linux ends a silent connection."""
+RESPONSES = Channel(REQUESTS.name, is_reply=True)
+FROM_SERVERS = frozenset((ClientResponse, Connected, GoAway))
 
 
-class RoundRobinClient(LogClient):
-    """Its turn leaves out the servers whose connections were reset, until it has connected again."""
+def grpc_channel(message: Record) -> Channel:
+    """A client has one connection to each server, for all its requests."""
+    return RESPONSES if type(message) in FROM_SERVERS else REQUESTS
+
+
+class GrpcClient(LogClient):
+    """Its turn leaves out the servers to which it has no connection."""
 
     def __init__(self, name: str, servers: tuple[str, ...], settings: LogClientSettings) -> None:
         super().__init__(name, servers, settings)
         self._pauses: dict[str, int] = {}
         """By server without a connection: the pause before the next attempt."""
+        self._connecting: dict[str, None] = {}
+        """Those of them for which an attempt is under way."""
+        self._draining: dict[str, None] = {}
+        """The servers whose connections are to be closed after their last request."""
         self._voters_index = -1
         """The `index` of the latest voters that a server has named."""
 
@@ -36,11 +52,14 @@ class RoundRobinClient(LogClient):
 
     def _start(self, saved: Saved) -> None:
         super()._start(saved)
-        self._effects += [Send(server, Connect()) for server in self._servers]
+        for server in self._servers:
+            self._add_endpoint(server)
 
     def _on_response(self, source: str, message: Record) -> None:
-        if type(message) is ConnectionReset:
+        if type(message) is Disconnected:
             self._lose_connection(source)
+        elif type(message) is GoAway:
+            self._leave(source)
         elif type(message) is Connected:
             self._gain_connection(source, message)
         else:
@@ -50,41 +69,89 @@ class RoundRobinClient(LogClient):
         what, _, server = timer.partition(" ")
         if what != RECONNECT:
             super()._on_timer(timer)
+        elif server in self._connecting:
+            self._leave(server)
         elif server in self._servers:
             self._connect(server, min(round(GROWTH * self._pauses[server]), LONGEST_PAUSE))
         else:
             del self._pauses[server]
 
+    def _add_endpoint(self, server: str) -> None:
+        self._connect(server, FIRST_PAUSE)
+
     def _connect(self, server: str, pause: int) -> None:
+        """Begin an attempt, after whose failure the client waits for `pause` (`resetTransportAndUnlock`)."""
         self._pauses[server] = pause
-        spread = round(JITTER * pause)
-        self._effects += [Send(server, Connect()), SetTimer(f"{RECONNECT} {server}", pause - spread, pause + spread)]
+        self._connecting[server] = None
+        self._draining.pop(server, None)
+        timeout = max(pause, CONNECT_TIMEOUT)
+        self._effects += [Send(server, Connect()), SetTimer(f"{RECONNECT} {server}", timeout, timeout)]
+
+    def _connect_later(self, server: str) -> None:
+        self._connecting.pop(server, None)
+        pause = self._pauses.setdefault(server, FIRST_PAUSE)
+        spread = 0 if pause == FIRST_PAUSE else round(JITTER * pause)
+        self._effects.append(SetTimer(f"{RECONNECT} {server}", pause - spread, pause + spread))
 
     def _gain_connection(self, server: str, message: Connected) -> None:
+        if server in self._draining:
+            return
+        self._connecting.pop(server, None)
         if self._pauses.pop(server, 0):
             self._effects.append(CancelTimer(f"{RECONNECT} {server}"))
         if message.index > self._voters_index and not self._settings.stick_to:
-            self._effects += [Send(voter, Connect()) for voter in message.voters if voter not in self._servers]
+            for voter in message.voters:
+                if voter not in self._servers:
+                    self._add_endpoint(voter)
             self._servers = message.voters
             self._voters_index = message.index
 
+    def _leave(self, server: str) -> None:
+        """The server is shutting down, or has not accepted the connection in time."""
+        self._connect_later(server)
+        self._draining[server] = None
+        self._close_drained()
+
+    def _close_drained(self) -> None:
+        for server in tuple(self._draining):
+            if all(request.server != server for request in self._requests.values()):
+                del self._draining[server]
+                self._effects.append(close(server, REQUESTS.name, self._name))
+
     def _lose_connection(self, server: str) -> None:
-        self._connect(server, FIRST_PAUSE)
+        self._draining.pop(server, None)
+        if server in self._connecting:
+            self._connect_later(server)
+        elif server not in self._pauses:
+            self._connect(server, FIRST_PAUSE)
+        self._abort_requests(server)
+
+    def _abort_requests(self, server: str) -> None:
         for request in tuple(self._requests.values()):
             if request.server != server or request.backing_off or request.is_change:
                 continue
             if type(request.command) is kv.Get:
-                self._try(request)
+                self._repeat_read(request)
             else:
                 self._end(request, Unknown(f"Unavailable: the connection to {server} was closed"))
 
     # ------------------------------------------------------------ tries
 
+    def _repeat_read(self, request: Request) -> None:
+        if request.home:  # That server would refuse it again at once.
+            self._await_connection(request)
+        else:
+            self._try(request)
+
     def _try(self, request: Request, redirected: bool = False) -> None:
-        if request.is_change or request.home or any(server not in self._pauses for server in self._servers):
+        has_connection = not self._pauses or any(server not in self._pauses for server in self._servers)
+        if has_connection or request.is_change or request.home:
             super()._try(request, redirected)
-            return
-        # Without any connection, a call waits for one (grpc.WaitForReady).
+        else:
+            self._await_connection(request)
+
+    def _await_connection(self, request: Request) -> None:
+        """Without any connection, a call waits for one (grpc.WaitForReady)."""
         request.backing_off = True
         pause = self._settings.try_timeout
         self._effects.append(SetTimer(request.next_timer, pause, pause))
@@ -119,3 +186,8 @@ class RoundRobinClient(LogClient):
             return
         reason = f"context deadline exceeded: no answer from {request.server}"
         self._end(request, Failed(reason) if self._surely_not_done(request) else Unknown(reason))
+
+    def _end(self, request: Request, outcome: Outcome) -> None:
+        super()._end(request, outcome)
+        if self._draining:
+            self._close_drained()

@@ -125,3 +125,19 @@ class Window:
         elif 2 * sent.under_way >= self.size:
             gain = min(arrived, arrived * (allowed - took) // self._wait)
             self.size = min(self.most, self.size + gain)
+
+
+class FixedWindow(Window):
+    """A window that always has its greatest size, for a sender that leaves congestion to TCP."""
+
+    __slots__ = ()
+
+    def __init__(self, wait: int, most: int) -> None:
+        super().__init__(wait, most)
+        self.size = most
+
+    def shrink(self) -> None:
+        """A loss changes nothing."""
+
+    def _learn(self, sent: Sent, arrived: int, took: int) -> None:
+        """Nor does a late answer."""

@@ -178,6 +178,8 @@ def _implied(spec: Spec, settings: Sequence[str]) -> Iterator[str]:
             yield f"{service.name}.members={write_list(left)}"
         prefix = f"{service.name}."
         own = {key.removeprefix(prefix): value for key, value in asked.items() if key.startswith(prefix)}
+        # What follows from a setting can depend on the edition.
+        own["production_edition"] = asked.get("production_edition", spec.production_edition)
         yield from system_of(service.kind).machines.implied(service, spec.work(service.name), nodes, own)
         yield from _upper_ends(service, own)
 

@@ -11,7 +11,7 @@ from algorithms.client import ConnectionReset
 from algorithms.machine import Received, SetTimer, TimerFired
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import Connected
-from algorithms.replicated.round_robin import RoundRobinClient
+from algorithms.replicated.without_tcp import RoundRobinClient
 from algorithms.ring.messages import ClientAck
 from algorithms.units import SECOND
 

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, get_args
 
 from algorithms.client import ConnectionReset
+from algorithms.connections import Disconnected
 from algorithms.machine import Append, Record, Save, Saved, Trim
-from algorithms.raft.etcd import EtcdMachine, imitates_etcd
 from algorithms.raft.machine import RaftMachine
+from algorithms.raft.member import MemberMachine
 from algorithms.raft.messages import (
     AppendEntries,
     Configuration,
@@ -18,10 +19,13 @@ from algorithms.raft.messages import (
     Message,
     Snapshot,
 )
+from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
 from algorithms.raft.settings import RaftSettings
+from algorithms.raft.without_tcp import EtcdMachine, imitates_etcd
 from algorithms.replicated.client import LogClient
-from algorithms.replicated.messages import Connect, Connected
-from algorithms.replicated.round_robin import RoundRobinClient
+from algorithms.replicated.messages import Connect, Connected, GoAway
+from algorithms.replicated.round_robin import GrpcClient
+from algorithms.replicated.without_tcp import RoundRobinClient
 from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
@@ -34,11 +38,11 @@ from playground.session.plugin.system import (
     Messaging,
     Showing,
 )
-from playground.session.workload import KvWorkload
+from playground.session.workload import KvWorkload, WorkloadSpec
 from playground.systems.raft.checks.checker import CHECKS, AlwaysTrue
 from playground.systems.raft.checks.safety import RaftInvariants
 from playground.systems.raft.checks.weaknesses import weaknesses
-from playground.systems.raft.production import ETCD_TIMINGS, PRODUCTION
+from playground.systems.raft.production import ETCD_TIMINGS, PRODUCTION, implied_by_election_timeout
 from playground.systems.raft.state import RaftSettling, RaftState
 from playground.systems.raft.story import RaftLog, RaftNarrator
 from playground.systems.replicated.checks.checker import OneCopy, SameStore
@@ -99,12 +103,21 @@ class RaftMachines(LogMachines):
         return partial(machine, name, Configuration(tuple(sorted(nodes))), settings)
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-        """A client can ask the servers in turn only if they forward its requests."""
-        if isinstance(factory, partial) and factory.func is LogClient:
+        """Choose the machines for TCP. A client can ask the servers in turn only if they forward its requests."""
+        if not isinstance(factory, partial):
+            return factory
+        if spec.has_tcp and factory.func in (RaftMachine, EtcdMachine):
+            return partial(MemberMachine, *factory.args)
+        if factory.func is LogClient:
             *_, settings = factory.args
             if settings.round_robin and getattr(service.settings, "forward_requests", False):
-                return partial(RoundRobinClient, *factory.args)
+                return partial(GrpcClient if spec.has_tcp else RoundRobinClient, *factory.args)
         return factory
+
+    def implied(
+        self, service: ServiceSpec, work: WorkloadSpec | None, nodes: tuple[str, ...], asked: Mapping[str, Any]
+    ) -> Iterable[str]:
+        return implied_by_election_timeout(service, asked)
 
     def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
         super().validate(table, settings, nodes)
@@ -125,7 +138,7 @@ class RaftMachines(LogMachines):
 
 
 class RaftMessaging(Messaging):
-    types = (*get_args(Message), Connect, Connected, ConnectionReset)
+    types = (*get_args(Message), Connect, Connected, GoAway, OpenStream, LinkHeartbeat, Disconnected, ConnectionReset)
     log = RaftLog
 
     def term_of(self, message: Record) -> int | None:

@@ -10,12 +10,12 @@ from helpers.raft.server_talk import THREE, append_entries, fire, get, hear, put
 from algorithms import kv
 from algorithms.client import ConnectionReset
 from algorithms.machine import Failed, Received, Send, SetTimer, Started, Unknown
-from algorithms.raft.etcd import EtcdMachine
 from algorithms.raft.messages import AppendEntries, Configuration, Entry, RequestVoteResponse
 from algorithms.raft.settings import RaftSettings
+from algorithms.raft.without_tcp import EtcdMachine
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ClientRequest, ClientResponse, Connect, Connected
-from algorithms.replicated.round_robin import RoundRobinClient
+from algorithms.replicated.without_tcp import RoundRobinClient
 from algorithms.units import MS, SECOND
 
 ETCD = {

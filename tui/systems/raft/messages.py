@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from algorithms.client import ConnectionReset
+from algorithms.connections import Disconnected
 from algorithms.machine import Record
 from algorithms.raft.messages import (
     AppendEntries,
@@ -13,7 +14,8 @@ from algorithms.raft.messages import (
     RequestVoteResponse,
     TimeoutNow,
 )
-from algorithms.replicated.messages import Connect, Connected
+from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
+from algorithms.replicated.messages import Connect, Connected, GoAway
 from tui.drawing.glyphs import Kind
 from tui.systems import replicated
 from tui.systems.display import Label
@@ -67,7 +69,8 @@ BETWEEN_SERVERS = (AppendEntries, AppendEntriesResponse, RequestVote, RequestVot
 MESSAGES: dict[type[Record], Label] = {
     **replicated.MESSAGES,
     **dict.fromkeys(BETWEEN_SERVERS, Label(raft_kind, raft_words)),
-    **dict.fromkeys((Connect, Connected, ConnectionReset), Label(Kind.OTHER)),
+    **dict.fromkeys((Connect, Connected, GoAway, OpenStream, Disconnected, ConnectionReset), Label(Kind.OTHER)),
+    LinkHeartbeat: Label(Kind.BEAT, lambda message: "link alive", True),
 }
 
 
