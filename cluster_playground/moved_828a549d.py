@@ -1,6 +1,11 @@
 """The part of `moved.MOVED` for 0.8.0 (commit 828a549d), after which figures replaced the tiles' sentences."""
 
 OF_0_8_0 = {
+    "algorithms.broker.client.connected": "algorithms.broker.client.without_tcp",
+    "algorithms.broker.connections": "algorithms.broker.without_tcp",
+    "algorithms.broker.lifecycle:AFTER_ASKING_TO_STOP": "algorithms.broker.exact_lifecycle",
+    "algorithms.broker.lifecycle:WHILE_CATCHING_UP": "algorithms.broker.exact_lifecycle",
+    "algorithms.broker.state:Connection": "algorithms.broker.without_tcp",
     "playground.debug.causes.absence:ENDS": "playground.debug.causes.graph",
     "algorithms.raft.etcd:EtcdMachine": "algorithms.raft.without_tcp",
     "algorithms.raft.etcd:connect": "algorithms.raft.without_tcp",

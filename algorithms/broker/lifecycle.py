@@ -9,11 +9,10 @@ nothing any more; it then leaves the mark of a clean shutdown, which the next bo
 
 from __future__ import annotations
 
-from algorithms.broker import connections, rules
+from algorithms.broker import rules
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AdministrationResponse,
-    BrokerHeartbeatRequest,
     BrokerHeartbeatResponse,
     BrokerRegistrationRequest,
     BrokerRegistrationResponse,
@@ -24,9 +23,6 @@ from algorithms.broker.storage import leave_clean_mark, restore, take_clean_mark
 from algorithms.lives import Life, next_life
 from algorithms.machine import Save, Saved
 from algorithms.zoning import zone_in
-
-WHILE_CATCHING_UP, AFTER_ASKING_TO_STOP = 10_000, 50_000
-"""How soon Kafka's BrokerLifecycleManager sends the next heartbeat in these two cases (us)."""
 
 
 def boot(state: State, saved: Saved) -> None:
@@ -68,12 +64,7 @@ def heartbeat(state: State) -> None:
     if state.is_shut_down:
         return
     state.timer("heartbeat", state.settings.broker_heartbeat_interval)
-    if state.controller:
-        offset = state.raft.last_applied
-        request = BrokerHeartbeatRequest(
-            state.client_id, state.correlation(), state.name, state.broker_epoch, offset, state.is_shutting_down
-        )
-        state.send(state.controller, request)
+    state.send_heartbeat()
 
 
 def heartbeat_answered(state: State, source: str, response: BrokerHeartbeatResponse) -> None:
@@ -86,17 +77,8 @@ def heartbeat_answered(state: State, source: str, response: BrokerHeartbeatRespo
     state.was_unfenced |= not response.is_fenced
     if response.should_shut_down:
         _stop(state)
-    elif state.settings.exact_lifecycle:
-        _hurry(state)
-
-
-def _hurry(state: State) -> None:
-    """Send the next heartbeat early while the broker starts, and once when it has asked to stop."""
-    if state.is_shutting_down and not state.has_asked_to_stop:
-        state.has_asked_to_stop = True
-        state.timer("heartbeat", AFTER_ASKING_TO_STOP)
-    elif not state.was_unfenced:
-        state.timer("heartbeat", WHILE_CATCHING_UP)
+    else:
+        state.lifecycle.after_heartbeat(state)
 
 
 # ---------------------------------------------------------------- controlled shutdown
@@ -127,7 +109,7 @@ def _stop(state: State) -> None:
     state.fetchers.clear()
     leave_clean_mark(state)
     _answer_callers(state)
-    state.effects += connections.close_all(state)
+    state.stop_listening()
 
 
 def _answer_callers(state: State) -> None:

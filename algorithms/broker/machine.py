@@ -12,10 +12,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, assert_never, get_args
 
-from algorithms.broker import connections, storage
+from algorithms.broker import storage
 from algorithms.broker.controller import active
 from algorithms.broker.discovery import describe_cluster, describe_log_dirs, find_coordinator, metadata
 from algorithms.broker.errors import Error
+from algorithms.broker.exact_lifecycle import ExactLifecycle
 from algorithms.broker.groups import coordinator as groups
 from algorithms.broker.lifecycle import begin_shutdown, boot, heartbeat, heartbeat_answered, registered, shut_down
 from algorithms.broker.messages import (
@@ -24,7 +25,6 @@ from algorithms.broker.messages import (
     AllocateProducerIdsResponse,
     AlterPartitionRequest,
     AlterPartitionResponse,
-    ApiVersionsRequest,
     BrokerHeartbeatResponse,
     BrokerRegistrationResponse,
     ControllerRequest,
@@ -44,7 +44,6 @@ from algorithms.broker.messages import (
     MetadataRequest,
     OffsetForLeaderEpochRequest,
     OffsetForLeaderEpochResponse,
-    Overdue,
     ProduceRequest,
     Request,
     ShutDownRequest,
@@ -68,8 +67,6 @@ from algorithms.machine import (
     Failed,
     Received,
     Record,
-    Refusal,
-    Send,
     Started,
     Terminate,
     TimerFired,
@@ -84,9 +81,12 @@ class BrokerMachine(WallClock):
     """One broker. `nodes` are the cluster's first ones; the first few of them vote on the metadata."""
 
     hands_over = True
+    state_type = State
 
     def __init__(self, name: str, nodes: tuple[str, ...], settings: BrokerSettings) -> None:
-        self.state = State(name, nodes, settings, complete)
+        self.state = self.state_type(name, nodes, settings, complete)
+        if settings.exact_lifecycle:
+            self.state.lifecycle = ExactLifecycle()
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         """One turn. The first event of a life is `Started`; `now` is the node's own clock in microseconds."""
@@ -95,9 +95,9 @@ class BrokerMachine(WallClock):
         effects: list[Effect] = []
         state.effects = effects
         if type(event) is Received:
-            receive(state, event.source, event.message)
+            self._receive(event.source, event.message)
         elif type(event) is TimerFired:
-            on_timer(state, event.name)
+            self._on_timer(event.name)
         elif type(event) is Started:
             boot(state, event.saved)
         elif type(event) is Asked and type(event.command) is Terminate:
@@ -114,13 +114,11 @@ class BrokerMachine(WallClock):
         """A picture of the broker for onlookers."""
         return view_of(self.state)
 
-    def reset_connections_at_exit(self) -> list[Send]:
-        """See `HasConnections`."""
-        return connections.close_all(self.state) if self.state.settings.kill_resets_connections else []
+    def _receive(self, source: str, message: Record) -> None:
+        receive(self.state, source, message)
 
-    def refusal_after_exit(self) -> Refusal | None:
-        """See `Listens`."""
-        return connections.refuse if self.state.settings.kill_resets_connections else None
+    def _on_timer(self, timer: str) -> None:
+        on_timer(self.state, timer)
 
 
 def settle(state: State) -> None:
@@ -146,8 +144,6 @@ def receive(state: State, source: str, message: Record) -> None:
     """
     kind = type(message)
     if state.is_shut_down and isinstance(message, Request) and kind not in SERVED_AFTER_SHUTDOWN:
-        return
-    if source in state.connections and isinstance(message, Request) and connections.is_repeated(state, source, message):
         return
     handler = HANDLERS.get(kind)
     assert handler is not None, f"{source} sent a broker {message}"
@@ -218,8 +214,6 @@ HANDLERS: dict[type[Record], Handler] = {
     DescribeGroupsRequest: groups.describe_group,
     ListGroupsRequest: groups.list_groups,
     ShutDownRequest: shut_down,
-    ApiVersionsRequest: connections.accept,
-    Overdue: connections.overdue,
     **dict.fromkeys(get_args(GroupRequest), groups.group_request),
     **dict.fromkeys(get_args(TransactionRequest), transactions.transaction_request),
     **dict.fromkeys(get_args(ControllerRequest), active.controller_request),
@@ -227,7 +221,7 @@ HANDLERS: dict[type[Record], Handler] = {
 }
 """By type of message. A test compares it with the messages' types and with what the handlers declare to take."""
 
-SERVED_AFTER_SHUTDOWN = (ShutDownRequest, ApiVersionsRequest, Overdue, *get_args(ControllerRequest))
+SERVED_AFTER_SHUTDOWN = (ShutDownRequest, *get_args(ControllerRequest))
 
 
 def complete(state: State, then: Completion, error: Error) -> None:

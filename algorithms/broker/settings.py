@@ -55,7 +55,8 @@ class BrokerSettings(Record, frozen=True):
     replica_fetch_max_bytes: int = 1_048_576
     """The most bytes that a follower fetches at once; over a slow link it asks for less."""
     replica_fetch_timeout: Microseconds = 1_500_000
-    """How long a follower waits for an answer before it fetches again; longer over a slow link."""
+    """How long a follower waits for an answer before it fetches again; longer over a slow link. TCP repeats
+    a lost fetch itself, so there it only keeps fetches small enough to arrive in this time."""
     replica_high_watermark_checkpoint_interval: Microseconds = 500_000
     """How often high watermarks are written to disk."""
     truncation: Literal["leader_epoch", "kip_101", "high_watermark"] = "leader_epoch"
@@ -79,7 +80,8 @@ class BrokerSettings(Record, frozen=True):
     controller_election_timeout_shortest: Microseconds = 150_000
     """The shortest time that a voter waits for the active controller before it starts an election."""
     controller_election_timeout_longest: Microseconds = 300_000
-    """The longest such time. Each wait is chosen at random between the two."""
+    """The longest such time. Each wait is chosen at random between the two. Over TCP, a follower waits for the
+    shortest, and an election may take once or twice the difference, as in KRaft."""
     controller_heartbeat_interval: Microseconds = 50_000
     """How often the active controller sends heartbeats to the other voters."""
     metadata_snapshot_after: int = 1_000
@@ -162,3 +164,9 @@ class BrokerSettings(Record, frozen=True):
     exact_lifecycle: bool = False
     """Brokers come and go as in Kafka: one cannot register while the session of its last life is valid, and a
     controlled shutdown waits until all active brokers know the new leaders. On in production."""
+    request_timeout: Microseconds = 3_000_000
+    """Over TCP, how long a follower waits for its leader before it closes the connection."""
+    controller_socket_timeout: Microseconds = 3_000_000
+    """Over TCP, how long a broker waits for the controller's decision before it closes the connection."""
+    controller_quorum_request_timeout: Microseconds = 200_000
+    """Over TCP, how long a node of the metadata quorum waits for another before it closes the connection."""

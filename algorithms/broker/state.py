@@ -13,7 +13,13 @@ import msgspec
 from algorithms.broker.errors import Error
 from algorithms.broker.groups.group import Groups
 from algorithms.broker.image import Image
-from algorithms.broker.messages import ControllerRequest, FetchRequest, PacketLost, Response
+from algorithms.broker.messages import (
+    BrokerHeartbeatRequest,
+    BrokerRegistrationRequest,
+    ControllerRequest,
+    FetchRequest,
+    Response,
+)
 from algorithms.broker.quorum import metadata_quorum
 from algorithms.broker.replica import Attempt, Completion, Fetcher, Replica, WaitingMarkers, WaitingProduce
 from algorithms.broker.settings import BrokerSettings
@@ -33,17 +39,6 @@ class Parked(Record, frozen=True):
 
     source: str
     request: FetchRequest
-
-
-class Connection:
-    """The connection of one life of a client."""
-
-    __slots__ = ("answers", "client_id")
-
-    def __init__(self, client_id: str) -> None:
-        self.client_id = client_id
-        self.answers: dict[int, Response | None] = {}
-        """By correlation id: the latest requests that have arrived, each with its answer once there is one."""
 
 
 class Controller:
@@ -77,8 +72,44 @@ class Controller:
         """Whether that was far too late."""
 
 
+class Lifecycle:
+    """The plain rules by which brokers come and go, where `ExactLifecycle` has others."""
+
+    follows_unregistered = False
+    """Whether a broker fetches for its replicas while it waits to be registered."""
+
+    def after_heartbeat(self, state: State) -> None:
+        """The controller has answered a heartbeat, and the broker goes on."""
+
+    def has_other_session(self, state: State, request: BrokerRegistrationRequest) -> bool:
+        """Whether the session of an earlier life keeps the broker from registering."""
+        return False
+
+    def on_registration(self, state: State, broker: str) -> None:
+        """Begin the session of a broker that asks to be registered."""
+        state.active.contact[broker] = state.now
+
+    def inherited_sessions(self, state: State) -> list[str]:
+        """The brokers for which a new controller begins a session."""
+        return list(state.image.brokers)
+
+    def must_wait_to_leave(self, request: BrokerHeartbeatRequest) -> bool:
+        """Whether the broker asks to stop, and may do so only when the others know the new leaders."""
+        return False
+
+    def tick_interval(self, state: State) -> int:
+        """How often the controller looks for silent brokers (us)."""
+        return state.settings.broker_heartbeat_interval // 2
+
+    def after_commit(self, state: State) -> None:
+        """A decision of the controller is committed."""
+
+
 class State(Explaining):
     """One broker."""
+
+    replaces_fetches = True
+    """Whether a follower whose partitions have changed fetches anew, without waiting for the fetch under way."""
 
     def __init__(
         self,
@@ -96,6 +127,7 @@ class State(Explaining):
         assert isinstance(self.quorum.machine, RaftMachine)
         self.raft: RaftState = self.quorum.machine.state
         self.active = Controller()
+        self.lifecycle = Lifecycle()
         # This life, as the controller knows it.
         self.incarnation = 0
         self.client_id = ""
@@ -112,10 +144,6 @@ class State(Explaining):
         """Node, client id and correlation id of each request to shut down, answered once this broker has stopped."""
         self.terminating: list[int] = []
         """The requests to end this machine, answered once it has stopped and is not the controller."""
-        self.connections: dict[str, Connection] = {}
-        """By client node."""
-        self.repeated: Record | None = None
-        """The last request that arrived a second time. That turn decides nothing, so checks leave it out."""
         # Partitions.
         self.replicas: dict[TopicPartition, Replica] = {}
         self.next_numbers: dict[str, int] = {}
@@ -202,10 +230,6 @@ class State(Explaining):
     def send(self, target: str, message: Record) -> None:
         """Send as soon as everything synced so far is durable."""
         self.effects.append(Send(target, message))
-        if target in self.connections and isinstance(message, Response) and type(message) is not PacketLost:
-            connection = self.connections[target]
-            if message.client_id == connection.client_id and message.correlation_id in connection.answers:
-                connection.answers[message.correlation_id] = message
 
     def timer(self, name: str, wait: int) -> None:
         """Set the timer `name` to run out after `wait` us."""
@@ -231,6 +255,24 @@ class State(Explaining):
         """The correlation id of this broker's next request."""
         self._correlation += 1
         return self._correlation
+
+    def fetch_timeout(self, fetcher: Fetcher) -> int:
+        """How long a leader may take to answer this follower (us)."""
+        return fetcher.patience
+
+    def stop_listening(self) -> None:
+        """End the connections of clients and followers, if there are any."""
+
+    def send_heartbeat(self) -> None:
+        """Send a heartbeat to the active controller, if one is known."""
+        if self.controller:
+            self.send(self.controller, self._next_heartbeat())
+
+    def _next_heartbeat(self) -> BrokerHeartbeatRequest:
+        offset = self.raft.last_applied
+        return BrokerHeartbeatRequest(
+            self.client_id, self.correlation(), self.name, self.broker_epoch, offset, self.is_shutting_down
+        )
 
     def ask_controller(self, request: ControllerRequest) -> int:
         """Send `request` to the active controller, repeatedly until it answers. Returns the correlation id."""

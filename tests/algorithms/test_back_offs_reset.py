@@ -2,7 +2,7 @@
 
 from helpers.ring import client_talk
 
-from algorithms.broker.client.connected import ConnectedSession
+from algorithms.broker.client.without_tcp import ConnectedSession
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.errors import Error
 from algorithms.broker.messages.data import MetadataResponse, PartitionMetadata, TopicMetadata

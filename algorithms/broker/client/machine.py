@@ -9,7 +9,6 @@ from typing import assert_never
 
 from algorithms.broker.client.accumulator import Ask
 from algorithms.broker.client.administration import Administration
-from algorithms.broker.client.connected import ConnectedSession
 from algorithms.broker.client.consumer import Consumer
 from algorithms.broker.client.outcomes import Outcomes
 from algorithms.broker.client.producer import Producer
@@ -44,12 +43,9 @@ from algorithms.broker.commands import (
 )
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
-    ApiVersionsResponse,
-    ConnectionReset,
     FindCoordinatorRequest,
     FindCoordinatorResponse,
     MetadataResponse,
-    PacketLost,
     Response,
 )
 from algorithms.broker.view import BrokerClientView
@@ -75,11 +71,14 @@ __all__ = ["BrokerClient", "BrokerClientSettings"]
 class BrokerClient(WallClock):
     """The machine of a broker service on a client node. Any number of requests may be outstanding at once."""
 
+    session_type = Session
+    consumer_type = Consumer
+
     def __init__(self, name: str, servers: tuple[str, ...], settings: BrokerClientSettings) -> None:
-        self.session = (ConnectedSession if settings.keep_connections else Session)(name, servers, settings)
+        self.session = self.session_type(name, servers, settings)
         self.outcomes = Outcomes(self.session)
         self.producer = Producer(self.session, self.outcomes)
-        self.consumer = Consumer(self.session, self.outcomes)
+        self.consumer = self.consumer_type(self.session, self.outcomes)
         self.subscription = Subscription(self.session, self.outcomes, self.consumer)
         self.transactions = ProducerTransactions(self.session, self.outcomes, self.producer, self.consumer)
         self.administration = Administration(self.session, self.outcomes)
@@ -215,13 +214,6 @@ class BrokerClient(WallClock):
 
     def _receive(self, source: str, message: Record) -> None:
         assert isinstance(message, Response), f"{source} sent a broker client {message}"
-        if isinstance(message, (ApiVersionsResponse, ConnectionReset, PacketLost)):
-            self._take_of_connection(source, message)
-        else:
-            for each in self.session.in_order(message):
-                self._take(each)
-
-    def _take(self, message: Response) -> None:
         pending = self.session.answered(message)
         if pending is None:
             return  # The request has ended, perhaps in an earlier life.
@@ -236,18 +228,6 @@ class BrokerClient(WallClock):
                 self.administration.take(pending, message)
             case _:
                 self._take_shared(pending, message)
-
-    def _take_of_connection(self, source: str, message: Response) -> None:
-        session = self.session
-        assert isinstance(session, ConnectedSession), f"{session.name} has opened no connection to {source}"
-        if message.client_id != session.client_id:
-            return
-        if isinstance(message, ConnectionReset):
-            self._unanswered(session.reset(source))
-        elif isinstance(message, PacketLost):
-            session.retransmit(message)
-        elif session.answered(message) is not None:
-            session.connected(source)
 
     def _take_shared(self, pending: Pending, message: Response) -> None:
         """Answers that all parts share: metadata and coordinators."""

@@ -103,10 +103,6 @@ class Session(Explaining):
         """Whether a request to the broker would leave at once. If not, the session connects to it when it may."""
         return True
 
-    def in_order(self, response: Response) -> list[Response]:
-        """The responses that the client reads now that this one has arrived."""
-        return [response]
-
     def answered(self, response: Response) -> Pending | None:
         """The request that `response` answers; None if that has ended, perhaps in an earlier life."""
         if response.client_id != self.client_id:

@@ -38,7 +38,7 @@ from algorithms.broker.messages import (
     Response,
 )
 from algorithms.broker.metadata import MetadataRecords
-from algorithms.broker.quorum import admit, announce_commit, hand_over
+from algorithms.broker.quorum import admit, hand_over
 from algorithms.broker.state import Controller, State
 from algorithms.machine import Answer, Ok
 from algorithms.replicated.messages import Carried
@@ -52,7 +52,7 @@ def controller_request(state: State, source: str, request: ControllerRequest) ->
     active = state.active
     if not _is_active(state):
         state.send(source, refusal(request, Error.NOT_CONTROLLER, state.controller))
-    elif isinstance(request, BrokerRegistrationRequest) and _has_other_session(state, request):
+    elif isinstance(request, BrokerRegistrationRequest) and state.lifecycle.has_other_session(state, request):
         state.explain(rules.REFUSE_REGISTRATION, broker=request.broker)
         state.send(source, refusal(request, Error.DUPLICATE_BROKER_REGISTRATION, ""))
     elif isinstance(request, BrokerHeartbeatRequest) and not _needs_decision(state, request):
@@ -61,26 +61,15 @@ def controller_request(state: State, source: str, request: ControllerRequest) ->
     else:
         if isinstance(request, BrokerRegistrationRequest):
             _admit(state, request.broker)
-            if not state.settings.exact_lifecycle:  # In Kafka, a session begins with the first heartbeat.
-                active.contact[request.broker] = state.now
+            state.lifecycle.on_registration(state, request.broker)
         elif isinstance(request, BrokerHeartbeatRequest):
             _record_contact(state, request)
         active.queue.append((source, request))
         decide(state)
 
 
-def _has_other_session(state: State, request: BrokerRegistrationRequest) -> bool:
-    """Whether an earlier life's session is still valid, as it is even after a controlled shutdown
-    (ClusterControlManager.registerBroker)."""
-    known, contact = state.image.brokers.get(request.broker), state.active.contact.get(request.broker)
-    if not state.settings.exact_lifecycle or known is None or contact is None:
-        return False
-    return known.incarnation != request.incarnation and state.now - contact <= state.settings.broker_session_timeout
-
-
 def _needs_decision(state: State, request: BrokerHeartbeatRequest) -> bool:
-    is_leaving = state.settings.exact_lifecycle and request.want_shut_down
-    return is_leaving or brokers.changes_something(state.image, request)
+    return state.lifecycle.must_wait_to_leave(request) or brokers.changes_something(state.image, request)
 
 
 def _record_contact(state: State, request: BrokerHeartbeatRequest) -> None:
@@ -122,17 +111,10 @@ def look_at_leadership(state: State) -> None:
 def _activate(state: State) -> None:
     active = state.active
     active.epoch, active.ticked_at = state.raft.current_term, state.now
-    is_exact = state.settings.exact_lifecycle
-    active.contact = {name: state.now for name, it in state.image.brokers.items() if not (is_exact and it.is_fenced)}
+    active.contact = dict.fromkeys(state.lifecycle.inherited_sessions(state), state.now)
     active.rebalance_at = state.now + state.settings.leader_imbalance_check_interval
     state.explain(rules.ACTIVATE, epoch=active.epoch)
-    state.timer("controller", _tick_interval(state))
-
-
-def _tick_interval(state: State) -> int:
-    """Kafka looks for silent brokers eight times in a session (QuorumController.maybeFenceStaleBrokerPeriodNs)."""
-    settings = state.settings
-    return settings.broker_session_timeout // 8 if settings.exact_lifecycle else settings.broker_heartbeat_interval // 2
+    state.timer("controller", state.lifecycle.tick_interval(state))
 
 
 def _resign(state: State) -> None:
@@ -150,8 +132,7 @@ def _committed(state: State) -> None:
     answers, active.answers, active.deciding = active.answers, [], 0
     for target, response in answers:
         state.send(target, response)
-    if state.settings.exact_lifecycle:
-        state.effects += announce_commit(state.quorum, state.now)
+    state.lifecycle.after_commit(state)
     decide(state)
 
 
@@ -159,7 +140,7 @@ def tick(state: State) -> None:
     """Timer `controller`: look for silent brokers, and for leaders to give back."""
     if _is_active(state):
         state.active.was_stalled, state.active.ticked_at = _is_tick_overdue(state), state.now
-        state.timer("controller", _tick_interval(state))
+        state.timer("controller", state.lifecycle.tick_interval(state))
         decide(state)
         if state.is_shut_down:
             _hand_over(state)
@@ -215,7 +196,7 @@ def decide(state: State) -> None:
     queue, active.queue = active.queue, []
     if _lacks_topics(state):
         topics.create_initial(draft, [request for _, request in queue], _has_waited(state))
-    answers = [(source, _carry_out_once(active, draft, request)) for source, request in queue]
+    answers = [(source, _carry_out_once(state, draft, request)) for source, request in queue]
     if draft.records:
         _propose(state, draft, answers)
     else:
@@ -251,7 +232,8 @@ def is_catching_up(state: State) -> bool:
 
 
 def _is_tick_overdue(state: State) -> bool:
-    return state.now - state.active.ticked_at > max(state.settings.broker_heartbeat_interval, 2 * _tick_interval(state))
+    longest = max(state.settings.broker_heartbeat_interval, 2 * state.lifecycle.tick_interval(state))
+    return state.now - state.active.ticked_at > longest
 
 
 def _lacks_topics(state: State) -> bool:
@@ -268,10 +250,11 @@ def _is_time_to_rebalance(state: State) -> bool:
     return state.now >= state.active.rebalance_at
 
 
-def _carry_out_once(active: Controller, draft: Draft, request: ControllerRequest) -> Response:
+def _carry_out_once(state: State, draft: Draft, request: ControllerRequest) -> Response:
     """A copy of an administrator's request gets the first one's answer. Carried out again, it would be refused for what
     it has done itself, or undo a later request."""
-    if isinstance(request, BrokerHeartbeatRequest) and request.want_shut_down and draft.settings.exact_lifecycle:
+    active = state.active
+    if isinstance(request, BrokerHeartbeatRequest) and state.lifecycle.must_wait_to_leave(request):
         return brokers.leave(draft, request, active)
     if not isinstance(request, AdminRequest):
         return carry_out(draft, request)

@@ -1,4 +1,4 @@
-"""The messages of a client's connection to a broker: Kafka's handshake, and what TCP does below Kafka's protocol."""
+"""The messages of a connection to a broker: Kafka's handshake, and three that stand for TCP in runs without it."""
 
 from __future__ import annotations
 
@@ -8,9 +8,13 @@ from algorithms.broker.messages.header import Request, Response
 class ApiVersionsRequest(Request, frozen=True):
     """Opens a connection. The client sends nothing else until it has the answer."""
 
+    channel: str = ""
+
 
 class ApiVersionsResponse(Response, frozen=True):
     """The connection is open."""
+
+    channel: str = ""
 
 
 class ConnectionReset(Response, frozen=True):

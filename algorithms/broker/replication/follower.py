@@ -60,7 +60,9 @@ def replace_stale_fetches(state: State) -> None:
     """At the end of each turn: send a new request where the partitions to fetch have changed."""
     for leader, fetcher in state.fetchers.items():
         if fetcher.is_stale:
-            fetcher.is_stale, fetcher.outstanding = False, 0
+            fetcher.is_stale = False
+            if state.replaces_fetches:
+                fetcher.outstanding = 0
             ask(state, leader)
 
 
@@ -74,7 +76,7 @@ def ask(state: State, leader: str) -> None:
         state.timer(f"fetcher {leader}", max(1, min(fetcher.waiting_until.values()) - state.now))
         return
     number = fetcher.outstanding = state.correlation()
-    state.timer(f"fetcher {leader}", fetcher.patience)
+    state.timer(f"fetcher {leader}", state.fetch_timeout(fetcher))
     questions = tuple(_question(state, each) for each in ready if each in fetcher.asking) if fetcher.asking else ()
     if questions:
         state.send(leader, OffsetForLeaderEpochRequest(state.client_id, number, state.name, questions))

@@ -132,7 +132,7 @@ def follower_fetched(state: State, request: FetchRequest, asked: FetchPartition)
     leading = replica.leading
     following = leading.followers.get(request.replica)
     known = state.image.brokers.get(request.replica)
-    is_returning = state.settings.exact_lifecycle and request.broker_epoch < 0  # It is not registered yet.
+    is_returning = state.lifecycle.follows_unregistered and request.broker_epoch < 0
     is_trusted = is_returning and request.replica in leading.in_sync_replicas
     if following is None or known is None or (known.broker_epoch > request.broker_epoch and not is_trusted):
         return  # It holds no replica, or sent this in an earlier life, whose log may have been longer (KIP-903).

@@ -24,7 +24,7 @@ def follow_metadata(state: State) -> None:
     if not state.image.changed:
         return
     if not state.is_registered:
-        if state.settings.exact_lifecycle:
+        if state.lifecycle.follows_unregistered:
             _follow_as_before(state)
         return
     for partition in state.image.take_changed():

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.settings import BrokerSettings
+from algorithms.broker.tcp.channels import channel_of
 from algorithms.machine import Record
 from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
@@ -37,7 +38,10 @@ SERVERS = {
     ),
     "auto_create_topics_enable": Default(True, "auto.create.topics.enable"),
     "eligible_leader_replicas_enable": Default(True, "eligible.leader.replicas.version"),
-    "replica_fetch_timeout": Default(1500 * MS, remark="It stands for TCP, which repeats a lost fetch."),
+    "replica_fetch_timeout": Default(1500 * MS, remark="Over a slow link, fetches are sized to arrive in this time."),
+    "request_timeout": Default(30 * SECOND, "request.timeout.ms"),
+    "controller_socket_timeout": Default(30 * SECOND, "controller.socket.timeout.ms"),
+    "controller_quorum_request_timeout": Default(2 * SECOND, "controller.quorum.request.timeout.ms"),
     "replica_fetch_backoff": Default(SECOND, "replica.fetch.backoff.ms"),
     "controller_heartbeat_interval": Default(500 * MS, remark="As long as an idle fetch of the metadata log waits."),
     **_named(
@@ -125,6 +129,7 @@ PRODUCTION = Production(
     workload=BrokerWorkload(keys=240, topic=TOPIC),
     settings=SERVERS,
     client=CLIENTS,
+    channel_of=channel_of,
     own_clients={
         f"c{number}": {"group_id": GROUP, "subscribe": (TOPIC,) if number <= CONSUMERS else ()}
         for number in range(1, CONSUMERS + SPARE_CONSUMERS + 1)

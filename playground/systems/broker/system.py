@@ -99,6 +99,14 @@ class BrokerMachines(Machines):
     def client(self, name: str, nodes: tuple[str, ...], settings: BrokerClientSettings) -> Factory:
         return partial(BrokerClient, name, nodes, settings)
 
+    def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
+        """Choose the machines that have connections, if the cluster has any. The first screen does not load them."""
+        if not spec.has_tcp and not any(each.keep_connections for each in client_settings(service)):
+            return factory
+        from playground.systems.broker.connected import with_connections
+
+        return with_connections(factory, spec.has_tcp, seed)
+
     def own_zones(self, settings: BrokerSettings, nodes: tuple[str, ...]) -> tuple[str, ...]:
         return settings.racks
 

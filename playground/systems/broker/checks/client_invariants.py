@@ -37,6 +37,7 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.topics import TopicPartition
+from algorithms.connections import Disconnected
 from algorithms.machine import Answer, CancelTimer, Effect, Failed, Received, Send, SetTimer, Started, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
@@ -299,7 +300,7 @@ def _left_unanswered(turn: Turn) -> list[int]:
         if any(type(each) is SetTimer and each.name == event.name for each in turn.effects):
             return []  # It is only overdue.
         timers = [event.name]
-    elif type(event) is Received and type(event.message) is ConnectionReset:
+    elif type(event) is Received and type(event.message) in (Disconnected, ConnectionReset):
         timers = []
     else:
         return []

@@ -9,6 +9,7 @@ from algorithms.broker.messages import HeartbeatRequest, ProduceRequest, Request
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
+from algorithms.broker.without_tcp import StateWithoutTcp
 from algorithms.machine import Append, Received, Send, TimerFired
 from nodes.observation import Observation, Turn
 from nodes.world import World
@@ -47,7 +48,7 @@ class ServiceInvariants:
         self._of_brokers.observe(seen)
         if type(seen) is Turn:
             if (state := self._of_brokers.states.get(seen.node)) is not None:
-                if state.repeated is not None and state.repeated is received(seen):
+                if type(state) is StateWithoutTcp and state.repeated is not None and state.repeated is received(seen):
                     return
                 self._coordinators.turn(seen, state)
                 is_in_transaction = type(request := received(seen)) is ProduceRequest and request.transactional_id

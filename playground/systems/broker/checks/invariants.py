@@ -133,7 +133,7 @@ class BrokerInvariants(ProtocolInvariants[State]):
             if replica.high_watermark < leading.epoch_start_offset:
                 self._inherits(turn.node, state, replica)
             # Kafka lets a follower that is in sync fetch without an epoch while it waits to be registered.
-            is_returning = state.settings.exact_lifecycle and request.broker_epoch < 0
+            is_returning = state.lifecycle.follows_unregistered and request.broker_epoch < 0
             is_excused = is_returning and request.replica in leading.in_sync_replicas
             if request.broker_epoch < known.broker_epoch and not is_excused:
                 following = leading.followers.get(request.replica)

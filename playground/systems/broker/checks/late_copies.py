@@ -116,7 +116,6 @@ def spare_of(state: State, partitions: list[TopicPartition]) -> State:
     spare = copy(state)
     vars(spare).update({name: _cloned(value) for name, value in vars(state).items() if name not in SHARED})
     spare.effects, spare.replicas = [], {each: _cloned(state.replicas[each]) for each in partitions}
-    spare.connections = {}  # They would drop the copy.
     return spare
 
 

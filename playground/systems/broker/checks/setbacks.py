@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.client.without_tcp import ClientWithoutTcp
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AddOffsetsToTxnRequest,
@@ -87,7 +88,7 @@ class Setbacks:
             return None
         assert isinstance(request, Request), f"{request} is no request."
         self._tried[kind] += 1
-        if not tried and machine.session.settings.keep_connections:
+        if not tried and isinstance(machine, ClientWithoutTcp):
             return Received(send.target, ConnectionReset(request.client_id, 0)), f"its {kind.__name__} meets a reset"
         if not tried:
             return TimerFired(f"request {request.correlation_id}"), f"its {kind.__name__} times out"

@@ -1,4 +1,4 @@
-"""The session of a client with `keep_connections`, which reaches brokers as Kafka's NetworkClient does.
+"""A client that imitates its connections. Only runs without TCP need it, such as `production` in 0.8.0.
 
 A request waits for its connection. A reset or a timeout ends the connection with its requests, and the client then
 looks for other leaders. So it notices a killed broker at once, and a silent one after `request_timeout`. TCP repeats
@@ -9,24 +9,24 @@ from __future__ import annotations
 
 from itertools import takewhile
 
-from msgspec.structs import replace
-
 from algorithms.broker.client.backoff import backoff_timer
-from algorithms.broker.client.session import Pending, Session
+from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.client.metadata import MetadataSession
+from algorithms.broker.client.session import Pending
 from algorithms.broker.client_settings import BrokerClientSettings
-from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     ApiVersionsRequest,
+    ApiVersionsResponse,
+    ConnectionReset,
     FetchRequest,
     GroupRequest,
-    MetadataResponse,
     Overdue,
+    PacketLost,
     ProduceResponse,
     Request,
     Response,
 )
-from algorithms.broker.messages.data import PartitionMetadata, PartitionProduceResponse, TopicMetadata
-from algorithms.machine import CancelTimer, Send
+from algorithms.machine import CancelTimer, Record, Send
 
 RETRANSMISSION = 200_000
 """TCP's shortest retransmission timeout on Linux (us). It doubles with each attempt."""
@@ -46,7 +46,7 @@ class Connection:
         """The correlation ids of the requests that wait for it."""
 
 
-class ConnectedSession(Session):
+class ConnectedSession(MetadataSession):
     def __init__(self, name: str, servers: tuple[str, ...], settings: BrokerClientSettings) -> None:
         super().__init__(name, servers, settings)
         self._connections: dict[str, Connection] = {}
@@ -54,11 +54,6 @@ class ConnectedSession(Session):
         """By correlation id: the request's deadline (local us), and its retransmission timeout."""
         self._early: dict[int, Response] = {}
         """By correlation id: answers to produce requests that have overtaken an earlier one's."""
-        self._wants_metadata = False
-        self._is_quiet = False
-        """Whether the timer `session quiet` must run out before the next request for metadata."""
-        self._fruitless = 0
-        """Requests for metadata in a row that have brought no new leader."""
 
     # ------------------------------------------------------------ requests
 
@@ -173,62 +168,28 @@ class ConnectedSession(Session):
             self._connections[broker].state = CLOSED
             if self._connections[broker].unsent:
                 self.is_ready(broker)
-        elif timer == "session quiet":
-            self._is_quiet = False
-            if self._wants_metadata:
-                self.refresh()
         else:
             super().on_timer(timer)
 
-    # ------------------------------------------------------------ metadata
 
-    def refresh(self) -> None:
-        """Request metadata, but the less often the longer they have stayed the same (`Metadata.timeToAllowUpdate`)."""
-        self._wants_metadata = self._is_quiet
-        if not self._is_quiet:
-            super().refresh()
+class ClientWithoutTcp(BrokerClient):
+    session_type = ConnectedSession
+    session: ConnectedSession
 
-    def refresh_soon(self) -> None:
-        self.refresh()
-
-    def _keep_quiet(self) -> None:
-        waits = self.settings.retry_backoff, self.settings.retry_backoff_max
-        self.effects.append(backoff_timer("session quiet", *waits, max(0, self._fruitless - 1)))
-        self._is_quiet = True
-        self._fruitless += 1
-
-    def want(self, topic: str) -> None:
-        if topic not in self._wanted:
-            self._is_quiet, self._fruitless = False, 0
-        super().want(topic)
-
-    def take_metadata(self, response: MetadataResponse) -> None:
-        """Take over the metadata, except for partitions of which this client knows a later leader epoch."""
-        topics = tuple(map(self._newest, response.topics))
-        if any(map(self._has_news, topics)):
-            self._fruitless = 0
-        self._keep_quiet()
-        super().take_metadata(replace(response, topics=topics))
-
-    def _newest(self, topic: TopicMetadata) -> TopicMetadata:
-        if topic.topic_id != self.topic_id(topic.topic):
-            return topic
-        return replace(topic, partitions=tuple(map(self._newer_of, topic.partitions)))
-
-    def _newer_of(self, told: PartitionMetadata) -> PartitionMetadata:
-        known = self.known(told.partition)
-        return known if known is not None and known.leader_epoch > told.leader_epoch else told
-
-    def _has_news(self, topic: TopicMetadata) -> bool:
-        known = self.topics.get(topic.topic, ())
-        return [each.leader_epoch for each in known] != [each.leader_epoch for each in topic.partitions]
-
-    def take_hint(self, answer: PartitionProduceResponse) -> None:
-        known = self.known(answer.partition)
-        if known is not None and answer.leader and answer.leader_epoch > known.leader_epoch:
-            newer = replace(known, error=Error.NONE, leader=answer.leader, leader_epoch=answer.leader_epoch)
-            topic = answer.partition.topic
-            self.topics[topic] = tuple(newer if each is known else each for each in self.topics[topic])
+    def _receive(self, source: str, message: Record) -> None:
+        assert isinstance(message, Response), f"{source} sent a broker client {message}"
+        session = self.session
+        if message.client_id != session.client_id:
+            return
+        if isinstance(message, ConnectionReset):
+            self._unanswered(session.reset(source))
+        elif isinstance(message, PacketLost):
+            session.retransmit(message)
+        elif not isinstance(message, ApiVersionsResponse):
+            for each in session.in_order(message):
+                super()._receive(source, each)
+        elif session.answered(message) is not None:
+            session.connected(source)
 
 
 def _is_apart(pending: Pending) -> bool:

@@ -1,0 +1,109 @@
+"""The session of a client that reaches brokers as Kafka's NetworkClient does.
+
+A request waits for its connection. A timeout ends that connection with all its requests, and the client then looks for
+other leaders. So it notices a killed broker at once, and a silent one after `request_timeout`.
+"""
+
+from __future__ import annotations
+
+from algorithms.broker.client.metadata import MetadataSession
+from algorithms.broker.client.session import Pending
+from algorithms.broker.client_settings import BrokerClientSettings
+from algorithms.broker.messages import MetadataRequest, Request
+from algorithms.broker.tcp.channels import DATA, channel_of
+from algorithms.broker.tcp.connection import Connection, Status
+from algorithms.machine import CancelTimer, Send
+
+
+class TcpSession(MetadataSession):
+    def __init__(self, name: str, servers: tuple[str, ...], settings: BrokerClientSettings) -> None:
+        super().__init__(name, servers, settings)
+        self._connections: dict[tuple[str, str], Connection] = {}
+        """By broker and channel."""
+        self._unsent: dict[int, None] = {}
+        """The correlation ids of the requests that wait for their connection."""
+
+    def connection(self, broker: str, channel: str) -> Connection:
+        connection = self._connections.get((broker, channel))
+        if connection is None:
+            backoff = self.settings.reconnect_backoff, self.settings.reconnect_backoff_max
+            connection = self._connections[broker, channel] = Connection(self.name, broker, channel, backoff)
+        return connection
+
+    def _connection_of(self, pending: Pending) -> Connection:
+        return self.connection(pending.target, channel_of(pending.request, False).name)
+
+    def _requests_on(self, connection: Connection) -> dict[int, Pending]:
+        return {number: each for number, each in self._pending.items() if self._connection_of(each) is connection}
+
+    # ------------------------------------------------------------ requests
+
+    def is_ready(self, broker: str) -> bool:
+        return self.connection(broker, DATA).ready(self.effects)
+
+    def _transmit(self, target: str, request: Request, patience: int) -> None:
+        if not self._unsent and self.connection(target, channel_of(request, False).name).ready(self.effects):
+            self.effects.append(Send(target, request))
+        else:
+            self._unsent[request.correlation_id] = None
+        self.timer(f"request {request.correlation_id}", patience)
+
+    def flush(self) -> None:
+        """At the end of each turn: send the requests whose connection is ready, and connect for the others."""
+        if self._wants_metadata and not self._is_quiet:
+            self._ask_for_metadata()
+        for number in tuple(self._unsent):
+            pending = self._pending.get(number)
+            if pending is None:
+                del self._unsent[number]
+            elif self._connection_of(pending).ready(self.effects):
+                del self._unsent[number]
+                self.effects.append(Send(pending.target, pending.request))
+
+    def expired(self, number: int) -> list[Pending]:
+        if number not in self._pending:
+            return []
+        if number in self._unsent:
+            return [self._pending.pop(number)]
+        return self.close(self._connection_of(self._pending[number]))
+
+    def close(self, connection: Connection) -> list[Pending]:
+        """End a connection. Returns the requests that end with it."""
+        connection.close(self.effects)
+        ended = self._requests_on(connection)
+        for number, each in ended.items():
+            self._end(number)
+            self.effects.append(CancelTimer(f"request {number}"))
+            if each.purpose == "metadata":
+                self._keep_quiet()
+        self.refresh()
+        return list(ended.values())
+
+    # ------------------------------------------------------------ whom to ask
+
+    def refresh(self) -> None:
+        self._wants_metadata = not self.is_asking("session", "metadata")
+
+    def _ask_for_metadata(self) -> None:
+        """This request waits for no connection: it goes to the first broker that can take it."""
+        broker = self.any_broker()
+        if self.is_ready(broker) and not self._is_full(broker):
+            self._wants_metadata = False
+            self.ask(broker, MetadataRequest("", 0, tuple(self._wanted)), "session", "metadata")
+
+    def any_broker(self, but: str = "") -> str:
+        """The broker with the fewest open requests, if possible one that is connected (`leastLoadedNode`)."""
+        self._turn += 1
+        among = [each for each in self.brokers if each != but] or list(self._servers)
+        if all(self.connection(each, DATA).status is Status.BACKING_OFF for each in among):
+            among += self._servers  # The bootstrap servers (KIP-899).
+        first = self._turn % len(among)
+        return min(among[first:] + among[:first], key=self._load)
+
+    def _load(self, broker: str) -> tuple[bool, Status, int, int]:
+        connection = self.connection(broker, DATA)
+        return self._is_full(broker), connection.status, connection.failures, len(self._requests_on(connection))
+
+    def _is_full(self, broker: str) -> bool:
+        sent = sum(each.target == broker and each.purpose == "produce" for each in self._pending.values())
+        return sent >= self.settings.max_in_flight

@@ -1,0 +1,38 @@
+"""Which machines run in a cluster whose brokers and clients have connections."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from algorithms.broker.client.without_tcp import ClientWithoutTcp
+from algorithms.broker.machine import BrokerMachine
+from algorithms.broker.tcp.broker import TcpBroker
+from algorithms.broker.tcp.client import JavaClient, TcpClient
+from algorithms.broker.tcp.phases import PERIODIC, Phases
+from algorithms.broker.without_tcp import BrokerWithoutTcp
+from algorithms.units import SECOND
+from nodes.node import Factory
+from nodes.random_streams import RandomStream
+
+LATEST_PHASE = 3_600 * SECOND
+
+
+def with_connections(factory: Factory, has_tcp: bool, seed: str) -> Factory:
+    """The factory that takes the place of a plain broker's or client's."""
+    assert isinstance(factory, partial), "It is what `server` or `client` has made."
+    name, _, settings = arguments = factory.args
+    is_broker = factory.func is BrokerMachine
+    if is_broker and has_tcp:
+        return partial(TcpBroker, *arguments, _phases(seed, name))
+    if is_broker:
+        return partial(BrokerWithoutTcp, *arguments)
+    if has_tcp:
+        # A rebalance starts the timers of all members together, so they share their phases.
+        phases = _phases(seed, settings.group_id or name)
+        return partial(JavaClient if settings.keep_connections else TcpClient, *arguments, phases)
+    return partial(ClientWithoutTcp, *arguments) if settings.keep_connections else factory
+
+
+def _phases(seed: str, owner: str) -> Phases:
+    rng = RandomStream(seed, "phases", owner)
+    return Phases({task: rng.below(LATEST_PHASE) for task in PERIODIC})
