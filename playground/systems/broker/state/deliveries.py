@@ -78,6 +78,14 @@ class Progress:
     """Why the position has last moved back."""
     reader: Reader | None = None
     """The member that has last been given a record."""
+    owner: str = ""
+    """The member that has last taken the partition over."""
+
+
+def _why_again(progress: Progress, reader: str) -> str:
+    if progress.owner in ("", reader):
+        return progress.why_back
+    return f"{reader} read on before it learned that it had lost its partitions"
 
 
 class GroupDeliveries:
@@ -191,6 +199,7 @@ class GroupDeliveries:
 
     def _jump(self, client: BrokerClient, view: ConsumedPartition, cause: str) -> None:
         progress = self._progress_in(client, view.partition, view.position)
+        progress.owner = client.session.name
         if view.position < progress.next:
             progress.why_back = cause
         elif view.position > progress.next:
@@ -213,7 +222,7 @@ class GroupDeliveries:
         for record in records:
             progress = self._progress_in(client, record.partition, record.offset)
             if record.offset in progress.got and progress.got[record.offset] == record.value:
-                progress.repeats.setdefault(record.offset, progress.why_back)
+                progress.repeats.setdefault(record.offset, _why_again(progress, name))
             progress.got[record.offset] = record.value
             progress.next = max(progress.next, record.offset + 1)
             progress.reader = reader
