@@ -14,6 +14,7 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import MetadataQuorum, Request, Response
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL
+from algorithms.connections import Disconnected
 from algorithms.machine import Record
 from algorithms.raft.messages import AppendEntries, Message
 from algorithms.zoning import Zoning
@@ -65,7 +66,7 @@ if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec, Spec
 
 
-MESSAGES = (*Request.__subclasses__(), *Response.__subclasses__(), MetadataQuorum, *get_args(Message))
+MESSAGES = (*Request.__subclasses__(), *Response.__subclasses__(), MetadataQuorum, Disconnected, *get_args(Message))
 
 GLOSSARY = {
     "record": "What a producer writes to a partition.",

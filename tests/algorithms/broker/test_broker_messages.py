@@ -8,7 +8,7 @@ from typing import get_args, get_type_hints
 import pytest
 
 from algorithms.broker.machine import HANDLERS
-from algorithms.broker.messages import MetadataQuorum, Request
+from algorithms.broker.messages import ApiVersionsRequest, MetadataQuorum, Overdue, Request
 from algorithms.machine import Record
 
 
@@ -19,7 +19,8 @@ def kinds_of(base: type[Record]) -> Iterator[type[Record]]:
 
 
 def test_every_request_has_a_handler() -> None:
-    assert [kind.__name__ for kind in kinds_of(Request) if kind not in HANDLERS] == []
+    of_connections = {ApiVersionsRequest, Overdue}  # The brokers that have connections take these themselves.
+    assert {kind for kind in kinds_of(Request) if kind not in HANDLERS} == of_connections
     assert MetadataQuorum in HANDLERS
 
 
