@@ -71,14 +71,14 @@ class PowerLoss(Record, frozen=True):
 class ShutDown(Record, frozen=True):
     """End the process in an orderly way. Each service that can is asked to hand over and to stop, with `Terminate`.
 
-    A `Kill` follows when they have, or after `GRACE` at the latest, as a service manager would send one.
+    A `Kill` follows when they have, or after `World.grace` at the latest, as a service manager would send one.
     """
 
     node: str
 
 
 GRACE = 5_000_000
-"""How long the services of a node get to shut down (us)."""
+"""How long the services of a node usually get to shut down (us)."""
 
 
 class Restart(Record, frozen=True):

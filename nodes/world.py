@@ -86,6 +86,7 @@ class World(Traffic):
     def __init__(self, seed: int | str, latency: Latency = USUAL_LATENCY, shuffle_ties: bool = False) -> None:
         super().__init__(seed, latency, shuffle_ties)
         self.turns = 0
+        self.grace = GRACE
         self.start_time = 0
         """How long a process takes from a restart to its first turn."""
         self.drop_notes = False
@@ -487,7 +488,7 @@ class World(Traffic):
         services = _handing_over(node)
         for service in services:
             self.ask(node.name, service, Terminate())
-        self.agenda.push(self.now + (GRACE if services else 0), Exit(node.name, "", node.life))
+        self.agenda.push(self.now + (self.grace if services else 0), Exit(node.name, "", node.life))
 
     def _exit(self, node: Node, service: str) -> None:
         """Stop a service that has agreed to that. A node that shuts down ends with the last of them."""

@@ -15,7 +15,7 @@ from nodes.world import World
 from playground.session import editions
 from playground.session.plugin.adapter import Adapter
 from playground.session.plugin.registry import system_of
-from playground.session.production import parts_of
+from playground.session.production import REAL_GRACE, parts_of
 from playground.session.spec import ServiceSpec, Spec
 from playground.session.workload import working
 from playground.session.zones import settings_in_zones, zoning_with_clients
@@ -33,6 +33,7 @@ def build_world(
     world.start_time = spec.start_time
     if spec.has_tcp:
         _add_tcp(world, spec)
+        world.grace = REAL_GRACE
     if spec.quiet or spec.draws or drawn is not None:
         world.draws = Draws(
             spec.draws, spec.quiet, {each.name: system_of(each.kind).messaging.payload for each in spec.services}

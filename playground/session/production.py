@@ -19,6 +19,8 @@ from playground.session.spec import ServiceSpec, Spec, service_of
 
 HEAD_START = 15 * SECOND
 """By then servers with the real defaults have their leaders and consumers their partitions, even after a split vote."""
+REAL_GRACE = 30 * SECOND
+"""How long a node may take to shut down before it is killed, as under Kubernetes."""
 
 
 def in_production(demo: Spec) -> Spec:
@@ -39,17 +41,25 @@ def parts_of(spec: Spec) -> Iterator[tuple[ServiceSpec, Production]]:
 
 def head_start_for(spec: Spec) -> int:
     """How long before time 0 these servers must boot (us). Longer timeouts make their first elections longer."""
-    factor = 1
-    for service, _ in parts_of(spec):
-        failover_time = system_of(service.kind).fault_model.failover_time
-        usual = failover_time(_with_real_defaults(service.kind).settings)
-        factor = max(factor, ceil(failover_time(service.settings) / usual))
-    return factor * HEAD_START
+    times = (_failover_times(service) for service, _ in parts_of(spec))
+    return max([1, *(ceil(own / usual) for own, usual in times)]) * HEAD_START
 
 
 def longest_reaction(spec: Spec) -> int:
     """By then all services have done what they do about one fault (us)."""
-    return max((part.longest_reaction for _, part in parts_of(spec)), default=0)
+    longest = 0
+    for service, part in parts_of(spec):
+        own, usual = _failover_times(service)
+        # A raised timeout counts twice, since a vote may be split.
+        further = 2 * max(0, own - usual) if spec.has_tcp else 0
+        longest = max(longest, part.longest_reaction + further + spec.start_time)
+    return longest
+
+
+def _failover_times(service: ServiceSpec) -> tuple[int, int]:
+    """With the service's settings, and with the real defaults."""
+    failover_time = system_of(service.kind).fault_model.failover_time
+    return failover_time(service.settings), failover_time(_with_real_defaults(service.kind).settings)
 
 
 def _with_real_defaults(kind: str) -> ServiceSpec:

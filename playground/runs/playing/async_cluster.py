@@ -24,7 +24,6 @@ import trio
 
 from algorithms.machine import Machine, Ok, Record
 from algorithms.units import SECOND
-from nodes.faults import GRACE
 from nodes.host import Host, Pace, SteppingClock, open_host
 from nodes.observation import Observer
 from nodes.world import World
@@ -169,7 +168,8 @@ class Cluster(TypedFaults):
         if done.nodes:
             self._names[IT] = done.nodes
         if is_shutting_down(self.session, done):
-            await self.host.until(lambda: not is_shutting_down(self.session, done), 2 * GRACE, "the shutdown")
+            longest = 2 * self.session.world.grace
+            await self.host.until(lambda: not is_shutting_down(self.session, done), longest, "the shutdown")
             return Ok()
         if done.request_id is None:
             await trio.lowlevel.checkpoint()
