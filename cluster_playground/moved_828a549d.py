@@ -13,6 +13,8 @@ OF_0_8_0 = {
     "algorithms.raft.etcd:connection_reset": "algorithms.raft.without_tcp",
     "algorithms.raft.etcd:imitates_etcd": "algorithms.raft.without_tcp",
     "algorithms.replicated.round_robin:RoundRobinClient": "algorithms.replicated.without_tcp",
+    "algorithms.ring.driver:Driver": "algorithms.ring.without_tcp",
+    "algorithms.ring.driver:LONGEST_SILENCE": "algorithms.ring.without_tcp",
     "playground.runs.narration.console:answered": "cluster_playground.earlier_console",
     "playground.runs.narration.story.outcome:Clients": "cluster_playground.earlier_outcomes",
     "playground.runs.narration.story.outcome:Got": "cluster_playground.earlier_outcomes",

@@ -10,6 +10,7 @@ exactly that, its own earlier writes included. Values that it has not seen stay 
 from __future__ import annotations
 
 from algorithms.client import Client, ConnectionReset
+from algorithms.connections import Disconnected
 from algorithms.hindsight import TurnedAway
 from algorithms.lives import Life, next_life
 from algorithms.machine import (
@@ -43,11 +44,13 @@ from algorithms.ring.commands import (
 )
 from algorithms.ring.file_transfer import FileTransfer
 from algorithms.ring.messages import (
+    OVERLOADED,
     READ_TIMEOUT,
     UNAVAILABLE,
     WRITE_TIMEOUT,
     ChangeRequest,
     ClientAck,
+    NodeUp,
     ReadRequest,
     RingResponse,
     WriteRequest,
@@ -58,10 +61,11 @@ from algorithms.ring.view import Asking, RingClientView
 
 __all__ = ["RingClient", "RingClientSettings", "RingClientView"]
 
-TEMPORARY = (UNAVAILABLE, READ_TIMEOUT)
+TEMPORARY = (UNAVAILABLE, READ_TIMEOUT, OVERLOADED)
 """Refusals that another server, or the same one a little later, may not repeat."""
 TOO_FEW_NODES = "but the ring has only"
 """Part of each refusal of a write that holds only until the ring grows."""
+ABOUT_CONNECTIONS = (Disconnected, NodeUp, ConnectionReset)
 NEVER_SEEN = VectorClock()
 
 Message = ReadRequest | WriteRequest | ChangeRequest
@@ -249,9 +253,12 @@ class RingClient(Client, WallClock):
     def _next_server_up(self) -> str:
         """The servers in turn, without those that are down. If all are, a request is as good as a ping."""
         for _ in self._servers:
-            if (server := self._next_server()) not in self._down:
+            if not self._is_down(server := self._next_server()):
                 return server
         return self._next_server()
+
+    def _is_down(self, server: str) -> bool:
+        return server in self._down
 
     def _no_answer(self, request: Request) -> None:
         """The last try is over. Its server is down unless it has answered something else meanwhile."""
@@ -275,7 +282,7 @@ class RingClient(Client, WallClock):
     # ------------------------------------------------------------ responses
 
     def _on_response(self, source: str, message: Record) -> None:
-        if type(message) is ConnectionReset:
+        if type(message) in ABOUT_CONNECTIONS:
             return  # This client goes by its timeouts alone.
         if source in self._down:
             self._explain(rules.MARKED_UP, server=source)

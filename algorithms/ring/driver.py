@@ -2,28 +2,35 @@
 
 It asks one of the key's replicas if it can. Of the members it learns only their names, so after a change of weights it
 may take a detour. The driver has no request for a change of members, so those follow the rules of `RingClient`.
+`pool` has its connections.
 """
 
 from __future__ import annotations
 
-from algorithms.client import ConnectionReset
-from algorithms.machine import Failed, Record, Saved, Send, SetTimer, Unknown
+from abc import abstractmethod
+from functools import lru_cache
+
+from algorithms.machine import Failed, SetTimer, Unknown
+from algorithms.placement.ring import HashRing
 from algorithms.ring import rules
 from algorithms.ring.client import Request, RingClient, words
 from algorithms.ring.client_settings import RingClientSettings
-from algorithms.ring.messages import UNAVAILABLE, ChangeRequest, ClientPing
+from algorithms.ring.messages import UNAVAILABLE, ChangeRequest
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Owners, first_ring, placement
-from algorithms.units import MS, SECOND
+from algorithms.units import MS
 
 TIMER_TICK = 100 * MS
 """The driver's timeouts fire at the next tick of its timer (advanced.netty.timer.tick-duration). So a coordinator's
 `WriteTimeoutException` after 2 s mostly arrives before the driver's own timeout of 2 s."""
-LONGEST_SILENCE = 35 * SECOND
-"""The driver closes a connection after so long without an answer: advanced.heartbeat's interval and timeout."""
 
 
-class Driver(RingClient):
+@lru_cache(maxsize=8)
+def _token_map(servers: tuple[str, ...], store: RingSettings) -> HashRing:
+    return placement(first_ring(servers, store).members, store)
+
+
+class DriverPolicies(RingClient):
     """A request has one coordinator, and a second one only if the first says that too few replicas are alive."""
 
     def __init__(
@@ -32,34 +39,25 @@ class Driver(RingClient):
         self._store = store or RingSettings()
         super().__init__(name, servers, settings, self._store.preloaded_keys)
         self._closed: dict[str, None] = {}
-        """The nodes without a connection. They are also in `_down`, which pings them."""
-        self._orphans: dict[str, list[int]] = {}
-        """By node: when each request was sent that has timed out since the last sign of the node."""
+        """The nodes without a connection."""
 
     # ------------------------------------------------------------ connections
 
-    def _start(self, saved: Saved) -> None:
-        super()._start(saved)
-        self._effects += [Send(server, ClientPing()) for server in self._servers]
+    @abstractmethod
+    def _stop_using(self, server: str) -> None:
+        """Put the node into `_closed` until there is a new connection."""
 
-    def _on_response(self, source: str, message: Record) -> None:
-        if type(message) is ConnectionReset:
-            self._close(source, "ClosedConnectionException")
-            return
-        self._closed.pop(source, None)
-        self._orphans.pop(source, None)
-        super()._on_response(source, message)
+    @abstractmethod
+    def _orphan(self, request: Request) -> None:
+        """A request has timed out, but its answer may still come."""
 
-    def _ping(self, server: str) -> None:
-        super()._ping(server)
-        if server in self._orphans and self._now - self._orphans[server][0] >= LONGEST_SILENCE:
-            self._close(server, "HeartbeatException")
+    @abstractmethod
+    def _orphan_count(self, server: str) -> int:
+        """How many such answers the node owes."""
 
     def _close(self, server: str, error: str) -> None:
         """Requests on the connection are not repeated, because the driver takes no statement for idempotent."""
-        self._closed[server] = None
-        self._orphans.pop(server, None)
-        self._mark_down(server)
+        self._stop_using(server)
         for request in [each for each in self._requests.values() if each.server == server and not each.is_change]:
             self._fail(request, f"{error}: the connection to {server} was closed")
 
@@ -102,8 +100,7 @@ class Driver(RingClient):
 
     def _replicas(self, request: Request) -> Owners:
         assert not isinstance(request.message, ChangeRequest), "a change of members has no key"
-        ring = placement(first_ring(self._servers, self._store).members, self._store)
-        return ring.homes(request.message.key, self._store.n)
+        return _token_map(self._servers, self._store).homes(request.message.key, self._store.n)
 
     def _in_turn(self, nodes: list[str]) -> list[str]:
         """The driver shuffles the replicas. Machines have no random numbers, so here they take turns."""
@@ -113,7 +110,7 @@ class Driver(RingClient):
     def _in_flight(self, server: str) -> int:
         """A request that has timed out still counts, until the node answers."""
         waiting = sum(request.server == server for request in self._requests.values())
-        return waiting + len(self._orphans.get(server, ()))
+        return waiting + self._orphan_count(server)
 
     # ------------------------------------------------------------ errors
 
@@ -138,11 +135,8 @@ class Driver(RingClient):
         if request.is_change:
             super()._give_up(request)
             return
-        server = request.server
-        if self._down.heard_from(server) == request.heard:
-            self._orphans.setdefault(server, []).append(request.asked_at)
-            self._mark_down(server)
-        self._fail(request, f"DriverTimeoutException: no answer from {server} in time")
+        self._orphan(request)
+        self._fail(request, f"DriverTimeoutException: no answer from {request.server} in time")
 
     def _fail(self, request: Request, reason: str) -> None:
         """Even a write that was refused may still be stored, if the network has duplicated it."""

@@ -38,7 +38,7 @@ def change_request(state: State, source: str, message: ChangeRequest) -> None:
     if _is_done(state.ring, message):
         _answer(state, source, message, "ok", "")
         return
-    refusal = _refusal(state, message.change)
+    refusal = _refusal(state, message.change) or _why_it_cannot_join(state, message.change)
     if refusal:
         _answer(state, source, message, "refused", refusal)
         return
@@ -91,6 +91,13 @@ def _refusal(state: State, change: Change) -> str:
             return f"the weight of {node} must be above 0, not {weight:g}"
         case _:
             return ""
+
+
+def _why_it_cannot_join(state: State, change: Change) -> str:
+    if not isinstance(change, AddNode):
+        return ""
+    down = state.missing_source(Member(change.node, change.weight, zone_of(change.node, state.settings)))
+    return f"{change.node} cannot join, because it needs ranges from {down}, which does not answer" if down else ""
 
 
 def _answer(state: State, source: str, request: ChangeRequest, status: str, reason: str) -> None:

@@ -123,7 +123,7 @@ def delivered(state: State, source: str, message: Stored) -> None:
 
 def _drop_expired(state: State, target: str) -> None:
     """W other owners have these writes, and anti-entropy will bring them to the target."""
-    expired = state.hints.expired(target, state.now - state.settings.hint_lifetime)
+    expired = state.hints.expired(target, state.now - state.hint_ttl)
     for hint in expired:
         drop(state, hint)
     if expired:

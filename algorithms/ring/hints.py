@@ -124,6 +124,11 @@ class Hints:
         """For how long the oldest hint has been kept in this life (us); 0 without hints."""
         return now - min(self._since.values(), default=now)
 
+    def age_for(self, target: str, now: int) -> int:
+        """The same among the hints for one target."""
+        held = self._held.get(target)
+        return now - self._since[target, next(iter(held))] if held else 0
+
     def keeps(self, key: str) -> bool:
         return any(key in held for held in self._held.values())
 

@@ -6,6 +6,8 @@ nothing else. Each answer names its question, by `operation`, `exchange` or `seq
 
 from __future__ import annotations
 
+from msgspec import field
+
 from algorithms.machine import Record
 from algorithms.ring.commands import AddNode, Quorum, RemoveNode, SetWeight
 from algorithms.ring.table import Ring, Span
@@ -56,6 +58,7 @@ class ChangeRequest(Record, frozen=True):
 
 UNAVAILABLE, READ_TIMEOUT, WRITE_TIMEOUT = "UnavailableException", "ReadTimeoutException", "WriteTimeoutException"
 """Cassandra's errors. The `reason` of a response begins with one of them and a colon, if one applies."""
+OVERLOADED = "OverloadedException"
 
 
 class RingResponse(Record, frozen=True):
@@ -76,7 +79,7 @@ class RingResponse(Record, frozen=True):
     def error(self) -> str:
         """The name of Cassandra's error; empty if none applies."""
         name = self.reason.partition(":")[0]
-        return name if name in (UNAVAILABLE, READ_TIMEOUT, WRITE_TIMEOUT) else ""
+        return name if name in (UNAVAILABLE, READ_TIMEOUT, WRITE_TIMEOUT, OVERLOADED) else ""
 
     @property
     def payload(self) -> int:
@@ -85,7 +88,7 @@ class RingResponse(Record, frozen=True):
 
 
 class ClientPing(Record, frozen=True):
-    """A client asks whether a node that it takes for down is back."""
+    """A client asks whether a node is up."""
 
 
 class ClientAck(Record, frozen=True):
@@ -95,14 +98,17 @@ class ClientAck(Record, frozen=True):
 # ---------------------------------------------------------------- coordinator and replica (Dynamo 4.5, 4.6)
 
 
-class Store(Record, frozen=True):
+class Store(Record, frozen=True, omit_defaults=True):
     """Join `versions` into `key`, or with `hint_for`, keep them as a hint for that node."""
 
     epoch: int
     operation: int
     key: str
     versions: Versions
-    hint_for: str = ""
+    # Digests need `hint_for` always, and `expires_at` only if it is set. What a factory makes is never omitted.
+    hint_for: str = field(default_factory=str)
+    expires_at: int = 0
+    """The time of day after which the receiver drops it (us); 0 is never."""
 
     @property
     def payload(self) -> int:
@@ -351,6 +357,31 @@ class DeadNodes(Record, frozen=True):
     nodes: tuple[str, ...]
 
 
+# ---------------------------------------------------------------- Cassandra on TCP
+
+
+class Connect(Record, frozen=True):
+    """The first message of a connection between servers that replaces a broken one."""
+
+    channel: str
+
+
+class Connected(Record, frozen=True):
+    """The answer to `Connect`."""
+
+    channel: str
+
+
+class GossipShutdown(Record, frozen=True):
+    """The sender is about to stop."""
+
+
+class NodeUp(Record, frozen=True):
+    """`node` is back. Servers pass this on to their clients."""
+
+    node: str
+
+
 Message = (
     ReadRequest
     | WriteRequest
@@ -380,4 +411,6 @@ Message = (
     | WhoIsDead
     | DeadNodes
 )
-"""What a server can receive. Clients receive only `RingResponse`, `ClientAck` and `ConnectionReset`."""
+"""What every server can receive."""
+CassandraMessage = Connect | Connected | GossipShutdown | NodeUp
+"""What only a server on TCP can receive."""

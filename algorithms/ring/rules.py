@@ -37,6 +37,8 @@ MARKED_DOWN = Rule(
 )
 """A client avoids a node that has stopped answering, and pings it until it is back."""
 MARKED_UP = MARKED_DOWN.worded("@ hear[s] from {server} again, and mark[s] it as up.")
+DISCONNECTED = MARKED_DOWN.worded("@ [has|have] no usable connection to {server}, and will try to open a new one.")
+CONNECTED = MARKED_DOWN.worded("@ [has|have] a new connection to {server}, and mark[s] it as up.")
 OUTCOME = Rule("ring.4.5.outcome", "Dynamo 4.5", "@ give[s] up on [its|their] {request}: {failure}.")
 """A client's request failed, or its outcome is unknown."""
 UNKNOWN_OUTCOME = OUTCOME.worded("@ cannot tell whether [its|their] {request} took effect: {failure}.")
@@ -162,6 +164,28 @@ DEAD = Rule(
     "ring.swim.4.2.dead", "SWIM 4.2", "@ declare[s] the suspect {peer} dead, after waiting in vain for a sign of life."
 )
 """A suspected node has not refuted the suspicion in time."""
+DEAD_BY_SHUTDOWN = DEAD.worded("@ take[s] {peer} for dead, because it has announced its shutdown.")
+DEAD_SINCE_START = DEAD.worded("@ take[s] {peer} for dead: it has not answered since [its|their] own restart.")
 ALIVE = Rule("ring.swim.4.2.alive", "SWIM 4.2", "@ no longer suspect[s] {peer}.")
 """A node that was suspected or dead has answered, or refuted the suspicion."""
 ALIVE_AGAIN = ALIVE.worded("@ learn[s] that {peer} is alive again.")
+
+# ---------------------------------------------------------------- Cassandra on TCP
+
+STARTING = Rule(
+    "ring.cassandra.start", "Cassandra, Gossiper", "@ wait[s] for gossip to settle, and accept[s] no clients yet."
+)
+"""A node that restarts is a replica at once, and a coordinator only later."""
+SERVING = STARTING.worded("@ accept[s] clients again.")
+SHUT_DOWN = Rule(
+    "ring.cassandra.shut_down",
+    "Cassandra, Gossiper",
+    "@ close[s] the connections of [its|their] clients, and announce[s] [its|their] shutdown.",
+)
+"""A node that is shut down tells the others, so that they need not find out."""
+WRITE_EXPIRED = Rule(
+    "ring.cassandra.expired",
+    "Cassandra, internode_timeout",
+    "@ drop[s] the write of {key} from {peer}: too old by [its|their] clock.",
+)
+"""A replica drops a write that arrives after its coordinator's timeout."""

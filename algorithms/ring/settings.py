@@ -34,7 +34,8 @@ class RingSettings(Record, frozen=True):
     """Keep hints for replicas that cannot be reached, and deliver them when they are back (Dynamo 4.6)."""
     hint_lifetime: Microseconds = 10_800_000_000
     """How long a hint is kept that did not count towards W (Cassandra's max_hint_window, three hours). A hint that did
-    count is kept until it is delivered."""
+    count is kept until it is delivered. In `production`, hints are written for so long, and kept for
+    `tombstone_grace`."""
     hint_interval: Microseconds = 500_000
     """How often a node tries to deliver hints, and keys that belong on other nodes."""
     read_repair: bool = True

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 
 from algorithms.lives import Uptime
 from algorithms.machine import CancelTimer, Effect, Erase, Explaining, Record, Save, Send, SetTimer
-from algorithms.placement.ring import HashRing
+from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.exchange import Exchange, Handover
 from algorithms.ring.hints import Hints
 from algorithms.ring.load import Load
@@ -120,6 +120,34 @@ class State(Explaining):
         if self.settings.suspects_are_alive:
             return node not in self.membership.dead
         return node == self.name or self.membership.is_alive(node)
+
+    # ------------------------------------------------------------ policies that `cassandra` replaces
+
+    @property
+    def serves_clients(self) -> bool:
+        """Whether it takes requests as a coordinator."""
+        return True
+
+    def believes(self, node: str, status: str) -> bool:
+        """Whether to take this status of a node from anything but its own answer to a ping."""
+        return True
+
+    def should_hint(self, target: str) -> bool:
+        """Whether to keep another hint that does not count towards W."""
+        return True
+
+    @property
+    def hint_ttl(self) -> int:
+        """How long such a hint is kept (us)."""
+        return self.settings.hint_lifetime
+
+    def write_expiry(self) -> int:
+        """`Store.expires_at` for a client's write that is passed on now."""
+        return 0
+
+    def missing_source(self, newcomer: Member) -> str | None:
+        """A member that is down, and without which the newcomer may not join."""
+        return None
 
     # ------------------------------------------------------------ keys
 

@@ -50,6 +50,11 @@ def probe(state: State) -> None:
     state.set_timer(f"probe-silent {sequence}", state.settings.probe_timeout)
 
 
+def echo(state: State, target: str) -> None:
+    """Ping a node out of turn. Nothing follows if it does not answer."""
+    state.send_at_once(target, _ping(state, _next_sequence(state), target))
+
+
 def probe_indirectly(state: State, sequence: int) -> None:
     """The target has not answered: ask helpers to ping it."""
     target = state.membership.probes.get(sequence)
@@ -75,7 +80,7 @@ def ping(state: State, source: str, message: Ping) -> None:
     _take_along(state, source, message.epoch, message.proposer, message.news)
     # Nobody probes an evicted node, so only this answer can tell it that it counts as dead. If it never refuted that,
     # the members would keep passing the news to each other, and would not let it join again.
-    if source not in names_of(state.ring.evicted):
+    if source not in names_of(state.ring.evicted) and state.believes(source, ALIVE):
         _seen_alive(state, source)
     state.send_at_once(source, _ack(state, message.sequence, state.name, source))
 
@@ -100,7 +105,8 @@ def forget_request(state: State, sequence: int) -> None:
 def ack(state: State, source: str, message: Ack) -> None:
     """The node is alive. Pass the acknowledgement on if another node asked for it."""
     _take_along(state, source, message.epoch, message.proposer, message.news)
-    _seen_alive(state, message.node)
+    if source == message.node or state.believes(message.node, ALIVE):
+        _seen_alive(state, message.node)
     if source == message.node:
         _reached(state, source)
     target, asker, theirs = state.membership.asked_for.get(message.sequence, ("", "", 0))
@@ -192,7 +198,8 @@ def _news_for(state: State, target: str) -> tuple[Status, ...]:
 def _learn_all(state: State, news: tuple[Status, ...]) -> None:
     standing = state.membership.standing
     for status in news:
-        if standing.get(status.node) is not status:  # Nearly all news has been heard before.
+        # Nearly all news has been heard before.
+        if standing.get(status.node) is not status and state.believes(status.node, status.status):
             learn(state, status)
 
 

@@ -63,7 +63,8 @@ def give_up(state: State, operation: Operation) -> None:
 
 def _send(state: State, operation: Operation, node: str, hint_for: str = "") -> None:
     operation.asked[node] = None
-    state.send_at_once(node, Store(state.ring.epoch, operation.number, operation.key, operation.delta, hint_for))
+    write = Store(state.ring.epoch, operation.number, operation.key, operation.delta, hint_for, state.write_expiry())
+    state.send_at_once(node, write)
 
 
 def _replace(state: State, operation: Operation, home: str) -> None:
@@ -87,7 +88,7 @@ def _find_stand_in(state: State, operation: Operation) -> str | None:
 
 
 def _keep_hint(state: State, operation: Operation, home: str) -> None:
-    if home != state.name:
+    if home != state.name and state.should_hint(home):
         handoff.keep(state, home, operation.key, operation.delta, counted=False)
         state.explain(rules.HINT, key=operation.key, owner=home)
 

@@ -6,6 +6,7 @@ driver's `reference.conf`.
 
 from __future__ import annotations
 
+from algorithms.ring.connections import channel_of
 from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
 from playground.session.plugin.timings import RealTimings
@@ -57,6 +58,7 @@ PRODUCTION = Production(
         "request_timeout": Default(2 * SECOND, "basic.request.timeout"),
         "avoid_down_nodes": Default(True),
     },
+    channel_of=channel_of,
 )
 
 _TIMES = (

@@ -422,6 +422,7 @@ def _unrest(world: World, service: str, may_differ: bool) -> Iterator[str]:
         yield f"no server of {service} is up"
         return
     yield from (f"{name} is a member and is down" for name in ring.everyone if name not in states)
+    yield from (f"{name} accepts no clients" for name, state in states.items() if not state.serves_clients)
     yield from (f"{each.name} has yet to join again" for each in ring.evicted if each.name in states)
     if ring.coming:
         yield f"ranges still move in epoch {ring.epoch}"
@@ -506,6 +507,7 @@ class RingSettling:
 
     def look(self) -> str | None:
         if not (self._written and self._read):
+            self._set_clocks()
             self._request()
             return None
         now = self._session.world.now
@@ -520,6 +522,14 @@ class RingSettling:
             self._unrest = unrest(self._session.world, self._service, may_differ=True)
             return None if self._unrest else "a fresh write could be read, no hint was left and nothing moved"
         return None if self._unrest else "a fresh write could be read, and all replicas were equal and nothing moved"
+
+    def _set_clocks(self) -> None:
+        """Correct clocks that are so wrong that servers would drop each other's writes as expired for ever."""
+        world = self._session.world
+        for name, state in servers(world, self._service).items() if self._session.spec.has_tcp else ():
+            # Two clocks can err in opposite directions, and the write needs time to travel.
+            if abs(world.node(name).clock.offset(world.now)) > state.settings.operation_timeout // 4:
+                self._session.do(f"skew {name} +0s", "the settle phase")
 
     def _request(self) -> None:
         """Send a write, and then a read that must find it."""

@@ -10,17 +10,18 @@ from typing import TYPE_CHECKING, Any, get_args
 from msgspec.structs import replace
 
 from algorithms.client import ConnectionReset
+from algorithms.connections import Disconnected
 from algorithms.machine import Save
 from algorithms.ring.client import RingClient
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import FILES
-from algorithms.ring.driver import Driver
 from algorithms.ring.machine import RingMachine
-from algorithms.ring.messages import ClientAck, Message, RingResponse
+from algorithms.ring.messages import CassandraMessage, ClientAck, Message, RingResponse
 from algorithms.ring.preload import preloaded
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.storage import PREFIX
 from algorithms.ring.table import Ring, first_ring, placement, zone_of
+from algorithms.ring.without_tcp import Driver, ResettingMachine
 from algorithms.zoning import Zoning
 from nodes.node import Factory
 from nodes.world import World
@@ -79,6 +80,19 @@ def situate(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Fa
     return factory
 
 
+def in_cluster(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
+    """The machine as `situate` gives it, or its counterpart for a cluster with TCP."""
+    factory = situate(factory, service, spec, seed)
+    if not spec.has_tcp or not isinstance(factory, partial):
+        return factory
+    # The first screen does not need these.
+    from algorithms.ring.cassandra import CassandraMachine
+    from algorithms.ring.pool import PooledDriver
+
+    on_tcp: dict[Any, Any] = {RingMachine: CassandraMachine, ResettingMachine: CassandraMachine, Driver: PooledDriver}
+    return partial(on_tcp.get(factory.func, factory.func), *factory.args, **factory.keywords)
+
+
 GLOSSARY = {
     "token": "A point on the ring that belongs to a node.",
     "preference list": "The nodes that hold a key, in order.",
@@ -103,11 +117,11 @@ class RingMachines(Machines):
     variables = VARIABLES
     validate = staticmethod(check)
     preload = staticmethod(preload)
-    in_cluster = staticmethod(situate)
+    in_cluster = staticmethod(in_cluster)
 
     def server(self, name: str, nodes: tuple[str, ...], settings: RingSettings) -> Factory:
         """A node that is not in `nodes` waits until it learns of a ring that contains it."""
-        return partial(RingMachine, name, nodes, settings)
+        return partial(ResettingMachine if settings.kill_resets_connections else RingMachine, name, nodes, settings)
 
     def client(self, name: str, nodes: tuple[str, ...], settings: RingClientSettings) -> Factory:
         return partial(Driver if settings.retry_policy == "driver" else RingClient, name, nodes, settings)
@@ -138,7 +152,7 @@ class RingRequests(Requests):
 
 
 class RingMessaging(Messaging):
-    types = (*get_args(Message), RingResponse, ClientAck, ConnectionReset)
+    types = (*get_args(Message), *get_args(CassandraMessage), RingResponse, ClientAck, Disconnected, ConnectionReset)
     log = RingLog
 
 

@@ -9,10 +9,10 @@ from algorithms.client import ConnectionReset
 from algorithms.machine import Failed, Received, Started, TimerFired, Unknown
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import AddNode
-from algorithms.ring.driver import Driver
 from algorithms.ring.messages import ClientAck
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import first_ring, placement
+from algorithms.ring.without_tcp import Driver
 from algorithms.units import MS, SECOND
 
 UNAVAILABLE = "UnavailableException: 2 replicas required, 1 alive"

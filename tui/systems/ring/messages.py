@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from algorithms.client import ConnectionReset
+from algorithms.connections import Disconnected
 from algorithms.machine import Record, counted
 from algorithms.ring.messages import (
     Accept,
@@ -12,14 +13,18 @@ from algorithms.ring.messages import (
     ClientAck,
     ClientPing,
     Compare,
+    Connect,
+    Connected,
     DeadNodes,
     Differ,
     Fetch,
     Fetched,
     FetchKeys,
+    GossipShutdown,
     HintsKept,
     KeysFetched,
     MayForget,
+    NodeUp,
     Ping,
     PingRequest,
     Prepare,
@@ -48,11 +53,12 @@ KINDS: dict[type[Record], Kind] = {
     WhoIsDead: Kind.TABLE, DeadNodes: Kind.TABLE,
     Prepare: Kind.PROPOSAL, Accept: Kind.PROPOSAL, Promise: Kind.AGREEMENT, Accepted: Kind.AGREEMENT,
     Ping: Kind.PING, PingRequest: Kind.PING, Ack: Kind.PING, ClientPing: Kind.PING, ClientAck: Kind.PING,
-    ConnectionReset: Kind.REFUSAL,
+    Connect: Kind.PING, Connected: Kind.PING, GossipShutdown: Kind.PING, NodeUp: Kind.PING,
+    ConnectionReset: Kind.REFUSAL, Disconnected: Kind.REFUSAL,
 }  # fmt: skip
 
 
-PROBES = (Ping, PingRequest, Ack, ClientPing, ClientAck)
+PROBES = (Ping, PingRequest, Ack, ClientPing, ClientAck, Connect)
 """Periodic messages."""
 
 
@@ -120,6 +126,16 @@ def _failure_words(message: Record) -> str:
             return f"ping {target} for me"
         case Ack(node=node):
             return f"{node} lives"
+        case Connect(channel=channel):
+            return f"connect ({channel})"
+        case Connected(channel=channel):
+            return f"connected ({channel})"
+        case Disconnected(cause=cause):
+            return f"connection {cause}"
+        case GossipShutdown():
+            return "shuts down"
+        case NodeUp(node=node):
+            return f"{node} is up"
         case WhoIsDead():
             return "who is dead?"
         case DeadNodes(nodes=nodes):

@@ -93,7 +93,7 @@ class Copies(Part):
         """A hint ends when it is delivered, expires, becomes a stray, or is passed on by a node that leaves."""
         if type(turn.event) is TimerFired:
             is_stray = hint.target not in state.everyone and self.has_had(state.name, KEY + hint.key, hint.versions)
-            return is_stray or (not hint.counted and state.now > state.settings.hint_lifetime)
+            return is_stray or (not hint.counted and state.now > state.hint_ttl)
         if self.has_had(hint.target, KEY + hint.key, hint.versions):
             return True
         stay = [member.name for member in state.ring.goal if member.name != hint.target]

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from algorithms.machine import counted
+from algorithms.ring.connections import USER_TIMEOUT
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import VectorClock, Version, Versions
 from algorithms.units import SECOND
@@ -32,11 +33,13 @@ def time_to_converge(evidence: Evidence) -> int:
 
     A node compares with one peer in each interval, so two replicas may not meet until it has been through all others.
     With `hint_files`, a hint may take three rounds after its write has timed out or its node was seen alive again.
+    TCP may go on waiting after a fault, but at most until the connection times out.
     """
     ring, settings = evidence.tables.newest, evidence.settings
     cycle = len(ring.members) * settings.anti_entropy_interval if ring and settings.anti_entropy else 0
     hints = CONVERGE_WITHIN + 3 * settings.hint_interval if settings.hint_files else 0
-    return max(CONVERGE_WITHIN, cycle, hints)
+    back_off = USER_TIMEOUT if evidence.world.transport else 0
+    return back_off + max(CONVERGE_WITHIN, cycle, hints)
 
 
 def waits_for_an_operator(settings: RingSettings) -> bool:
