@@ -18,6 +18,7 @@ from algorithms.machine import (
     Record,
     Rule,
     Saved,
+    Send,
     Started,
     Terminate,
     TimerFired,
@@ -146,6 +147,10 @@ class CassandraMachine(RingMachine, WallClock):
         if state.settings.remove_dead_after:
             eviction.watch(state)
         return state.outbound.hold_back(state.effects) if state.outbound.broken else state.effects
+
+    def reset_connections_at_exit(self) -> list[Send]:
+        """TCP does that."""
+        return []
 
     def _receive(self, source: str, message: Record) -> None:
         state = self.state

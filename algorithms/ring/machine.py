@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import assert_never
 
+from algorithms.client import ConnectionReset
 from algorithms.listing import ListKeys, listed
 from algorithms.lives import Life, next_life
 from algorithms.machine import (
@@ -20,6 +21,7 @@ from algorithms.machine import (
     Received,
     Record,
     Saved,
+    Send,
     Started,
     TimerFired,
     handlers,
@@ -76,6 +78,11 @@ class RingMachine:
         if state.settings.remove_dead_after:
             eviction.watch(state)
         return effects
+
+    def reset_connections_at_exit(self) -> list[Send]:
+        """See `HasConnections`. Other servers take no notice: Cassandra leaves that to its failure detector."""
+        clients = self.state.clients if self.state.settings.kill_resets_connections else ()
+        return [Send(client, ConnectionReset()) for client in clients]
 
     def view(self) -> RingView:
         """What the server holds, believes and does."""

@@ -1,4 +1,7 @@
-"""Imitations of connections, for clusters without TCP. Recordings of `production_edition=1` depend on them."""
+"""The driver of clusters without TCP, which imitates its connections.
+
+Recordings with `production_edition=1` depend on it.
+"""
 
 from __future__ import annotations
 
@@ -7,21 +10,12 @@ from algorithms.machine import Record, Saved, Send
 from algorithms.ring.client import Request
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.driver import DriverPolicies
-from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import ClientPing
 from algorithms.ring.settings import RingSettings
 from algorithms.units import SECOND
 
 LONGEST_SILENCE = 35 * SECOND
 """The driver closes a connection after so long without an answer: advanced.heartbeat's interval and timeout."""
-
-
-class ResettingMachine(RingMachine):
-    """A server with `kill_resets_connections`."""
-
-    def reset_connections_at_exit(self) -> list[Send]:
-        """See `HasConnections`. Other servers take no notice: Cassandra leaves that to its failure detector."""
-        return [Send(client, ConnectionReset()) for client in self.state.clients]
 
 
 class Driver(DriverPolicies):

@@ -238,6 +238,9 @@ class RingState(ServiceState):
             return self._rebalance()
         if full := self.servers.full_disks(self.present):
             return Status(Health.DEGRADED, "disk full", f"{full}, and cannot confirm writes.")
+        if closed := [name for name in self.present if not self.states[name].serves_clients]:
+            sentence = f"{they(closed, 'accepts', 'accept')} no clients while starting or stopping."
+            return Status(Health.DEGRADED, "closed to clients", sentence)
         if self.owed:
             return self._hand_off()
         return self._absence() if self.missing else self._whole()

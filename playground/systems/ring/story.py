@@ -150,7 +150,7 @@ class RingNarrator(Narrator):
 
     cues = (
         rules.SUSPECTED, rules.DEAD, rules.ALIVE, rules.HINTS_DELIVERED, rules.HINTS_EXPIRED, rules.EPOCH,
-        rules.TOMBSTONE,
+        rules.TOMBSTONE, rules.STARTING, rules.SHUT_DOWN,
     )  # fmt: skip
     episodes: ClassVar = dict.fromkeys((Accept, Accepted), "rebalance")
     details = (Accept, Accepted, RingIs, Compare, Differ, FetchKeys, KeysFetched)

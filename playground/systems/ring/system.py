@@ -21,7 +21,7 @@ from algorithms.ring.preload import preloaded
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.storage import PREFIX
 from algorithms.ring.table import Ring, first_ring, placement, zone_of
-from algorithms.ring.without_tcp import Driver, ResettingMachine
+from algorithms.ring.without_tcp import Driver
 from algorithms.zoning import Zoning
 from nodes.node import Factory
 from nodes.world import World
@@ -89,7 +89,7 @@ def in_cluster(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) ->
     from algorithms.ring.cassandra import CassandraMachine
     from algorithms.ring.pool import PooledDriver
 
-    on_tcp: dict[Any, Any] = {RingMachine: CassandraMachine, ResettingMachine: CassandraMachine, Driver: PooledDriver}
+    on_tcp: dict[Any, Any] = {RingMachine: CassandraMachine, Driver: PooledDriver}
     return partial(on_tcp.get(factory.func, factory.func), *factory.args, **factory.keywords)
 
 
@@ -121,7 +121,7 @@ class RingMachines(Machines):
 
     def server(self, name: str, nodes: tuple[str, ...], settings: RingSettings) -> Factory:
         """A node that is not in `nodes` waits until it learns of a ring that contains it."""
-        return partial(ResettingMachine if settings.kill_resets_connections else RingMachine, name, nodes, settings)
+        return partial(RingMachine, name, nodes, settings)
 
     def client(self, name: str, nodes: tuple[str, ...], settings: RingClientSettings) -> Factory:
         return partial(Driver if settings.retry_policy == "driver" else RingClient, name, nodes, settings)

@@ -165,6 +165,9 @@ RING = {
     "<ns> {has} stayed silent, and {is} declared dead": lambda f, names: (
         len(f.ring_sides) == 1 and all(f.believes(name, "dead") and not f.runs(name) for name in names)
     ),
+    "<ns> accepts? no clients while starting or stopping": lambda f, names: all(
+        f.runs(it) and f.state(it).phase != "serving" for it in names
+    ),
     "<ns> answers? again, and every running node knows it": all_know,
     "<ns> runs?, but not every node knows that yet": lambda f, names: all(
         f.runs(it) and not all_know(f, [it]) for it in names

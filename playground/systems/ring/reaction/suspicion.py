@@ -10,7 +10,7 @@ from algorithms.ring.membership import DEAD, SUSPECTED
 from algorithms.ring.messages import Ack, Ping, PingRequest
 from algorithms.ring.state import State
 from nodes.observation import Turn
-from playground.session.plugin.following import notes, rule_of, sends, values
+from playground.session.plugin.following import notes, rule_of, said, sends, values
 from playground.session.plugin.sparing import SparingReaction
 from playground.status.servers import Servers
 from playground.status.words import listed, they
@@ -29,17 +29,25 @@ class SuspicionSteps:
         """By node: who has last declared it dead."""
 
     def take(self, turn: Turn, state: State) -> None:
+        self._tell_start_and_shutdown(turn)
         if type(turn.event) is TimerFired:
             self._tell_probe(turn, state)
             for note in notes(turn, rules.SUSPECTED):
                 self._tell_suspicion(state, values(note)["peer"])
             for note in notes(turn, rules.DEAD):
-                self._gather_death(state, values(note)["peer"])
+                if rule_of(note) == rules.DEAD:
+                    self._gather_death(state, values(note)["peer"])
         elif type(turn.event) is Received:
             self._tell_relayed_ack(state, turn.event)
             for note in notes(turn, rules.ALIVE):
                 was_dead = rule_of(note) == rules.ALIVE_AGAIN
                 self._tell_return(state, values(note)["peer"], turn.event, was_dead)
+
+    def _tell_start_and_shutdown(self, turn: Turn) -> None:
+        for rule in (rules.STARTING, rules.SERVING, rules.SHUT_DOWN, rules.DEAD_BY_SHUTDOWN, rules.DEAD_SINCE_START):
+            for note in notes(turn, rule):
+                if rule_of(note) == rule and self._trail.is_first(rule):
+                    self._walk.tell(said(note, [turn.node]), turn.node, rule=rule.id)
 
     def _beliefs(self, state: State, peer: str) -> list[str]:
         """What the other nodes with which this one can talk think of the peer."""
@@ -130,6 +138,8 @@ class SuspicionSteps:
             doubted = [name for name in side if not all(members[each].is_alive(name) for each in side)]
             if doubted and not servers.cuts(side) and not servers.are_hindered(side):
                 return "Some nodes have not heard yet that all the others within their reach are alive."
+        if closed := [name for name, state in members.items() if not state.serves_clients]:
+            return f"{they(closed, 'accepts', 'accept')} no clients while starting or stopping."
         return ""
 
     def _is_given_up(self, name: str, side: Sequence[State]) -> bool:
