@@ -533,6 +533,7 @@ class RingSettling:
             # Two clocks can err in opposite directions, and the write needs time to travel.
             if abs(world.node(name).clock.offset(world.now)) > state.settings.operation_timeout // 4:
                 self._session.do(f"skew {name} +0s", "the settle phase")
+                self._session.do("calm", "the settle phase")  # The checks take any jump of a clock for a fault.
 
     def _request(self) -> None:
         """Send a write, and then a read that must find it."""
