@@ -12,14 +12,22 @@ from msgspec.structs import replace
 from algorithms import kv
 from algorithms.connections import Disconnected
 from algorithms.machine import Effect, Event, Received, Record, Saved, Send, SetTimer, Terminate, handlers
-from algorithms.raft.etcd import EtcdServer, ForwardingMachine, meet, pass_answer_back, request_timeout, resume_requests
+from algorithms.raft.etcd import (
+    EtcdServer,
+    ForwardingMachine,
+    meet,
+    pass_answer_back,
+    request_timeout,
+    resume_requests,
+    take_request,
+)
 from algorithms.raft.messages import Configuration
 from algorithms.raft.rafthttp import STREAMS, LinkHeartbeat, OpenStream, Streams
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated import rules
-from algorithms.replicated.messages import ClientResponse, Connect, GoAway
+from algorithms.replicated.messages import ClientRequest, ClientResponse, Connect, GoAway
 from algorithms.replicated.requests import hand_over
-from algorithms.replicated.server import Caller, Status
+from algorithms.replicated.server import NEVER, Caller, Status
 from algorithms.replicated.window import FixedWindow
 
 LEAST_TICKS = 5
@@ -39,7 +47,7 @@ class Shutdown:
 class Member(EtcdServer):
     """The state, with the connections."""
 
-    __slots__ = ("backlog", "is_ready", "shutdown", "streams")
+    __slots__ = ("backlog", "deferred", "is_ready", "shutdown", "streams", "woke_at")
 
     heartbeats_overtake = True
     window_type = FixedWindow
@@ -51,6 +59,10 @@ class Member(EtcdServer):
         """Whether it has had a leader in this life. etcd serves only after a write of its own (`publishV3`)."""
         self.backlog: dict[str, None] = {}
         """The clients that have connected before that."""
+        self.woke_at = NEVER
+        """When it last took a turn after it had missed a tick, as after a pause."""
+        self.deferred: list[tuple[str, ClientRequest]] = []
+        """The writes that it found then, with their senders."""
         self.shutdown: Shutdown | None = None
 
     def pass_on(self, target: str, message: Record) -> None:
@@ -143,6 +155,27 @@ def connect(state: Member, source: str, message: Connect) -> None:
         state.backlog[source] = None
 
 
+def take_or_defer(state: Member, source: str, message: ClientRequest) -> None:
+    """After a pause, writes wait until the peers' messages are read.
+
+    etcd then reads all its connections at once, and those messages have the shorter way. So a deposed leader forwards
+    the writes that have waited for it. In the order of their arrival, it would append them to a log that is outdated.
+    """
+    if state.now - state.woke_at >= state.settings.heartbeat_interval or type(message.request.command) is kv.Get:
+        take_request(state, source, message)
+        return
+    if not state.deferred:
+        state.effects.append(SetTimer("awake", 0, 0))
+    state.deferred.append((source, message))
+
+
+def take_deferred(state: Member) -> None:
+    """All that arrived during the pause has been read."""
+    for source, message in state.deferred:
+        take_request(state, source, message)
+    state.deferred.clear()
+
+
 def _begin_to_serve(state: Member) -> None:
     state.is_ready = True
     for client in state.backlog:
@@ -199,13 +232,14 @@ class MemberMachine(ForwardingMachine):
 
     state_type = Member
     on_message = ForwardingMachine.on_message | handlers(
-        open_stream, link_heartbeat, take_answer, disconnected, connect
+        open_stream, link_heartbeat, take_answer, disconnected, connect, take_or_defer
     )
     on_timer: ClassVar = {
         **ForwardingMachine.on_timer,
         "link_heartbeat": lambda state: state.streams.send_heartbeats(),
         "read_timeout": lambda state: state.streams.check_read_timeouts(),
         "dial": lambda state: state.streams.dial_again(),
+        "awake": take_deferred,
         "drain": stop_serving,
         "shut_down": await_successor,
     }
@@ -216,8 +250,10 @@ class MemberMachine(ForwardingMachine):
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         """One turn, after which the streams follow what has happened."""
-        effects = ForwardingMachine.handle(self, event, now)
         state = self.state
+        if now - state.now > 2 * state.settings.heartbeat_interval and state.leader is not None:
+            state.woke_at = now
+        effects = ForwardingMachine.handle(self, event, now)
         if type(event) is Received:
             state.streams.hear(event.source, event.message)
         if state.log.configuration != self._dialled:

@@ -87,7 +87,7 @@ class Streams:
         stream = peer, request.channel
         self._writing[stream] = None
         self._state.effects.append(Send(peer, LinkHeartbeat(request.channel), at_once=True))
-        if request.needs_one or stream not in self._heard_at:
+        if stream not in self._heard_at or (request.needs_one and not self._wait_to_dial(stream)):
             self._dial(stream)
 
     def send_heartbeats(self) -> None:
@@ -106,16 +106,12 @@ class Streams:
                     self._dial((peer, channel))
 
     def hear(self, source: str, message: Record) -> None:
-        """Put off the read timeout of the message's stream, unless that has passed while the process was paused."""
-        stream = source, channel_of(message, True).name
-        heard_at = self._heard_at.get(stream)
-        if heard_at is None or type(message) is OpenStream or type(message) is Disconnected:
+        """Put off the read timeout of the message's stream."""
+        if type(message) is OpenStream or type(message) is Disconnected:
             return
-        now = self._state.now
-        if now - heard_at < READ_TIMEOUT:
-            self._heard_at[stream] = now
-        else:
-            self._dial(stream)
+        stream = source, channel_of(message, True).name
+        if stream in self._heard_at:
+            self._heard_at[stream] = self._state.now
 
     def check_read_timeouts(self) -> None:
         """Replace the streams that have been silent for too long."""
@@ -134,8 +130,8 @@ class Streams:
             return
         self._heard_at.pop(stream, None)
         self.active.pop(stream, None)
-        wait = self._dialled_at[stream] + DIAL_INTERVAL - self._state.now
-        if wait <= 0:
+        wait = self._wait_to_dial(stream)
+        if not wait:
             self._dial(stream)
             return
         if not self._failed:
@@ -146,6 +142,9 @@ class Streams:
         """The pause after a failure is over."""
         for stream in tuple(self._failed):
             self._dial(stream)
+
+    def _wait_to_dial(self, stream: Stream) -> int:
+        return max(0, self._dialled_at[stream] + DIAL_INTERVAL - self._state.now)
 
     def _dial(self, stream: Stream) -> None:
         """Close the stream if it is open, and open another unless its peer has left the cluster."""

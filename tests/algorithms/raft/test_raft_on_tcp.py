@@ -60,10 +60,6 @@ def test_a_stream_is_replaced_after_five_seconds_of_silence():
     assert timers(effects) == {"read_timeout": (SECOND, SECOND)}
 
 
-def test_a_stream_times_out_during_a_pause_although_messages_wait_in_it():
-    assert dialled(hear(member(), "n2", append_entries(1), 6 * SECOND)) == [("n2", "message")]
-
-
 def test_a_peer_that_refuses_is_dialled_ten_times_a_second():
     machine = member()
     assert timers(hear(machine, "n2", Disconnected("message", "n1", "refused"), 4 * MS)) == {"dial": (96 * MS, 96 * MS)}

@@ -8,8 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Protocol
 
-from algorithms.connections import Disconnected
-from algorithms.machine import Append, Effect, Send, SetTimer
+from algorithms.machine import Append, Send, SetTimer
 from algorithms.raft.log import describe
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import (
@@ -24,7 +23,6 @@ from algorithms.raft.messages import (
     RequestVoteResponse,
     TimeoutNow,
 )
-from algorithms.raft.rafthttp import OpenStream
 from algorithms.raft.state import State
 from nodes.observation import Turn
 from nodes.world import World
@@ -201,7 +199,7 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         terms = f"of term {message.term} in term {state.current_term}"
         if message.term > state.current_term:
             self.broken(turn.node, f"receives a message {terms}, but keeps its own term", "Raft 5.1")
-        elif message.term < self.promised_before(turn.node)[0] and not all(map(_reconnects, turn.effects)):
+        elif message.term < self.promised_before(turn.node)[0] and turn.effects:
             self.broken(turn.node, f"acts on a message {terms}", "Raft 5.1")
 
     def committed(self, turn: Turn, state: State, before: int) -> None:
@@ -269,11 +267,6 @@ def _may_be_needed(state: State) -> bool:
     counting = state.log.configurations_since(state.commit_index)
     votes = any(state.name in each.voters or state.name in each.old_voters for each in counting)
     return votes and state.log.last_index >= state.joins_at
-
-
-def _reconnects(effect: Effect) -> bool:
-    """Whether the effect replaces a stream. After a pause, any message can show that its stream has timed out."""
-    return type(effect) is Send and type(effect.message) in (Disconnected, OpenStream)
 
 
 def _resets_election(turn: Turn) -> bool:

@@ -27,9 +27,15 @@ def figures_of(steps):
 
 @pytest.mark.parametrize(
     "fault",
-    ["lose leader(raft) -- * 5% for 3s", "isolate app1 for 300ms", "cut follower(raft) -- rest for 2s"],
+    [
+        "lose leader(raft) -- * 5% for 3s",
+        "isolate app1 for 300ms",
+        "cut follower(raft) -- rest for 2s",
+        "pause leader(raft) for 3s",
+        "pause follower(raft) for 6s",
+    ],
 )
-def test_loss_and_short_cuts_make_requests_late_and_fail_none(fault):
+def test_loss_short_cuts_and_pauses_make_requests_late_and_fail_none(fault):
     figures = figures_of(f"wait 1s\n{fault}\nwait 3s")
     assert figures.failed + figures.unknown == 0
     assert figures.longest_wait > 50 * MS
