@@ -1,121 +1,161 @@
-"""Runs the experiments in real_systems/experiments in the simulator, and holds them against Kafka, etcd and Cassandra.
+"""Holds the simulator against real Kafka, etcd and Cassandra, on the same chaos scripts.
 
-The real values are stored. With `--runs`, each experiment is first run on the real system until it has that many stored
-runs, so an interrupted measurement continues. That takes about 90 minutes, and needs root on Linux, nftables, Java 17,
-Maven and Go. All real processes run in a network namespace of their own, and end with this one.
+    beside_real.py [PATTERN ...]                 the chosen experiments, against their stored real values
+    beside_real.py --draw FOLDER --predict SEED  draw experiments, and store what the simulator says
+    beside_real.py --draw FOLDER --runs 3        measure them, and compare with that prediction
+    beside_real.py --draw FOLDER --today         compare their real values with today's code
+    beside_real.py MY.chaos --runs 3             measure any script, and compare
 
-Run alone: python tests/bench/beside_real.py [PATTERN ...] [--seeds 5] [--write] [--runs 5] [--cache FOLDER]
+`--runs` measures until each experiment has that many stored runs, so an interrupted measurement continues. That needs
+root on Linux, nftables, Java 17, Maven and Go, and so does `--predict` without `--start-times`. All real processes run
+in a network namespace of their own, and end with this one.
+
+Run alone: python tests/bench/beside_real.py
 """
 
 from __future__ import annotations
 
 import argparse
-import shutil
-from concurrent.futures import ProcessPoolExecutor
-from contextlib import closing
+from collections.abc import Iterator
 from fnmatch import fnmatch
-from functools import partial
-from itertools import chain, groupby
 from pathlib import Path
-from tempfile import TemporaryDirectory
-from typing import NamedTuple
+from typing import Any
 
 from figures import Figure
-from real_systems import network, store
-from real_systems.cassandra import Cassandra
-from real_systems.cluster import Cluster
-from real_systems.comparison import KNOWN_DIFFERENCES, SEEDS, pairs_of, table
-from real_systems.etcd import Etcd
-from real_systems.experiment import Experiment, all_experiments
-from real_systems.kafka import Kafka
-from real_systems.running import run
+from real_systems import prediction, store, tables
+from real_systems.comparison import KNOWN_DIFFERENCES, SEEDS, pairs_of
+from real_systems.drawing import draw
+from real_systems.experiment import FOLDER, Experiment, experiments_in, read_experiment
+from real_systems.measuring import SYSTEMS, Places, enter_namespace, measure, start_time_of
 
-SYSTEMS: dict[str, type[Cluster]] = {"kafka": Kafka, "etcd": Etcd, "cassandra": Cassandra}
+from playground.io.errors import BadInput
+
 TREE = Path(__file__).resolve().parents[2]
 BUILD = TREE / "build" / "real"
+BLIND = FOLDER.with_name("blind")
 MANUAL = TREE / "docs" / "reference" / "compared.md"
-BEGIN, END = "<!-- written by tests/bench/beside_real.py --write -->\n", "<!-- end of what it writes -->"
+END = "<!-- end of what it writes -->"
 
 
-class Run(NamedTuple):
-    """One real run, and the experiments that get their figures from it."""
-
-    number: int
-    experiments: list[Experiment]
-
-    def cluster(self) -> tuple[str, int]:
-        return self.experiments[0].system, self.experiments[0].settings["nodes"]
-
-
-def missing_runs(experiments: list[Experiment], wanted: int, file: Path) -> list[Run]:
-    """They go round by round, so that a busy minute of the machine cannot spoil all runs of one experiment."""
-    runs: dict[tuple[int, str], Run] = {}
-    for experiment in experiments:
-        name = SYSTEMS[experiment.system].run_name(experiment)
-        for number in range(store.runs_of(experiment.name, file) + 1, wanted + 1):
-            runs.setdefault((number, name), Run(number, [])).experiments.append(experiment)
-    return sorted(runs.values(), key=lambda each: (each.experiments[0].system, each.number, each.cluster()))
+def predict(chosen: argparse.Namespace) -> None:
+    prediction.refuse_used(chosen.draw)
+    if chosen.start_times:
+        start_times = dict(zip(SYSTEMS, chosen.start_times, strict=True))
+    else:
+        enter_namespace(SYSTEMS, chosen.cache)
+        start_times = {system: round(start_time_of(system, chosen.cache), 2) for system in SYSTEMS}
+    print("Start times:", ", ".join(f"{system} {time} s" for system, time in start_times.items()))
+    chosen.draw.mkdir(parents=True, exist_ok=True)
+    for name, script in draw(chosen.predict, chosen.count, start_times).items():
+        (chosen.draw / f"{name}.chaos").write_text(script, encoding="utf-8")
+    experiments = experiments_in(chosen.draw)
+    values = prediction.simulate_all(experiments, range(1, chosen.seeds + 1), chosen.jobs)
+    prediction.write(experiments, values, prediction.origin_of(chosen.predict), chosen.draw)
+    print(f"{len(experiments)} scripts and their predictions are in {chosen.draw}.", *failures(values), sep="\n")
 
 
-def measure(experiments: list[Experiment], chosen: argparse.Namespace) -> None:
-    for (system, size), runs in groupby(missing_runs(experiments, chosen.runs, chosen.file), key=Run.cluster):
-        with TemporaryDirectory() as folder, closing(SYSTEMS[system](size, chosen.cache, Path(folder))) as cluster:
-            cluster.boot()
-            for each in runs:
-                measure_once(each, cluster, chosen)
+def select(chosen: argparse.Namespace) -> tuple[list[Experiment], Path]:
+    """The experiments, and the usual file of their real values."""
+    if not chosen.draw and all(pattern.endswith(".chaos") for pattern in chosen.patterns):
+        return [read_experiment(absolute(file)) for file in chosen.patterns], BUILD / store.MEASURED.name
+    folder = chosen.draw or FOLDER
+    experiments = [each for each in experiments_in(folder) if any(fnmatch(each.name, one) for one in chosen.patterns)]
+    return experiments, folder / store.MEASURED.name if chosen.draw else store.MEASURED
 
 
-def measure_once(due: Run, cluster: Cluster, chosen: argparse.Namespace) -> None:
-    played = due.experiments[0]
-    logs = chosen.raw / played.name / str(due.number)
-    shutil.rmtree(logs, ignore_errors=True)
-    logs.mkdir(parents=True)
-    timeline = run(played, cluster, logs)
-    for experiment in due.experiments:
-        figures = {**cluster.figures(experiment, timeline, logs), "load": timeline.load}
-        store.add_run(experiment.name, cluster.versions(), figures, chosen.file)
-        print(f"{experiment.name}, run {due.number}: {figures}")
-
-
-def compare(experiments: list[Experiment], chosen: argparse.Namespace) -> bool:
-    """Print the table. Returns whether all figures agree, but for the known differences."""
-    measured = store.read(chosen.file)
-    names = [experiment.name for experiment in experiments if experiment.name in measured]
-    with ProcessPoolExecutor() as workers:
-        pairs = [*chain(*workers.map(partial(pairs_of, seeds=range(1, chosen.seeds + 1), measured=measured), names))]
-    text = "\n".join(table(pairs))
+def compare(experiments: list[Experiment], measured: dict[str, Any], chosen: argparse.Namespace) -> bool:
+    """Print the tables. Returns False if a chosen experiment differs without a known reason."""
+    done = [each for each in experiments if "figures" in measured.get(each.name, {})]
+    if not done:
+        raise SystemExit("No such experiment has real values; measure it with --runs.")
+    if chosen.draw and not chosen.today:
+        values = prediction.read(chosen.draw)
+    else:
+        values = prediction.simulate_all(done, range(1, chosen.seeds + 1), chosen.jobs)
+    pairs = [pair for each in done for pair in pairs_of(each, values[each.name], measured[each.name]["figures"])]
+    rows = tables.all_values(pairs) if chosen.values else tables.medians(pairs)
+    text = "\n".join([*tables.score(pairs), *failures(values), *gaps(experiments, measured), "", *rows])
     print(text)
     if chosen.write:
-        before, _, rest = MANUAL.read_text(encoding="utf-8").partition(BEGIN)
-        MANUAL.write_text(f"{before}{BEGIN}\n{text}\n\n{rest[rest.index(END) :]}", encoding="utf-8")
+        write_block("--draw --write" if chosen.draw else "--write", text)
+    if done[0].file.parent != FOLDER:
+        return True
     surprises = sum(not pair.agrees and (pair.experiment, pair.figure) not in KNOWN_DIFFERENCES for pair in pairs)
     return Figure("figures that differ from the real systems' without a known reason", surprises, at_most=0).record()
+
+
+def failures(values: prediction.Values) -> Iterator[str]:
+    for name, figures in values.items():
+        if failed := sum(verdict != "pass" for verdict in figures["verdict"]):
+            yield f"`{name}` does not pass in {failed} of its simulated runs."
+
+
+def gaps(experiments: list[Experiment], measured: dict[str, Any]) -> Iterator[str]:
+    for experiment in experiments:
+        entry = measured.get(experiment.name, {})
+        if "stuck" in entry:
+            yield f"`{experiment.name}` got stuck in {len(entry['stuck'])} of its real runs, which are left out."
+        if "figures" not in entry:
+            yield f"`{experiment.name}` has no real values."
+
+
+def write_block(flags: str, text: str) -> None:
+    begin = f"<!-- written by tests/bench/beside_real.py {flags} -->"
+    before, _, rest = MANUAL.read_text(encoding="utf-8").partition(begin)
+    if END not in rest:
+        raise SystemExit(f"{MANUAL.name} needs the lines {begin} and {END}.")
+    MANUAL.write_text(f"{before}{begin}\n\n{text}\n\n{rest[rest.index(END) :]}", encoding="utf-8")
 
 
 def absolute(text: str) -> Path:
     return Path(text).resolve()
 
 
-def main() -> int:
-    options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    options.add_argument("patterns", nargs="*", default=["*"], help="names of experiments, such as 'etcd-*'")
-    options.add_argument("--seeds", type=int, default=len(SEEDS), help="of each simulated experiment")
-    options.add_argument("--write", action="store_true", help="put the table into the manual")
-    options.add_argument("--runs", type=int, default=0, help="measure until each experiment has so many")
-    options.add_argument("--cache", type=absolute, default=BUILD / "cache", help="for the downloaded systems")
-    options.add_argument("--raw", type=absolute, default=BUILD / "raw", help="for the logs of each run")
-    options.add_argument("--file", type=absolute, default=store.MEASURED, help="for the measured values")
+def arguments() -> argparse.Namespace:
+    options = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = options.add_argument
+    add("patterns", nargs="*", default=["*"], help="names of experiments, such as 'etcd-*', or files of scripts")
+    add("--draw", type=absolute, nargs="?", const=BLIND, metavar="FOLDER", help="by default, the published draw")
+    add("--predict", type=int, metavar="SEED", help="make the draw, and store the prediction")
+    add("--count", type=int, default=24, help="of the experiments that are drawn")
+    add("--start-times", type=float, nargs=3, metavar=tuple(SYSTEMS), help="in seconds; otherwise they are measured")
+    add("--today", action="store_true", help="simulate a draw anew; its stored prediction stays")
+    add("--seeds", type=int, default=len(SEEDS), help="of each simulated experiment")
+    add("--jobs", type=int, help="how many processes simulate")
+    add("--values", action="store_true", help="print the value of every run")
+    add("--write", action="store_true", help="put the tables into the manual")
+    add("--runs", type=int, default=0, help="measure until each experiment has so many")
+    add("--cache", type=absolute, default=BUILD / "cache", help="for the downloaded systems")
+    add("--raw", type=absolute, default=BUILD / "raw", help="for the logs of each run")
+    add("--file", type=absolute, help="for the measured values")
     chosen = options.parse_args()
-    experiments = [each for each in all_experiments() if any(fnmatch(each.name, one) for one in chosen.patterns)]
+    if chosen.predict is not None and (chosen.runs or not chosen.draw):
+        options.error("--predict needs --draw, and --runs comes in a command of its own")
+    if chosen.write and (chosen.today or chosen.patterns != ["*"]):
+        options.error("--write publishes all experiments, and of a draw only its stored prediction")
+    return chosen
+
+
+def main() -> int:
+    chosen = arguments()
+    if chosen.predict is not None:
+        predict(chosen)
+        return 0
+    experiments, usual_file = select(chosen)
+    file = chosen.file or usual_file
     if chosen.runs:
-        if not network.is_inside():
-            for system in {experiment.system for experiment in experiments}:
-                SYSTEMS[system].install(chosen.cache)
-            network.enter()
-        network.set_up()
-        measure(experiments, chosen)
-    return int(not compare(experiments, chosen))
+        if chosen.draw:
+            prediction.read(chosen.draw)  # No real run comes before its prediction.
+        for experiment in experiments:
+            SYSTEMS[experiment.system].check(experiment)
+        file.parent.mkdir(parents=True, exist_ok=True)
+        enter_namespace({experiment.system for experiment in experiments}, chosen.cache)
+        measure(experiments, chosen.runs, Places(chosen.cache, chosen.raw, file))
+    return int(not compare(experiments, store.read(file), chosen))
 
 
 if __name__ == "__main__":
-    raise SystemExit(main())
+    try:
+        raise SystemExit(main())
+    except (BadInput, FileNotFoundError) as error:
+        raise SystemExit(str(error)) from None

@@ -2,17 +2,31 @@
 
 import sys
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from helpers.tiers import cases
 
 sys.path.append(str(Path(__file__).parent))  # The benchmarks are scripts, which find `real_systems` beside them.
 
-from real_systems import store
-from real_systems.comparison import KNOWN_DIFFERENCES, SEEDS, Pair, pairs_of
-from real_systems.experiment import all_experiments
+from real_systems import figures, measuring, network, prediction, running, store
+from real_systems.cluster import Stuck
+from real_systems.comparison import KNOWN_DIFFERENCES, REPORTED, SEEDS, Pair, pairs_of
+from real_systems.drawing import FAULTS, draw
+from real_systems.experiment import experiments_in, read_experiment
+from real_systems.figures import Event, Timeline
+from real_systems.simulated import ClientLog, reported, simulate, timeline_of
+from real_systems.tables import score
 
-NAMES = [experiment.name for experiment in all_experiments()]
+from algorithms.broker.commands import Polled
+from algorithms.machine import Answer
+from algorithms.units import SECOND
+from playground.runs.playing.run import Run
+from playground.systems.broker.lookup import leading_replica, newest_image
+
+EXPERIMENTS = {experiment.name: experiment for experiment in experiments_in()}
+NAMES = [*EXPERIMENTS]
+START_TIMES = {"etcd": 0.1, "kafka": 1, "cassandra": 6}
 LEAST_RUNS = 5
 QUICK = ("etcd-majority-returns",)
 VARYING = ("cassandra-replica-returns", "kafka-consumer-leaves-eager")
@@ -37,7 +51,10 @@ def test_every_experiment_was_run_five_times_on_a_named_version():
     ),
 )
 def test_the_simulation_agrees_with_the_real_system(name, seeds):
-    differing = {pair.figure: pair for pair in pairs_of(name, seeds) if not pair.agrees}
+    simulated = simulate(EXPERIMENTS[name], seeds)
+    assert set(simulated["verdict"]) == {"pass"}
+    pairs = pairs_of(EXPERIMENTS[name], simulated, store.read()[name]["figures"])
+    differing = {pair.figure: pair for pair in pairs if not pair.agrees}
     known = {figure for experiment, figure in KNOWN_DIFFERENCES if experiment == name}
     assert differing.keys() <= known, differing
 
@@ -49,8 +66,10 @@ def test_the_simulation_agrees_with_the_real_system(name, seeds):
         ("outage", [7.4], [9.0, 10.0, 30.0], False),
         ("outage", [0.0], [0.4], True),
         ("outage", [0.0], [0.6], False),
-        ("lost", [1], [400], True),
-        ("lost", [0], [0, 1, 1], False),
+        ("lost", [300], [400], True),
+        ("lost", [299], [400], False),
+        ("lost", [0], [0, 5, 5], True),
+        ("lost", [0], [0, 6, 6], False),
         ("errors", [["A"]], [["A"], ["A", "B"], ["A"]], True),
         ("errors", [["A"]], [["A", "B"], ["A", "B"], ["A"]], False),
         ("first_error_after", [None], [120.0], False),
@@ -58,3 +77,155 @@ def test_the_simulation_agrees_with_the_real_system(name, seeds):
 )
 def test_what_counts_as_agreement(figure, simulated, real, agrees):
     assert Pair("any", figure, simulated, real).agrees is agrees
+
+
+def test_the_score_has_both_shares_of_the_same_values_and_counts_apart_where_nothing_happens():
+    pairs = [
+        Pair("a", "outage", [20.0], [10.0, 10.0, 10.0, 20.0]),
+        Pair("a", "p99", [0.0], [0.1, 0.2, 0.3, 0.4]),
+        Pair("a", "failed", [50], [0, 0, 0, 0]),
+    ]
+    lines = list(score(pairs))
+    assert "| durations | 0 of 1 | 4 | 1 (25%) | 3 (75%) |" in lines
+    assert "| counts | 0 of 1 | 4 | 0 (0%) | 4 (100%) |" in lines
+    assert "In 1 more, nothing happens on either side." in lines
+
+
+# ---------------------------------------------------------------- drawing and predicting
+
+
+def written(scripts, folder):
+    for name, script in scripts.items():
+        (folder / f"{name}.chaos").write_text(script, encoding="utf-8")
+    return experiments_in(folder)
+
+
+@pytest.mark.parametrize("seed", cases(quick=[1], long=range(2, 20)))
+def test_a_draw_has_every_fault_for_every_system_in_scripts_that_both_sides_accept(seed, tmp_path):
+    scripts = draw(seed, 24, START_TIMES)
+    assert scripts == draw(seed, 24, START_TIMES) != draw(seed + 1, 24, START_TIMES)
+    experiments = written(scripts, tmp_path)
+    for system, cluster in measuring.SYSTEMS.items():
+        own = [each for each in experiments if each.system == system]
+        assert len(own) == 8
+        assert {each.name.split("-")[2] for each in own} == FAULTS.keys()
+        for each in own:
+            cluster.check(each)
+            assert each.scenario().lines
+
+
+def test_a_prediction_is_needed_and_holds_only_for_its_own_scripts(tmp_path):
+    (experiment,) = written(draw(1, 1, START_TIMES), tmp_path)
+    with pytest.raises(SystemExit, match="no prediction"):
+        prediction.read(tmp_path)
+    values = {experiment.name: {"outage": [1.0]}}
+    prediction.write([experiment], values, {}, tmp_path)
+    assert prediction.read(tmp_path) == values
+    with pytest.raises(SystemExit, match="never replaced"):
+        prediction.refuse_used(tmp_path)
+    written({experiment.name: experiment.file.read_text(encoding="utf-8") + "wait 1s\n"}, tmp_path)
+    with pytest.raises(SystemExit, match="after the prediction"):
+        prediction.read(tmp_path)
+
+
+def test_a_stuck_run_is_repeated_on_a_new_cluster_and_a_measurement_continues(tmp_path, monkeypatch):
+    system = Mock(**{"return_value.figures.return_value": {}, "return_value.versions.return_value": {}})
+    done = Timeline(0, 1, [], load=0)
+    monkeypatch.setitem(measuring.SYSTEMS, "kafka", system)
+    monkeypatch.setattr(measuring, "run", Mock(side_effect=[Stuck("No leader."), done, done, done]))
+    monkeypatch.setattr(network, "versions", dict)
+    places = measuring.Places(tmp_path, tmp_path, tmp_path / "measured.json")
+    measuring.measure([EXPERIMENTS["kafka-leader-killed"]], 2, places)
+    assert system.return_value.boot.call_count == 2
+    measuring.measure([EXPERIMENTS["kafka-leader-killed"]], 3, places)
+    (entry,) = store.read(places.file).values()
+    assert (entry["runs"], entry["stuck"]) == (3, ["No leader."])
+
+
+# ---------------------------------------------------------------- both sides mean the same
+
+
+def script(service, lines, folder):
+    header = ["use production", f'set services=["{service}"]', "set nodes=3"]
+    workload = [f'set workload.{service}.clients=["app1"]', f"set workload.{service}.rate=50"]
+    (folder / "own.chaos").write_text("\n".join([*header, *workload, *lines]), encoding="utf-8")
+    return read_experiment(folder / "own.chaos")
+
+
+class Clock:
+    now = 0.0
+
+    def time(self):
+        return self.now
+
+    def sleep(self, seconds):
+        self.now += seconds
+
+
+def test_real_faults_overlap_and_end_as_a_script_says(tmp_path, monkeypatch):
+    clock = Clock()
+    dropped = {}
+    monkeypatch.setattr(running, "time", clock)
+    monkeypatch.setattr(running.os, "getloadavg", lambda: [0], raising=False)
+    monkeypatch.setattr(network, "drop", lambda shares: dropped.update({clock.now: shares}))
+    lines = ["at 1s lose n1 -> * 10% for 4s", "at 2s isolate n1 for 1s", "cut rest -> n2"]
+    steps = [line.step for line in script("raft", lines, tmp_path).scenario().lines]
+    timeline = running.Player(Mock(servers=["n1", "n2", "n3"])).play(steps)
+    lossy = {("n1", node): 0.1 for node in ("n2", "n3", *network.CLIENT_NODES)}
+    isolated = {("n1", "n2"): 1, ("n2", "n1"): 1, ("n1", "n3"): 1, ("n3", "n1"): 1}
+    assert dropped == {1: lossy, 2: lossy | isolated, 3: lossy, 5: {("n1", "n2"): 1, ("n3", "n2"): 1}}
+    assert timeline.ended > 5, "A script that ends with a fault waits for the reaction."
+
+
+class LogWithConsumers(ClientLog):
+    """Also notes what real Kafka's consumers and its watermarks would."""
+
+    def __init__(self):
+        super().__init__()
+        self.reads = []
+        self.readable = {}
+
+    def observe(self, seen):
+        super().observe(seen)
+        for effect in getattr(seen, "effects", ()):
+            if type(effect) is Answer and type(effect.result) is Polled:
+                words = ([each.value, str(each.partition), each.offset] for each in effect.result.records)
+                self.reads += [Event(seen.at / SECOND, each) for each in words]
+
+    def look_at_watermarks(self, world):
+        image = newest_image(world, "broker")
+        for record in image.of_topic("orders"):
+            if (leader := leading_replica(world, "broker", record.partition, image)) and leader.high_watermark:
+                place = (str(record.partition), leader.high_watermark - 1)
+                self.readable.setdefault(place, Event(world.now / SECOND, place))
+
+
+def from_report_and_from_logs(experiment):
+    log = LogWithConsumers()
+    run = Run(experiment.scenario(), 1, observers=(log.observe,))
+    for _ in run.go_on():
+        if experiment.service == "broker":
+            log.look_at_watermarks(run.session.world)
+    result = run.result()
+    timeline = timeline_of(result)
+    found = figures.of_report(figures.during(timeline, log.requests.values()), timeline)
+    if experiment.service == "broker":
+        found["unread_for"] = figures.longest_unread([*log.readable.values()], log.reads, timeline)
+        found["read_twice"] = figures.read_twice(log.reads)
+    names = found.keys() & REPORTED[experiment.system]
+    return [{name: side[name] for name in names} for side in (reported(result), found)]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("service", "lines"),
+    [
+        ("raft", ["set workload.raft.get=0", "kill leader(raft)", "wait 8s"]),
+        ("ring", ["pause n1 n2 for 3s", "wait 1s"]),
+        ("broker", ["set broker.client.session_timeout=6s", "pause n1 for 2s", "kill c2", "wait 9s"]),
+    ],
+)
+def test_the_real_sides_functions_give_the_reports_figures_from_a_simulated_log(service, lines, tmp_path):
+    report, from_logs = from_report_and_from_logs(script(service, lines, tmp_path))
+    assert report["p99"] > 0.5
+    assert from_logs == pytest.approx(report, abs=0.15)  # Watermarks are looked at every 0.1 s.

@@ -7,14 +7,13 @@ from __future__ import annotations
 
 import json
 import re
-import subprocess
 import time
 from pathlib import Path
 from typing import ClassVar
 
 from real_systems import figures, jvm
-from real_systems.cluster import CLIENTS, Cluster, wait_until
-from real_systems.experiment import Experiment
+from real_systems.cluster import APPLICATION, CLIENTS, Cluster, wait_until
+from real_systems.experiment import Experiment, real_options
 from real_systems.figures import Figures, Request, Timeline
 from real_systems.network import address_of
 
@@ -30,12 +29,28 @@ OPENED = {
     "jdk.management": "com.sun.management.internal",
 }
 """By module: the packages of Java 17 that the server reaches into."""
+SCHEMA_DELAY = "datastax-java-driver.advanced.metadata.schema.debouncer.window"
+"""How long the driver waits after it has changed a table."""
 HINTS_FLUSH_PERIOD = 10.0
 """Seconds for which a hint may be in memory only."""
 
 
 class Cassandra(Cluster):
-    SETTINGS: ClassVar = {"ring.w", "ring.r", "workload.ring.clients", "workload.ring.rate", "workload.ring.get"}
+    SETTINGS: ClassVar = {"ring.w", "ring.r", "workload.ring.get"}
+    SERVER_TIMEOUTS: ClassVar = {
+        "ring.operation_timeout": "write_request_timeout",
+        "ring.read_timeout": "read_request_timeout",
+    }
+    CLIENT_TIMEOUTS: ClassVar = {"ring.client.request_timeout": "datastax-java-driver.basic.request.timeout"}
+    STARTED = "Starting up server gossip"
+    PERIOD = 1.0
+
+    @classmethod
+    def check(cls, experiment: Experiment) -> None:
+        super().check(experiment)
+        quorums = {experiment.settings.get(name, 2) for name in ("ring.r", "ring.w")}
+        if quorums not in ({1}, {2}):
+            raise SystemExit(f"{experiment.name}: ring.r and ring.w must both be 1, or both be 2.")
 
     @staticmethod
     def install(cache: Path) -> None:
@@ -56,7 +71,6 @@ class Cassandra(Cluster):
         for server in self.servers:
             (self.folder / f"{server}.yaml").write_text(self._yaml_of(server), encoding="utf-8")
         super().boot()
-        subprocess.run(self._client(), check=True, capture_output=True)
 
     def _yaml_of(self, server: str) -> str:
         """The jar has no cassandra.yaml. These are the shipped values of the settings that have no default."""
@@ -71,6 +85,7 @@ class Cassandra(Cluster):
             "seed_provider": [provider],
             "listen_address": address_of(server),
             "rpc_address": address_of(server),
+            **{name: f"{value}ms" for name, value in self.options.items()},
         }
         return json.dumps(settings)
 
@@ -112,37 +127,25 @@ class Cassandra(Cluster):
 
     # ------------------------------------------------------------ clients
 
-    def _client(self, *options: object) -> list[str]:
-        return jvm.java(self.cache / "cassandra-driver", "Load", address_of(self.servers[0]), *options)
-
-    @staticmethod
-    def run_name(experiment: Experiment) -> str:
-        """The loss of one replica is measured at both levels at once.
-
-        The loss of two is not: requests at QUORUM then wait in all of the survivor's threads, and hold up those at ONE.
-        """
-        name = experiment.name
-        return name.rpartition("-")[0] if name.startswith("cassandra-one-") else name
-
     def begin_run(self, experiment: Experiment, logs: Path) -> None:
         settings = experiment.settings
         reads = settings.get("workload.ring.get", 1)
-        is_shared = self.run_name(experiment) != experiment.name
-        levels = [*LEVELS.values()] if is_shared else [LEVELS[settings["ring.w"]]]
         if not reads:  # The run is about hints.
             wait_until(self.has_converged, "the hints of earlier runs")
-        for level in levels:
-            self.start_client(level, self._client(level, settings["workload.ring.rate"], reads / (reads + 1)), logs)
-        for level in levels:
-            self.warm_up(level, logs)
+        arguments = [LEVELS[settings.get("ring.w", 2)], settings["workload.ring.rate"], reads / (reads + 1)]
+        options = jvm.properties({SCHEMA_DELAY: 0, **real_options(settings, self.CLIENT_TIMEOUTS)})
+        command = jvm.java(self.cache / "cassandra-driver", *options, "Load", address_of(self.servers[0]), *arguments)
+        self.start_client(APPLICATION, command, logs)
+        self.warm_up(logs, requests=1)
+        # Once in each `read_request_timeout`, a table learns from its reads when to retry speculatively.
+        time.sleep(self.options.get("read_request_timeout", 5000) / 1000)
 
     # ------------------------------------------------------------ figures
 
     def figures(self, experiment: Experiment, timeline: Timeline, logs: Path) -> Figures:
-        level = LEVELS[experiment.settings["ring.w"]]
-        requests = figures.during(timeline, figures.requests_in(logs / f"{level}.events"))
-        fault = timeline.faults[0].at
-        victims = {each.node for each in timeline.faults}
+        requests = figures.during(timeline, figures.requests_in(logs / "app1.events"))
+        fault = timeline.first_fault
+        victims = {each.node for each in timeline.faults if each.node in self.servers}
         survivors = [logs / f"{server}.log" for server in self.servers if server not in victims]
         verdicts = [
             figures.first_after(fault, _times_of(f"/{address_of(victim)}:7000 is now DOWN", [log]))
@@ -150,18 +153,15 @@ class Cassandra(Cluster):
             for log in survivors
         ]
         found: Figures = {
-            "outage": figures.worst_outage(requests, ("read", "write"), timeline.ended),
+            **figures.of_report(requests, timeline),
             "longest_wait": figures.longest_wait(requests, timeline.ended),
             "errors": figures.error_names(requests),
-            **around_death(requests, fault, verdicts),
+            **around_death(requests, fault, verdicts or [None]),
         }
-        for each in timeline.faults:
-            if each.verb == "restart":
-                up = _times_of(f"/{address_of(each.node)}:7000 is now UP", survivors)
-                delivered = max(_times_of(f"Finished hinted handoff .* /{address_of(each.node)}:", survivors))
-                found["start_took"] = figures.first_after(each.at, up)
-                found["caught_up_after_restart"] = delivered - each.at
-                found["caught_up_after_alive"] = delivered - each.at - found["start_took"]
+        if restarts := [each for each in timeline.faults if each.verb == "restart"]:
+            last = restarts[-1]
+            deliveries = _times_of(f"Finished hinted handoff .* /{address_of(last.node)}:", survivors)
+            found["caught_up_after_restart"] = max((at - last.at for at in deliveries if at > last.at), default=None)
         return found
 
 
@@ -186,7 +186,7 @@ def _times_of(pattern: str, logs: list[Path]) -> list[float]:
 def _errors_of(requests: list[Request], when: str) -> Figures:
     ended = [request for request in requests if request.outcome]
     return {
-        f"read_errors_{when}": figures.error_names(one for one in ended if one.shard == "read"),
-        f"write_errors_{when}": figures.error_names(one for one in ended if one.shard == "write"),
+        f"read_errors_{when}": figures.error_names(one for one in ended if one.is_read),
+        f"write_errors_{when}": figures.error_names(one for one in ended if not one.is_read),
         f"share_failed_{when}": len(figures.failures(ended)) / len(ended) if ended else None,
     }

@@ -8,20 +8,22 @@ import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from pathlib import Path
-from typing import ClassVar
+from statistics import median
+from typing import ClassVar, NamedTuple
 
 from real_systems import network
-from real_systems.experiment import Experiment
+from real_systems.experiment import Experiment, Settings, real_options
 from real_systems.figures import Figures, Timeline, events_in
 
 CLIENTS = Path(__file__).with_name("clients")
-WARM_UP = 120
+APPLICATION = "app1"
+WARM_UP = 60
 """Requests that a client has ended before a script begins."""
-PATIENCE = 180.0
+PATIENCE = 120.0
 """Seconds after which a wait for a real process is given up."""
 
 
-class Stuck(SystemExit):
+class Stuck(Exception):
     """Raised if a real system does not reach the state that a run needs."""
 
 
@@ -30,22 +32,57 @@ def wait_until(condition: Callable[[], object], what: str, within: float = PATIE
     while not condition():
         if time.monotonic() > deadline:
             raise Stuck(f"The benchmark gave up after waiting {within:.0f} s for {what}.")
-        time.sleep(0.1)
+        time.sleep(0.05)
+
+
+class Setup(NamedTuple):
+    """What a cluster is booted with. Runs with the same one can use the same servers."""
+
+    size: int
+    options: tuple[tuple[str, int], ...] = ()
 
 
 class Cluster(ABC):
     """The servers of one system, which outlive a run, and the clients of the present run."""
 
     SETTINGS: ClassVar[set[str]]
-    """The settings of a script that this system can apply."""
+    """The settings of a script that this system can apply, besides the timeouts."""
+    SERVER_TIMEOUTS: ClassVar[dict[str, str]]
+    CLIENT_TIMEOUTS: ClassVar[dict[str, str]]
+    """By setting: its real name."""
+    STARTED: ClassVar[str]
+    """What a server logs when its `start_time` is over."""
+    PERIOD: ClassVar[float]
+    """Seconds between two turns of its slowest regular timer, such as a heartbeat."""
+    IS_REUSED: ClassVar = True
+    """Whether a boot takes so long that the next run gets the healed servers."""
 
-    def __init__(self, size: int, cache: Path, folder: Path) -> None:
-        self.servers = [f"n{number}" for number in range(1, size + 1)]
+    def __init__(self, setup: Setup, cache: Path, folder: Path) -> None:
+        self.servers = list(network.SERVERS[: setup.size])
+        self.options = dict(setup.options)
         self.cache = cache
         self.folder = folder
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self._started_at: dict[str, int] = {}
         """By server: the size of its log when its process was last started."""
+        self._clients: dict[str, tuple[list[str], Path]] = {}
+        """By client: its command, and the folder of its logs."""
+
+    @classmethod
+    def setup_for(cls, settings: Settings) -> Setup:
+        return Setup(settings.get("nodes", 5), tuple(real_options(settings, cls.SERVER_TIMEOUTS).items()))
+
+    @classmethod
+    def check(cls, experiment: Experiment) -> None:
+        """Refuse a script whose settings would mean something else here."""
+        settings = experiment.settings
+        clients = f"workload.{experiment.service}.clients"
+        rate = f"workload.{experiment.service}.rate"
+        common = {"services", "nodes", "start_time", clients, rate}
+        if unknown := settings.keys() - {*common, *cls.SETTINGS, *cls.SERVER_TIMEOUTS, *cls.CLIENT_TIMEOUTS}:
+            raise SystemExit(f"{experiment.name}: {min(unknown)} cannot be set on the real system.")
+        if settings.get(clients) != [APPLICATION] or rate not in settings:
+            raise SystemExit(f'{experiment.name} must set {clients}=["{APPLICATION}"] and {rate}.')
 
     # ------------------------------------------------------------ what each system adds
 
@@ -75,10 +112,8 @@ class Cluster(ABC):
     def figures(self, experiment: Experiment, timeline: Timeline, logs: Path) -> Figures:
         """The figures of a run whose faults are healed and whose clients have ended."""
 
-    @staticmethod
-    def run_name(experiment: Experiment) -> str:
-        """Experiments for which this is equal share one run, which has a client for each."""
-        return experiment.name
+    def finish_reading(self) -> None:  # noqa: B027 - Only Kafka has consumers.
+        """Wait until the consumers have got all records."""
 
     def add_consumer(self, name: str) -> None:
         raise SystemExit("Only Kafka has consumers.")
@@ -92,6 +127,17 @@ class Cluster(ABC):
         for server in self.servers:
             self.start(server)
         wait_until(self.is_healthy, "a new cluster")
+
+    def start_time(self) -> float:
+        """Measure the seconds that a killed server takes to start on this machine."""
+        server = self.servers[-1]
+        times = []
+        for _ in range(3):
+            began = time.monotonic()
+            self.restart(server)
+            wait_until(lambda: self.STARTED in self.log_since_start(server), f"{server} to start")
+            times.append(time.monotonic() - began)
+        return median(times)
 
     def log_of(self, server: str) -> Path:
         return self.folder / f"{server}.log"
@@ -113,22 +159,32 @@ class Cluster(ABC):
 
     def start_client(self, name: str, command: list[str], logs: Path) -> None:
         """A client prints its events, and ends when its input is closed."""
-        with (logs / f"{name}.events").open("wb") as events, (logs / f"{name}.log").open("wb") as log:
-            self.processes[name] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=events, stderr=log)
+        self._clients[name] = command, logs
+        with (logs / f"{name}.events").open("ab") as events, (logs / f"{name}.log").open("ab") as log:
+            group = network.group_of(name)
+            self.processes[name] = subprocess.Popen(
+                command, group=group, stdin=subprocess.PIPE, stdout=events, stderr=log
+            )
 
-    def warm_up(self, client: str, logs: Path) -> None:
-        wait_until(lambda: len(events_in(logs / f"{client}.events", "end")) >= WARM_UP, f"the client {client}")
+    def warm_up(self, logs: Path, requests: int = WARM_UP) -> None:
+        file = logs / f"{APPLICATION}.events"
+        wait_until(lambda: len(events_in(file, "end")) >= requests or not self.is_up(APPLICATION), "the application")
+        if not self.is_up(APPLICATION):
+            raise Stuck("The application has not started.")
+
+    def is_up(self, name: str) -> bool:
+        return self.processes[name].poll() is None
 
     def dismiss(self, client: str) -> None:
         self.processes[client].stdin.close()
+        del self._clients[client]
 
     def kill(self, name: str) -> None:
         self.processes[name].kill()
         self.processes[name].wait(PATIENCE)
 
-    def shut_down(self, name: str) -> None:
+    def terminate(self, name: str) -> None:
         self.processes[name].terminate()
-        self.processes[name].wait(PATIENCE)
 
     def pause(self, name: str) -> None:
         self.processes[name].send_signal(signal.SIGSTOP)
@@ -136,22 +192,31 @@ class Cluster(ABC):
     def resume(self, name: str) -> None:
         self.processes[name].send_signal(signal.SIGCONT)
 
-    def restart(self, server: str) -> None:
-        self.kill(server)
-        self.start(server)
+    def restart(self, name: str) -> None:
+        self.kill(name)
+        if name in self.servers:
+            self.start(name)
+        else:
+            self.start_client(name, *self._clients[name])
 
     def end_run(self) -> None:
-        """End all faults and all clients."""
-        clients = [name for name in self.processes if name not in self.servers]
-        for client in clients:
-            self.dismiss(client)
+        """End all faults as the simulator's final healing does, and then all clients."""
+        self.dismiss(APPLICATION)
         network.heal()
-        for server in self.servers:
-            self.resume(server)
-            if self.processes[server].poll() is not None:
-                self.start(server)
+        for name in self.processes:
+            self.resume(name)
+        for name in (*self.servers, *self._clients):
+            if not self.is_up(name):
+                self.restart(name)
+        if self.IS_REUSED:
+            wait_until(network.has_recovered, "the connections to recover")
         wait_until(self.is_healthy, "the cluster to heal")
-        for client in clients:
+        if self.processes[APPLICATION].wait(PATIENCE):
+            raise Stuck("The application has crashed.")
+        self.finish_reading()
+        for client in [*self._clients]:
+            self.dismiss(client)
+        for client in self.processes.keys() - self.servers:
             self.processes[client].wait(PATIENCE)
             del self.processes[client]
 

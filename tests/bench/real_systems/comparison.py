@@ -1,40 +1,33 @@
-"""Holds the simulated figures against the real ones, and makes the manual's table of both.
+"""Holds the simulated figures against the real ones.
 
-Two durations agree if their medians are within 25% or half a second. Two counts agree if both medians are zero or
-neither is, and two lists of errors if the same ones occur in most runs.
+A duration predicts another if it is within 25% or half a second of it, and a count if it is within 25% or five. A
+figure agrees if the simulated median predicts the real one. Lists of errors agree if the same ones occur in most runs.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from fnmatch import fnmatch
 from statistics import median
 from typing import Any, NamedTuple
 
-from real_systems import store
-from real_systems.simulated import simulate
+from real_systems.experiment import FOLDER, Experiment
 
-SHARE, SLACK = 0.25, 0.5
+SHARE = 0.25
+SLACK = {"durations": 0.5, "counts": 5}
 SEEDS = range(1, 6)
 
-LABELS = {
-    "outage": "outage",
-    "outage_of_its_partitions": "outage of its partitions",
-    "outage_of_the_others": "outage of the others",
-    "exactly_those_fail": "just the partitions below `min.insync.replicas` fail",
-    "first_error_after": "time until the first error",
-    "errors": "errors",
-    "lost": "acknowledged writes lost",
-    "failed": "requests that fail",
-    "unread_for": "unread for",
-    "read_twice": "records read twice",
-    "dead_for_one_after": "time until it counts as dead",
-    "errors_before_dead": "errors until then",
-    "errors_after_dead": "errors after that",
-    "caught_up_after_restart": "time until it has the missed writes",
-}
 COUNTS = ("lost", "failed", "read_twice")
+OTHERS = ("errors", "errors_before_dead", "errors_after_dead", "exactly_those_fail")
+"""The figures that are no numbers."""
+REPORTED = {
+    "etcd": ("outage", "p99", "failed", "lost"),
+    "kafka": ("outage", "p99", "failed", "lost", "unread_for", "read_twice"),
+    # The outage of one range rests on the servers' state, which no client sees. Three nodes all hold every range.
+    "cassandra": ("full_outage", "p99", "failed"),
+}
+"""By system: the figures of a drawn experiment, or of any other script."""
 COMPARED = {
     "kafka-leader-cut-off-*": ("outage", "lost"),
     "kafka-leader-*": ("outage_of_its_partitions", "outage_of_the_others"),
@@ -46,7 +39,7 @@ COMPARED = {
     "cassandra-replica-returns": ("caught_up_after_restart",),
     "cassandra-*": ("dead_for_one_after", "errors_before_dead", "errors_after_dead"),
 }
-"""By the first pattern that fits the name of an experiment: its figures."""
+"""By the first pattern that fits the name of a chosen experiment: its figures."""
 
 KNOWN_DIFFERENCES = {
     ("cassandra-one-killed-one", "errors_before_dead"),
@@ -69,17 +62,40 @@ class Pair(NamedTuple):
     real: Sequence[Any]
 
     @property
+    def kind(self) -> str:
+        if self.figure in OTHERS:
+            return "errors"
+        return "counts" if self.figure in COUNTS else "durations"
+
+    @property
     def agrees(self) -> bool:
-        ours = _typical(self.simulated)
-        theirs = _typical(self.real)
-        if self.figure in COUNTS:
-            return bool(ours) == bool(theirs)
-        if type(ours) is float and type(theirs) is float:
-            return abs(ours - theirs) <= max(SLACK, SHARE * theirs)
-        return ours == theirs
+        return self._predicts(self.simulated, typical(self.real))
+
+    @property
+    def is_trivial(self) -> bool:
+        """Whether nothing happens on either side: zero, or no error, would predict both."""
+        nothing = [] if self.kind == "errors" else 0
+        return all(self._predicts([nothing], typical(side)) for side in (self.simulated, self.real))
+
+    @property
+    def predicted_by_us(self) -> int:
+        """How many single real values the simulated runs predict."""
+        return sum(self._predicts(self.simulated, value) for value in self.real)
+
+    @property
+    def predicted_by_others(self) -> int:
+        """How many single real values the other real runs predict."""
+        real = self.real
+        return sum(self._predicts([*real[:run], *real[run + 1 :]], value) for run, value in enumerate(real))
+
+    def _predicts(self, values: Sequence[Any], real: Any) -> bool:
+        predicted = typical(values)
+        if self.kind == "errors" or predicted is None or real is None:
+            return predicted == real
+        return abs(predicted - real) <= max(SLACK[self.kind], SHARE * real)
 
 
-def _typical(values: Sequence[Any]) -> Any:
+def typical(values: Sequence[Any]) -> Any:
     """The median of numbers, the names that most lists have, or else the most common value."""
     if all(isinstance(value, list) for value in values):
         counts = Counter(name for value in values for name in value)
@@ -89,13 +105,14 @@ def _typical(values: Sequence[Any]) -> Any:
     return Counter(values).most_common(1)[0][0]
 
 
-def pairs_of(experiment: str, seeds: Sequence[int] = SEEDS, measured: dict[str, Any] | None = None) -> list[Pair]:
-    """Simulate an experiment, and pair its figures with the stored ones."""
-    real = (measured or store.read())[experiment]["figures"]
-    runs = [simulate(experiment, seed) for seed in seeds]
-    figures = next(names for pattern, names in COMPARED.items() if fnmatch(experiment, pattern))
-    simulated = {figure: [run[figure] for run in runs] for figure in runs[0]}
-    return [Pair(experiment, figure, _values(simulated, figure), _values(real, figure)) for figure in figures]
+def pairs_of(experiment: Experiment, simulated: dict[str, list[Any]], real: dict[str, list[Any]]) -> list[Pair]:
+    """The figures that are compared, out of all that the two sides have."""
+    name = experiment.name
+    if experiment.file.parent == FOLDER:
+        figures = next(names for pattern, names in COMPARED.items() if fnmatch(name, pattern))
+    else:
+        figures = REPORTED[experiment.system]
+    return [Pair(name, figure, _values(simulated, figure), _values(real, figure)) for figure in figures]
 
 
 def _values(figures: dict[str, list[Any]], name: str) -> list[Any]:
@@ -106,29 +123,3 @@ def _values(figures: dict[str, list[Any]], name: str) -> list[Any]:
         sorted({*reads, *writes})
         for reads, writes in zip(figures[f"read_{name}"], figures[f"write_{name}"], strict=True)
     ]
-
-
-def table(pairs: Sequence[Pair]) -> Iterator[str]:
-    """The lines of a table in Markdown, and a sentence that counts what agrees."""
-    yield "| experiment | figure | simulated | real | agree |"
-    yield "| --- | --- | --- | --- | --- |"
-    last = ""
-    for pair in pairs:
-        name = f"`{pair.experiment}`" if pair.experiment != last else ""
-        cells = (_cell(values, is_count=pair.figure in COUNTS) for values in (pair.simulated, pair.real))
-        yield f"| {name} | {LABELS[pair.figure]} | {' | '.join(cells)} | {'yes' if pair.agrees else '**no**'} |"
-        last = pair.experiment
-    experiments = len({pair.experiment for pair in pairs})
-    yield ""
-    yield f"{sum(pair.agrees for pair in pairs)} of {len(pairs)} figures agree, in {experiments} experiments."
-
-
-def _cell(values: Sequence[Any], is_count: bool) -> str:
-    typical = _typical(values)
-    if isinstance(typical, list):
-        return ", ".join(f"`{name}`" for name in typical) or "none"
-    if type(typical) is not float:
-        return {True: "yes", False: "no", None: "never"}.get(typical, "sometimes never")
-    middle, least, most = (f"{value:.{0 if is_count else 1}f}" for value in (typical, min(values), max(values)))
-    unit = "" if is_count else " s"
-    return f"{middle}{unit}" if least == most else f"{middle}{unit} ({least} to {most})"

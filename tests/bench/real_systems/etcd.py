@@ -1,4 +1,4 @@
-"""Real etcd with its default settings, and its Go client, which knows all members."""
+"""Real etcd, and its Go client, which knows all members."""
 
 from __future__ import annotations
 
@@ -13,14 +13,31 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 from real_systems import figures
-from real_systems.cluster import CLIENTS, Cluster
-from real_systems.experiment import Experiment
+from real_systems.cluster import APPLICATION, CLIENTS, Cluster
+from real_systems.experiment import Experiment, milliseconds, real_options
 from real_systems.figures import Figures, Timeline
 from real_systems.network import address_of
 
+SHORTEST = "raft.election_timeout_shortest"
+LONGEST = "raft.election_timeout_longest"
+
 
 class Etcd(Cluster):
-    SETTINGS: ClassVar = {"workload.raft.clients", "workload.raft.rate", "workload.raft.get"}
+    SETTINGS: ClassVar = {"workload.raft.get", LONGEST}
+    SERVER_TIMEOUTS: ClassVar = {SHORTEST: "election-timeout", "raft.heartbeat_interval": "heartbeat-interval"}
+    CLIENT_TIMEOUTS: ClassVar = {"raft.client.request_timeout": "deadline"}
+    STARTED = "serving peer traffic"
+    PERIOD = 0.1
+    IS_REUSED = False
+
+    @classmethod
+    def check(cls, experiment: Experiment) -> None:
+        super().check(experiment)
+        settings = experiment.settings
+        if settings.get("workload.raft.get") != 0:
+            raise SystemExit(f"{experiment.name} must set workload.raft.get=0, since the real client only writes.")
+        if milliseconds(settings.get(LONGEST, "2s")) != 2 * milliseconds(settings.get(SHORTEST, "1s")):
+            raise SystemExit(f"{experiment.name}: in etcd, {LONGEST} is twice {SHORTEST}.")
 
     @staticmethod
     def install(cache: Path) -> None:
@@ -42,6 +59,7 @@ class Etcd(Cluster):
             f"--advertise-client-urls={_url(server, 2379)}",
             f"--listen-peer-urls={_url(server, 2380)}",
             f"--initial-advertise-peer-urls={_url(server, 2380)}",
+            *(f"--{name}={value}" for name, value in self.options.items()),
         ]
 
     def is_healthy(self) -> bool:
@@ -49,16 +67,19 @@ class Etcd(Cluster):
         return len(leaders) == 1 and None not in leaders
 
     def find(self, selector: str, key: str) -> list[str]:
-        statuses = {server: _status_of(server) for server in self.servers}
+        statuses = {server: status for server in self.servers if "leader" in (status := _status_of(server))}
         leaders = [server for server, status in statuses.items() if status["leader"] == status["header"]["member_id"]]
-        followers = [server for server in self.servers if server not in leaders]
+        followers = [server for server in statuses if server not in leaders]
         return {"leader": leaders, "follower": followers}[selector]
 
     def begin_run(self, experiment: Experiment, logs: Path) -> None:
         endpoints = ",".join(_url(server, 2379) for server in self.servers)
-        options = [endpoints, time.time_ns(), experiment.settings["workload.raft.rate"]]
-        self.start_client("app1", [str(self.cache / "etcd" / "client"), *map(str, options)], logs)
-        self.warm_up("app1", logs)
+        # The client has no deadline of its own, so it gets the time after which a server gives up (`ReqTimeout`).
+        usual = 5000 + 2 * self.options.get("election-timeout", 1000)
+        deadline = real_options(experiment.settings, self.CLIENT_TIMEOUTS).get("deadline", usual)
+        options = [endpoints, time.time_ns(), experiment.settings["workload.raft.rate"], f"{deadline}ms"]
+        self.start_client(APPLICATION, [str(self.cache / "etcd" / "client"), *map(str, options)], logs)
+        self.warm_up(logs)
 
     def figures(self, experiment: Experiment, timeline: Timeline, logs: Path) -> Figures:
         everything = figures.requests_in(logs / "app1.events")
@@ -66,12 +87,11 @@ class Etcd(Cluster):
         stored = {key for _, (key,) in figures.events_in(logs / "app1.events", "stored")}
         elections = [at for server in self.servers for at in _elections_in(logs / f"{server}.log")]
         return {
-            "outage": figures.longest_outage(requests, timeline.ended),
-            "without_leader": figures.first_after(timeline.faults[0].at, elections),
+            **figures.of_report(requests, timeline),
+            "without_leader": figures.first_after(timeline.first_fault, elections),
             "longest_wait": figures.longest_wait(requests, timeline.ended),
             "errors": sorted({_without_addresses(name) for name in figures.error_names(requests)}),
             "requests": len(requests),
-            "failed": len(figures.failures(requests)),
             "still_waiting": sum(not request.outcome for request in requests),
             "lost": len({request.id for request in figures.successes(everything)} - stored),
         }

@@ -6,36 +6,60 @@ import json
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from playground.session.language import Step, parse_step
+from playground.runs.scenarios.scenario import Scenario, load
+from playground.session.language import parse_step
 
 FOLDER = Path(__file__).with_name("experiments")
+SYSTEM_OF = {"raft": "etcd", "broker": "kafka", "ring": "cassandra"}
+Settings = dict[str, Any]
 
 
 class Experiment(NamedTuple):
-    name: str
-    settings: dict[str, Any]
-    steps: list[Step]
+    """A script, and what its `set` lines say."""
+
+    file: Path
+    settings: Settings
+
+    @property
+    def name(self) -> str:
+        return self.file.stem
+
+    @property
+    def service(self) -> str:
+        return self.settings["services"][0]
 
     @property
     def system(self) -> str:
-        return self.name.partition("-")[0]
+        return SYSTEM_OF[self.service]
+
+    def scenario(self) -> Scenario:
+        """The script as `playground run` reads it, with the waits that it adds before and after."""
+        return load(str(self.file))
 
 
 def read_experiment(file: Path) -> Experiment:
     settings = {}
-    steps = []
     for text in file.read_text(encoding="utf-8").splitlines():
         line = text.partition("#")[0].strip()
         if line.startswith("set "):
             path, _, value = line.removeprefix("set ").partition("=")
             settings[path] = _value_of(value)
-        elif line and line != "use production":
-            steps.append(parse_step(line))
-    return Experiment(file.stem, settings, steps)
+    if settings.get("services") not in [[service] for service in SYSTEM_OF]:
+        raise SystemExit(f'{file.name} must name one service, as in `set services=["raft"]`.')
+    return Experiment(file, settings)
 
 
-def all_experiments() -> list[Experiment]:
-    return [read_experiment(file) for file in sorted(FOLDER.glob("*.chaos"))]
+def experiments_in(folder: Path = FOLDER) -> list[Experiment]:
+    return [read_experiment(file) for file in sorted(folder.glob("*.chaos"))]
+
+
+def real_options(settings: Settings, timeouts: dict[str, str]) -> dict[str, int]:
+    """Those of the `timeouts` that a script sets, by their real names and in milliseconds."""
+    return {name: milliseconds(settings[ours]) for ours, name in timeouts.items() if ours in settings}
+
+
+def milliseconds(time: str) -> int:
+    return parse_step(f"wait {time}").duration // 1000
 
 
 def _value_of(text: str) -> Any:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import subprocess
+from collections.abc import Mapping
 from pathlib import Path
 
 from real_systems.cluster import CLIENTS
@@ -32,8 +33,12 @@ def fetch_jars(pom: Path, folder: Path) -> None:
 
 
 def compile_into(jars: Path, sources: Path) -> None:
-    files = [CLIENTS / "Events.java", *sources.glob("*.java")]
+    files = [*CLIENTS.glob("*.java"), *sources.glob("*.java")]
     subprocess.run(["javac", "-proc:none", "-cp", f"{jars}/*", "-d", jars / CLASSES, *files], check=True)
+
+
+def properties(values: Mapping[str, object]) -> list[str]:
+    return [f"-D{name}={value}" for name, value in values.items()]
 
 
 def java(jars: Path, *words: object, heap: str = "128m", is_client: bool = True) -> list[str]:

@@ -9,10 +9,11 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 from real_systems import figures, jvm
-from real_systems.cluster import CLIENTS, Cluster, Stuck, wait_until
-from real_systems.experiment import Experiment
-from real_systems.figures import Figures, Request, Timeline
+from real_systems.cluster import APPLICATION, CLIENTS, PATIENCE, Cluster, Setup, Stuck, wait_until
+from real_systems.experiment import Experiment, Settings, real_options
+from real_systems.figures import Event, Figures, Request, Timeline
 from real_systems.network import address_of, number_of
+from real_systems.watermarks import Watermarks
 
 CLUSTER_ID = "cGxheWdyb3VuZC1iZW5jaA"
 STRATEGY = "broker.client.partition_assignment_strategy"
@@ -23,23 +24,34 @@ MIN_ISR = 2
 
 class Kafka(Cluster):
     SETTINGS: ClassVar = {
-        "workload.broker.clients",
-        "workload.broker.rate",
         "broker.controllers",  # All brokers are, so a script with more than three must say so.
         "broker.client.acks",
         "broker.client.c3.subscribe",
+        "broker.client.static_membership",
         STRATEGY,
     }
+    SERVER_TIMEOUTS: ClassVar = {
+        "broker.broker_session_timeout": "broker.session.timeout.ms",
+        "broker.replica_lag_time_max": "replica.lag.time.max.ms",
+    }
+    CLIENT_TIMEOUTS: ClassVar = {
+        "broker.client.request_timeout": "request.timeout.ms",
+        "broker.client.delivery_timeout": "delivery.timeout.ms",
+        "broker.client.session_timeout": "session.timeout.ms",
+    }
+    STARTED = "Awaiting socket connections"
+    PERIOD = 5.0  # The consumers' commits.
 
-    def __init__(self, size: int, cache: Path, folder: Path) -> None:
-        super().__init__(size, cache, folder)
+    def __init__(self, setup: Setup, cache: Path, folder: Path) -> None:
+        super().__init__(setup, cache, folder)
         self._jars = cache / "kafka"
         self._bootstrap = ",".join(f"{address_of(server)}:9092" for server in self.servers)
         self._before: dict[str, Any] = {}
-        """The controller and the partitions when the run began."""
+        """The controller, the coordinator and the partitions when the run began."""
         self._run = ""
         """Unique for each run. It names the consumer group, and begins the value of each record."""
-        self._assignor = ""
+        self._settings: Settings = {}
+        self._watermarks = Watermarks(self.servers, PARTITIONS)
         self._logs = folder
         with (folder / "admin.log").open("wb") as log:
             command = jvm.java(self._jars, "Administrator", self._bootstrap)
@@ -66,7 +78,8 @@ class Kafka(Cluster):
         wait_until(lambda: self._ask("brokers") == len(self.servers), "all brokers")
         wait_until(lambda: self._ask(f"create {PARTITIONS} {MIN_ISR}"), "the topic")
         if not (self._jars / jvm.ARCHIVE).exists():
-            self.shut_down("n1")  # It writes the archive as it ends.
+            self.terminate("n1")  # It writes the archive as it ends.
+            self.processes["n1"].wait(PATIENCE)
             self.start("n1")
         wait_until(self.is_healthy, "a new cluster")
 
@@ -80,7 +93,7 @@ class Kafka(Cluster):
             "controller.listener.names=CONTROLLER\n"
             f"listeners=PLAINTEXT://{address}:9092,CONTROLLER://{address}:9093\n"
             f"log.dirs={self.folder / server}\n"
-        )
+        ) + "".join(f"{name}={value}\n" for name, value in self.options.items())
 
     def command_of(self, server: str) -> list[str]:
         archive = self._jars / jvm.ARCHIVE
@@ -89,6 +102,7 @@ class Kafka(Cluster):
 
     def close(self) -> None:
         super().close()
+        self._watermarks.stop()
         self._admin.kill()
         self._admin.wait()
 
@@ -105,8 +119,8 @@ class Kafka(Cluster):
         return self._ask("brokers") == len(self.servers) and self._ask("in-sync") is True
 
     def find(self, selector: str, key: str) -> list[str]:
-        if selector == "controller":
-            return [self._before["controller"]]
+        if selector in ("controller", "coordinator"):
+            return [self._before[selector]]
         leader, *followers = self._before["replicas"][key]
         return {"partition-leader": [leader], "partition-follower": followers}[selector]
 
@@ -114,16 +128,16 @@ class Kafka(Cluster):
 
     def begin_run(self, experiment: Experiment, logs: Path) -> None:
         settings = experiment.settings
+        self._settings = settings
         self._logs = logs
         self._run = str(time.time_ns())
         wait_until(lambda: self._ask("elect"), "the preferred leaders")
-        if STRATEGY in settings:
-            self._assignor = ASSIGNORS[settings[STRATEGY]]
-            self._start_group(["c1", "c2", "c3"] if "broker.client.c3.subscribe" in settings else ["c1", "c2"])
-        options = [self._run, settings["workload.broker.rate"], settings.get("broker.client.acks", "all")]
-        self.start_client("app1", jvm.java(self._jars, "Produce", self._bootstrap, *options), logs)
-        self.warm_up("app1", logs)
-        self._before = self._ask("describe")
+        acks = {"acks": settings.get("broker.client.acks", "all")}
+        self.start_client(APPLICATION, self._client(acks, "Produce", self._run, settings["workload.broker.rate"]), logs)
+        self._start_group(["c1", "c2", "c3"] if "broker.client.c3.subscribe" in settings else ["c1", "c2"])
+        self.warm_up(logs)
+        self._watermarks.start(logs / "watermarks.events")
+        self._before = self._ask(f"describe billing-{self._run}")
         if self._before is None:
             raise Stuck("The healthy cluster did not describe itself.")
         (logs / "before.json").write_text(json.dumps(self._before), encoding="utf-8")
@@ -136,8 +150,24 @@ class Kafka(Cluster):
         wait_until(lambda: list(map(_partitions_owned, files)) == shares, "a stable group")
 
     def add_consumer(self, name: str) -> None:
-        command = jvm.java(self._jars, "Consume", self._bootstrap, f"billing-{self._run}", self._assignor)
-        self.start_client(name, command, self._logs)
+        assignor = ASSIGNORS[self._settings.get(STRATEGY, "range")]
+        own = {
+            "group.id": f"billing-{self._run}",
+            "group.protocol": "classic",
+            "partition.assignment.strategy": f"org.apache.kafka.clients.consumer.{assignor}",
+        }
+        if self._settings.get("broker.client.static_membership"):
+            own["group.instance.id"] = name
+        self.start_client(name, self._client(own, "Consume"), self._logs)
+
+    def _client(self, own: Settings, *words: object) -> list[str]:
+        common = {"bootstrap.servers": self._bootstrap, **real_options(self._settings, self.CLIENT_TIMEOUTS)}
+        return jvm.java(self._jars, *jvm.properties(common | own), *words)
+
+    def finish_reading(self) -> None:
+        self._watermarks.stop()
+        newest = {(shard, str(offset)) for shard, offset in self._watermarks.newest.items()}
+        wait_until(lambda: newest <= {tuple(read.words[1:]) for read in _reads_in(self._logs)}, "the consumers")
 
     # ------------------------------------------------------------ figures
 
@@ -148,18 +178,20 @@ class Kafka(Cluster):
         if stored is None:
             raise Stuck("The topic could not be read.")
         (logs / "stored.json").write_text(json.dumps(stored), encoding="utf-8")
-        found: Figures = {
-            "outage": figures.worst_outage(requests, self._before["replicas"], timeline.ended),
+        reads = _reads_in(logs)
+        readable = figures.events_in(logs / "watermarks.events", "readable")
+        return {
+            **figures.of_report(requests, timeline),
+            "unread_for": figures.longest_unread(readable, reads, timeline),
+            "read_twice": figures.read_twice(reads),
             "longest_wait": figures.longest_wait(requests, timeline.ended),
             "errors": figures.error_names(requests),
             "retried_errors": _retried_errors(logs / "app1.log", timeline),
             "lost": len({request.id for request in figures.successes(everything)} - set(stored)),
             "stored_twice": len(stored) - len(set(stored)),
+            "controller_is_coordinator": self._before["controller"] == self._before["coordinator"],
+            **of_partitions(requests, timeline, self._before["replicas"]),
         }
-        if STRATEGY in experiment.settings:
-            return found | _of_consumers(requests, timeline, logs)
-        found["controller_was_hit"] = any(fault.node == self._before["controller"] for fault in timeline.faults)
-        return found | of_partitions(requests, timeline, self._before["replicas"]) | _of_restarts(timeline, logs)
 
 
 def of_partitions(requests: list[Request], timeline: Timeline, replicas: dict[str, list[str]]) -> Figures:
@@ -176,7 +208,7 @@ def of_partitions(requests: list[Request], timeline: Timeline, replicas: dict[st
         found["partitions_below_min_isr"] = len(below)
         found["exactly_those_fail"] = {request.shard for request in failed} == below
         found["outage_of_those_with_min_isr"] = figures.worst_outage(requests, replicas.keys() - below, timeline.ended)
-        found["first_error_after"] = figures.first_after(timeline.faults[0].at, (one.ended for one in failed))
+        found["first_error_after"] = figures.first_after(timeline.first_fault, (one.ended for one in failed))
     return found
 
 
@@ -185,33 +217,8 @@ def _partitions_owned(file: Path) -> int:
     return len(changes[-1].words) if changes else 0
 
 
-def _of_consumers(requests: list[Request], timeline: Timeline, logs: Path) -> Figures:
-    reads = [read for file in logs.glob("c*.events") for read in figures.events_in(file, "read")]
-    reads = [read for read in reads if read.at <= timeline.ended]
-    changes = [change.at for file in logs.glob("c*.events") for change in figures.events_in(file, "owns")]
-    found: Figures = {
-        "rebalanced_after": max(at for at in changes if at <= timeline.ended) - timeline.faults[0].at,
-        "unread_for": figures.longest_unread(requests, reads, timeline.ended),
-        "read_twice": figures.read_twice(reads),
-    }
-    verb, consumer, at, _ = timeline.faults[0]
-    if verb == "add consumer":
-        joins = figures.lines_with("joining group", logs / f"{consumer}.log")
-        found["start_took"] = figures.first_after(at, (logged for logged, _ in joins))
-    return found
-
-
-def _of_restarts(timeline: Timeline, logs: Path) -> Figures:
-    """How long the first process that the script stopped or restarted took for that."""
-    found: Figures = {}
-    for verb, node, at, done in timeline.faults:
-        if verb == "shut down":
-            found.setdefault("shutdown_took", done - at)
-        elif verb == "restart":
-            for figure, text in (("start_took", "Incarnation .* STARTING"), ("rejoin_took", "Server started")):
-                times = (logged for logged, _ in figures.lines_with(text, logs / f"{node}.log"))
-                found.setdefault(figure, figures.first_after(at, times))
-    return found
+def _reads_in(logs: Path) -> list[Event]:
+    return [read for file in logs.glob("c*.events") for read in figures.events_in(file, "read")]
 
 
 def _retried_errors(log: Path, timeline: Timeline) -> list[str]:

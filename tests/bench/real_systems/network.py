@@ -1,7 +1,7 @@
-"""Gives the benchmark a network of its own, and cuts links in it.
+"""Gives the benchmark a network of its own, and drops packets in it.
 
-Server number N listens on 127.0.0.(10+N) and runs with the group id 5000+N. On loopback, all connections come from
-127.0.0.1, so only that group id shows which server has opened one. Connections of clients have no such mark.
+Server number N listens on 127.0.0.(10+N). On loopback, all connections come from 127.0.0.1, so each node runs with a
+group id of its own, which marks the connections that it opens. Those of the benchmark itself meet no fault.
 """
 
 from __future__ import annotations
@@ -10,9 +10,19 @@ import os
 import socket
 import subprocess
 import sys
+from collections.abc import Iterator, Mapping
+from pathlib import Path
 
 INSIDE = "BESIDE_REAL_HAS_NAMESPACE"
-MOST_SERVERS = 5
+SERVERS = ("n1", "n2", "n3", "n4", "n5")
+CLIENT_NODES = ("app1", "c1", "c2", "c3")
+NODES = (*SERVERS, *CLIENT_NODES)
+SYSCTL = Path("/proc/sys/net")
+"""The settings of the present network namespace."""
+MILLION = 1_000_000
+
+Link = tuple[str, str]
+"""A source and a target."""
 
 
 def number_of(server: str) -> int:
@@ -23,8 +33,8 @@ def address_of(server: str) -> str:
     return f"127.0.0.{10 + number_of(server)}"
 
 
-def group_of(server: str) -> int:
-    return 5000 + number_of(server)
+def group_of(node: str) -> int:
+    return 5001 + NODES.index(node)
 
 
 def is_inside() -> bool:
@@ -47,21 +57,44 @@ def set_up() -> None:
     _nft("add chain ip links marks { type filter hook output priority 0; }")
     # A packet that is dropped on arrival gives its sender no error, as on a real network.
     _nft("add chain ip links cuts { type filter hook input priority 0; }")
-    for number in range(1, MOST_SERVERS + 1):
-        _nft(f"add rule ip links marks ct state new meta skgid {group_of(f'n{number}')} ct mark set {number}")
+    for group in map(group_of, NODES):
+        _nft(f"add rule ip links marks ct state new meta skgid {group} ct mark set {group}")
+    # The filter must not lose track of a connection whose reset it has dropped, or later packets would pass a cut.
+    (SYSCTL / "netfilter/nf_conntrack_tcp_timeout_close").write_text("300", encoding="ascii")
+    (SYSCTL / "netfilter/nf_conntrack_tcp_be_liberal").write_text("1", encoding="ascii")
 
 
-def isolate(server: str) -> None:
-    """Drop all packets between this server and the others. Clients still reach it."""
-    number = number_of(server)
-    address = address_of(server)
-    opened_by_it = f"ct mark {number} ct original ip daddr != {address}"
-    opened_by_others = f"ct mark != 0 ct mark != {number} ct original ip daddr {address}"
-    _nft(f"add rule ip links cuts {opened_by_it} drop; add rule ip links cuts {opened_by_others} drop")
+def versions() -> dict[str, str]:
+    """What decides how TCP reacts to a loss."""
+    control = (SYSCTL / "ipv4/tcp_congestion_control").read_text(encoding="ascii").strip()
+    return {"kernel": os.uname().release, "congestion_control": control}
+
+
+def drop(shares: Mapping[Link, float]) -> None:
+    """From now on, drop this share of the packets on each of these links, and none on the others."""
+    rules = ["flush chain ip links cuts"]
+    for link, share in shares.items():
+        chance = f"numgen random mod {MILLION} < {round(share * MILLION)}" if share < 1 else ""
+        rules += [f"add rule ip links cuts {packets} {chance} drop" for packets in _packets_on(*link)]
+    _nft("; ".join(rules))
+
+
+def _packets_on(source: str, target: str) -> Iterator[str]:
+    """Either end may have opened the connection, but only a server accepts one."""
+    if target in SERVERS:
+        yield f"ct mark {group_of(source)} ip daddr {address_of(target)}"
+    if source in SERVERS:
+        yield f"ct mark {group_of(target)} ip saddr {address_of(source)}"
 
 
 def heal() -> None:
-    _nft("flush chain ip links cuts")
+    drop({})
+
+
+def has_recovered() -> bool:
+    """Whether no connection still waits to repeat a lost packet."""
+    command = ["ss", "--tcp", "--info", "--numeric", "state", "established", "state", "syn-sent"]
+    return "backoff:" not in subprocess.check_output(command, text=True)
 
 
 def _nft(command: str) -> None:

@@ -1,58 +1,50 @@
 """Plays an experiment in the simulator, and gives its figures the names that the real systems' have.
 
-An outage of the whole service, unread time and lost writes are the report's own. What a report does not tell apart is
-computed from a log of the requests, by the same functions as for the real clients.
+The script runs as a user would run it, and its figures are the report's own. Only the chosen experiments also
+compare details, which come from a log of the requests, by the same functions as for the real clients.
 """
 
 from __future__ import annotations
 
-from collections import Counter
-
-from msgspec.structs import replace
+from collections.abc import Iterable
+from typing import Any
 
 from algorithms.broker.client.partitioner import partition_of_key
-from algorithms.broker.commands import Polled, ProduceRecord
+from algorithms.broker.commands import ProduceRecord
 from algorithms.machine import Answer, Failed, Invoke, Record, Unknown
 from algorithms.ring.commands import Read
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
+from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import load
-from playground.runs.steps.line import Line
-from playground.session.language.steps import Wait
 from playground.systems.broker.lookup import newest_image
 from playground.systems.ring.lookup import servers
 from real_systems import figures
 from real_systems.cassandra import around_death
-from real_systems.experiment import FOLDER
-from real_systems.figures import OK, Fault, Figures, Request, Timeline
+from real_systems.cluster import APPLICATION
+from real_systems.experiment import FOLDER, Experiment
+from real_systems.figures import OK, UNSHARDED, Fault, Request, Timeline
 from real_systems.kafka import PARTITIONS, of_partitions
-from real_systems.running import LONGEST_PHASE
 
-APPLICATION = "app1"
-PHASES = 5
 KAFKAS_ERRORS = {"REQUEST_TIMED_OUT": "TimeoutException", "NOT_ENOUGH_REPLICAS": "NotEnoughReplicasException"}
 """By error code: what the Java client raises."""
 
 
 class ClientLog:
-    """Notes the application's requests, and how often consumers have got each record. Times are in seconds."""
+    """Notes the application's requests in a run, as a real client does. Times are in seconds."""
 
     def __init__(self) -> None:
         self.requests: dict[int, Request] = {}
-        self.reads: Counter[tuple[object, int]] = Counter()
 
     def observe(self, seen: Observation) -> None:
-        if type(seen) is not Turn:
+        if type(seen) is not Turn or seen.node != APPLICATION:
             return
         at = seen.at / SECOND
         for effect in seen.effects:
-            if type(effect) is Answer and type(effect.result) is Polled:
-                self.reads.update((record.partition, record.offset) for record in effect.result.records)
-            elif seen.node != APPLICATION:
-                continue
-            elif type(effect) is Invoke:
-                self.requests[effect.request_id] = Request(str(effect.request_id), _shard_of(effect.command), at)
+            if type(effect) is Invoke:
+                shard = _shard_of(effect.command)
+                is_read = type(effect.command) is Read
+                self.requests[effect.request_id] = Request(str(effect.request_id), shard, is_read, at)
             elif type(effect) is Answer and (request := self.requests.get(effect.request_id)):
                 self.requests[effect.request_id] = request._replace(ended=at, outcome=_outcome_of(effect.result))
 
@@ -60,7 +52,7 @@ class ClientLog:
 def _shard_of(command: Record) -> str:
     if type(command) is ProduceRecord:
         return f"{command.topic}/{partition_of_key(command.key, PARTITIONS)}"
-    return "read" if type(command) is Read else "write"
+    return UNSHARDED
 
 
 def _outcome_of(result: Record) -> str:
@@ -72,33 +64,56 @@ def _outcome_of(result: Record) -> str:
     return KAFKAS_ERRORS.get(name, name)
 
 
-def simulate(name: str, seed: int) -> Figures:
+def simulate(experiment: Experiment, seeds: Iterable[int]) -> dict[str, list[Any]]:
+    """By figure: its value with each seed. The verdicts and digests are among them."""
+    play = _with_details if experiment.file.parent == FOLDER else _as_a_user
+    runs = [play(experiment, seed) for seed in seeds]
+    return {figure: [run[figure] for run in runs] for figure in runs[0]}
+
+
+def _as_a_user(experiment: Experiment, seed: int) -> dict[str, Any]:
+    return reported(Run(experiment.scenario(), seed).play().result())
+
+
+def reported(result: RunResult) -> dict[str, Any]:
+    """What the report of a run says, also if a check has failed."""
+    (found,) = result.figures.values()
+    times = {
+        "outage": found.longest_outage,
+        "full_outage": found.longest_full_outage,
+        "p99": found.latency_p99,
+        "unread_for": found.unread_for,
+    }
+    return {
+        **{name: None if time is None else round(time / SECOND, 3) for name, time in times.items()},
+        "failed": found.failed,
+        "lost": found.lost_writes,
+        "read_twice": found.read_twice,
+        "verdict": result.verdict,
+        "digest": result.digest,
+    }
+
+
+def timeline_of(result: RunResult) -> Timeline:
+    faults = [fault for command in (*result.faults, *result.requests) for fault in _faults_of(command.text, command.at)]
+    return Timeline(0, result.overview.until / SECOND, faults, load=0)
+
+
+def _with_details(experiment: Experiment, seed: int) -> dict[str, Any]:
     log = ClientLog()
-    scenario = load(str(FOLDER / f"{name}.chaos"))
-    # As on the real systems, the fault comes at any moment between two heartbeats. The seeds cover them evenly.
-    phase = Wait(round((seed % PHASES + 0.5) / PHASES * LONGEST_PHASE * SECOND))
-    run = Run(replace(scenario, lines=(Line(0, phase), *scenario.lines)), seed, observers=(log.observe,))
-    (service,) = (each.name for each in run.scenario.spec.services)
+    run = Run(experiment.scenario(), seed, observers=(log.observe,))
+    service = experiment.service
     replicas = _replicas(run) if service == "broker" else {}
     verdicts: dict[tuple[str, str], float] = {}
     for now in run.go_on():
         if service == "ring":
             verdicts = dict.fromkeys(_taken_for_dead(run), now / SECOND) | verdicts
     result = run.result()
-    assert result.verdict == "pass", f"A check fails in: {result.repeat}"
-    faults = [fault for command in (*result.faults, *result.requests) for fault in _faults_of(command.text, command.at)]
-    timeline = Timeline(0, result.overview.until / SECOND, faults, load=0)
+    timeline = timeline_of(result)
+    faults = timeline.faults
     requests = figures.during(timeline, log.requests.values())
-    reported = result.figures[service]
-    found: Figures = {
-        "outage": reported.longest_outage / SECOND,
-        "errors": figures.error_names(requests),
-        "failed": reported.failed,
-        "lost": reported.lost_writes,
-    }
+    found = reported(result) | {"errors": figures.error_names(requests)}
     if service == "broker":
-        found["unread_for"] = reported.unread_for / SECOND
-        found["read_twice"] = sum(count > 1 for count in log.reads.values())
         found |= of_partitions(requests, timeline, replicas)
     if service == "ring":
         fault = faults[0].at
@@ -125,4 +140,4 @@ def _taken_for_dead(run: Run) -> list[tuple[str, str]]:
 
 def _faults_of(command: str, at: int) -> list[Fault]:
     verb, *words = command.split()
-    return [Fault(verb, node, at / SECOND, at / SECOND) for node in words if node[1:].isdigit()]
+    return [Fault(verb, node, at / SECOND) for node in words if node[1:].isdigit()]

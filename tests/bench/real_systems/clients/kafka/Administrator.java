@@ -6,7 +6,9 @@ import java.util.Map;
 import java.util.Scanner;
 import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.ElectionType;
@@ -32,9 +34,9 @@ public final class Administrator {
                 answer = switch (words[0]) {
                     case "brokers" -> admin.describeCluster().nodes().get().size();
                     case "create" -> create(admin, Integer.parseInt(words[1]), words[2]);
-                    case "in-sync" -> partitions(admin).stream().allMatch(Administrator::isInSync);
+                    case "in-sync" -> allPartitions(admin).allMatch(Administrator::isInSync);
                     case "elect" -> elect(admin);
-                    case "describe" -> describe(admin);
+                    case "describe" -> describe(admin, words[1]);
                     case "records" -> records(servers, words[1]);
                     default -> throw new IllegalArgumentException(words[0]);
                 };
@@ -58,6 +60,12 @@ public final class Administrator {
         return admin.describeTopics(List.of(TOPIC)).allTopicNames().get().get(TOPIC).partitions();
     }
 
+    /** With those that hold the groups' offsets. */
+    private static Stream<TopicPartitionInfo> allPartitions(Admin admin) throws Exception {
+        var names = admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get();
+        return admin.describeTopics(names).allTopicNames().get().values().stream().flatMap(each -> each.partitions().stream());
+    }
+
     private static boolean isInSync(TopicPartitionInfo partition) {
         return partition.isr().size() == partition.replicas().size();
     }
@@ -65,18 +73,19 @@ public final class Administrator {
     /** Gives each partition to its preferred leader, and returns whether that is done. */
     private static boolean elect(Admin admin) throws Exception {
         admin.electLeaders(ElectionType.PREFERRED, null).partitions().get();
-        return partitions(admin).stream().allMatch(each -> isInSync(each) && each.replicas().get(0).equals(each.leader()));
+        return allPartitions(admin).allMatch(each -> isInSync(each) && each.replicas().get(0).equals(each.leader()));
     }
 
-    /** The active controller, and the replicas of each partition with the preferred leader first. */
-    private static Map<String, Object> describe(Admin admin) throws Exception {
+    /** The active controller, the group's coordinator, and each partition's replicas with the preferred one first. */
+    private static Map<String, Object> describe(Admin admin, String group) throws Exception {
         Map<String, List<String>> replicas = new TreeMap<>();
         for (TopicPartitionInfo partition : partitions(admin)) {
             List<String> names = partition.replicas().stream().map(node -> "n" + node.id()).toList();
             replicas.put(TOPIC + "/" + partition.partition(), names);
         }
         int controller = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
-        return Map.of("controller", "n" + controller, "replicas", replicas);
+        int coordinator = admin.describeConsumerGroups(List.of(group)).all().get().get(group).coordinator().id();
+        return Map.of("controller", "n" + controller, "coordinator", "n" + coordinator, "replicas", replicas);
     }
 
     /** The values that the topic holds of one run. */

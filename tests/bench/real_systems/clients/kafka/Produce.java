@@ -1,24 +1,19 @@
 import java.time.Duration;
-import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Utils;
 
-/** Sends keyed records at a steady rate, without waiting for answers. Arguments: SERVERS RUN RATE ACKS. */
+/** Sends keyed records without waiting for answers. Arguments: RUN RATE. Its settings are the system properties. */
 public final class Produce {
     public static void main(String[] arguments) {
-        String run = arguments[1];
-        long period = 1_000_000_000L / Integer.parseInt(arguments[2]);
-        Map<String, Object> settings = Map.of("bootstrap.servers", arguments[0], "acks", arguments[3]);
-        var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+        String run = arguments[0];
+        var producer = new KafkaProducer<>(System.getProperties(), new StringSerializer(), new StringSerializer());
         int partitions = producer.partitionsFor("orders").size();
         Thread input = Events.watchInput();
-        long start = System.nanoTime();
+        var workload = new Workload(Integer.parseInt(arguments[1]), 0);
         for (int number = 0; input.isAlive(); number++) {
-            LockSupport.parkNanos(start + number * period - System.nanoTime());
-            String key = "k" + number;
+            String key = "k" + workload.next();
             String id = run + "." + number;
             // The producer's own rule. A record that fails does not report its partition.
             int partition = Utils.toPositive(Utils.murmur2(key.getBytes())) % partitions;

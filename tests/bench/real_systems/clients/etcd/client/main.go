@@ -1,4 +1,4 @@
-// Puts new keys at a steady rate, without waiting for answers, until its input is closed. Arguments: ENDPOINTS RUN RATE.
+// Puts new keys without waiting for answers, until its input is closed. Arguments: ENDPOINTS RUN RATE DEADLINE.
 package main
 
 import (
@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math/rand"
 	"os"
 	"strconv"
 	"strings"
@@ -14,9 +15,6 @@ import (
 
 	etcd "go.etcd.io/etcd/client/v3"
 )
-
-// The client has no deadline of its own. This is the time after which a server gives a request up.
-const deadline = 7 * time.Second
 
 func event(words ...any) {
 	fmt.Println(append([]any{time.Now().UnixMicro()}, words...)...)
@@ -28,7 +26,7 @@ func check(err error) {
 	}
 }
 
-func put(client *etcd.Client, key string) {
+func put(client *etcd.Client, key string, deadline time.Duration) {
 	limited, cancel := context.WithTimeout(context.Background(), deadline)
 	defer cancel()
 	event("begin", key, "all")
@@ -53,6 +51,8 @@ func main() {
 	prefix := os.Args[2] + "."
 	rate, err := strconv.Atoi(os.Args[3])
 	check(err)
+	deadline, err := time.ParseDuration(os.Args[4])
+	check(err)
 	client, err := etcd.New(etcd.Config{Endpoints: strings.Split(os.Args[1], ",")})
 	check(err)
 	dismissed := make(chan struct{})
@@ -61,11 +61,13 @@ func main() {
 		close(dismissed)
 	}()
 	var open sync.WaitGroup
-	ticks := time.Tick(time.Second / time.Duration(rate))
+	due := time.Now()
 	for number := 0; ; number++ {
+		// As in the simulator, a gap is between half and one and a half times the average.
+		due = due.Add(time.Duration((0.5 + rand.Float64()) * float64(time.Second) / float64(rate)))
 		select {
-		case <-ticks:
-			open.Go(func() { put(client, prefix+strconv.Itoa(number)) })
+		case <-time.After(time.Until(due)):
+			open.Go(func() { put(client, prefix+strconv.Itoa(number), deadline) })
 		case <-dismissed:
 			open.Wait()
 			listStored(client, prefix)
