@@ -11,6 +11,7 @@ from playground.session.language import concerned, resolve, write_duration, writ
 from playground.session.language.conditions import Call, ValueComparison, Word
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Command, OnNodes, Who
+from playground.session.production import longest_reaction
 from playground.session.session import Session
 
 LONGEST_RECOVERY, GRID = 30_000_000, 50_000
@@ -38,7 +39,8 @@ def roll(
 
 
 def _longest_wait(session: Session) -> int:
-    return LONGEST_RECOVERY + session.spec.start_time
+    spec = session.spec
+    return LONGEST_RECOVERY + (longest_reaction(spec) if spec.has_tcp else spec.start_time)
 
 
 def _why_halted(session: Session, node: Who | None) -> str:
