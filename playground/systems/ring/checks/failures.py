@@ -38,6 +38,8 @@ class Failures:
     def client_turn(self, turn: Turn) -> None:
         """A client may report a failure on a response, or later at its deadline."""
         call = call_in(turn)
+        if call is not None:  # A request that a crash has left open may have had the same id.
+            self._open.pop((turn.node, call.request_id), None)
         for effect in turn.effects:
             if type(effect) is Send and type(effect.message) is WriteRequest:
                 if call is not None and not isinstance(call.command, PutFile):

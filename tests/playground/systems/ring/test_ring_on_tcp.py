@@ -77,3 +77,8 @@ def test_after_the_hint_window_old_hints_stay_and_no_new_ones_are_written():
 def test_no_node_joins_while_one_of_its_sources_is_down():
     assert "n4" in play("add node n4", 1)["n1"].everyone
     assert "n4" not in play("kill n3", 0.1, "add node n4", 1)["n1"].everyone
+
+
+def test_a_failure_is_not_taken_for_that_of_a_write_before_the_clients_restart():
+    steps = "set workload.ring.get=0\nkill n1 n2\nwait 2s\nkill app1 n3\nrestart app1\nwait 3s"
+    assert Run(scenario_of(steps)).play().result().outcome == "pass"
