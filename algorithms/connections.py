@@ -24,6 +24,8 @@ class Channel(Record, frozen=True):
     """When an attempt to connect is given up (us). With 0, that is left to Linux."""
     user_timeout: int = 0
     """How long the opener's data may stay unacknowledged (us), as with TCP_USER_TIMEOUT. With 0, about 15 minutes."""
+    mutes: bool = False
+    """Whether the receiver of this message reads no further one from the connection until it has replied."""
 
 
 ChannelOf = Callable[[Record, bool], Channel]

@@ -78,7 +78,7 @@ class Question(Record, frozen=True):
 
 @final
 class Exit(Record, frozen=True):
-    """The machine of `service` has agreed to a `Terminate`, and ends. Without a service, the whole process does."""
+    """The machine of `service` ends, after a `Terminate` or on a full disk. Without a service, the whole node does."""
 
     node: str
     service: str
@@ -124,6 +124,11 @@ class Acknowledgement(SocketItem, frozen=True):
 @final
 class AcknowledgementDue(SocketItem, frozen=True):
     """The socket sends an acknowledgement, unless a message has taken it along."""
+
+
+@final
+class Unmuted(SocketItem, frozen=True):
+    """The process can read the next of the messages that it has left in the socket."""
 
 
 @final

@@ -294,6 +294,9 @@ class Environment:
         if isinstance(fate, str):
             self._crash(node, fate)
             return False
+        if node.disk.full and getattr(node.machines[service], "halts_on_full_disk", False):
+            self.agenda.push(self.now, Exit(node.name, service, node.life))
+            return False
         if fate:
             node.waiting[service].append(Fence(fate))
         return True

@@ -80,8 +80,8 @@ class BrokerSettings(Record, frozen=True):
     controller_election_timeout_shortest: Microseconds = 150_000
     """The shortest time that a voter waits for the active controller before it starts an election."""
     controller_election_timeout_longest: Microseconds = 300_000
-    """The longest such time. Each wait is chosen at random between the two. Over TCP, a follower waits for the
-    shortest, and an election may take once or twice the difference, as in KRaft."""
+    """The longest such time. Each wait is chosen at random between the two. Over TCP, a follower waits for about
+    the shortest, and an election may take once or twice the difference, as in KRaft."""
     controller_heartbeat_interval: Microseconds = 50_000
     """How often the active controller sends heartbeats to the other voters."""
     metadata_snapshot_after: int = 1_000

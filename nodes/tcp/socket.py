@@ -17,8 +17,8 @@ class Socket:
 
     __slots__ = (
         "acknowledges_at", "attempts", "channel", "deadline", "due", "early", "expected", "has_ended", "is_closed",
-        "is_connected", "is_in_dialogue", "link", "missing", "number", "opener", "other", "received_at", "recovery",
-        "sent", "service", "unsent",
+        "is_connected", "is_in_dialogue", "is_muted", "link", "missing", "muting", "number", "opener", "other", "read",
+        "received_at", "recovery", "sent", "service", "unread", "unsent",
     )  # fmt: skip
 
     other: Socket
@@ -51,6 +51,13 @@ class Socket:
         """The sequence of the next message for its process."""
         self.early: dict[int, Arrival] = {}
         """By sequence: the messages that have arrived behind a gap."""
+        self.read = 0
+        """How many messages its process has read."""
+        self.muting: dict[int, bool] = {}
+        """The sequences of the messages to which its process replies before it reads on."""
+        self.is_muted = False
+        self.unread: dict[int, Arrival] = {}
+        """By sequence: the messages that wait for such a reply."""
         self.received_at = LONG_AGO
         self.acknowledges_at: int | None = None
         self.is_in_dialogue = False
@@ -94,4 +101,4 @@ class Socket:
 
     def held_up(self) -> list[Arrival]:
         """The messages that wait at this end, to be sent, to be repeated, or for an earlier one."""
-        return [*self.missing.values(), *self.unsent, *self.early.values()]
+        return [*self.missing.values(), *self.unsent, *self.early.values(), *self.unread.values()]

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from algorithms.connections import Cause, Channel, ChannelOf, Disconnected
 from algorithms.machine import Send
 from algorithms.units import MS, SECOND
-from nodes.agenda import Acknowledgement, AcknowledgementDue, Arrival, Handshake, SocketDue, SocketItem
+from nodes.agenda import Acknowledgement, AcknowledgementDue, Arrival, Handshake, SocketDue, SocketItem, Unmuted
 from nodes.faults import NO_CONNECTION, SENT_AGAIN
 from nodes.node import Node
 from nodes.tcp.recovery import Recovery
@@ -86,8 +86,12 @@ class Transport:
                 socket = self._open(service, name, target, channel)
         if socket is None or socket.has_ended:
             self._report_loss(self._world.packet_of(name, service, effect))
-        else:
-            self._write(socket, effect, self._world.now + node.service_time)
+            return True
+        if channel.mutes:
+            socket.other.muting[socket.sent] = True
+        self._write(socket, effect, self._world.now + node.service_time)
+        if socket.is_muted:
+            self._read_on(socket)
         return True
 
     def _write(self, socket: Socket, effect: Send, leaves: int) -> None:
@@ -191,7 +195,7 @@ class Transport:
             self._flush(socket)
 
     def read(self, packet: Arrival) -> bool:
-        """The process comes to a message. Returns False if it no longer reads from that connection."""
+        """The process comes to a message. Returns False if it does not read from that connection now."""
         socket = self._sockets.get(packet.socket)
         if socket is None or socket.is_closed:
             self._report_loss(packet)
@@ -202,7 +206,19 @@ class Transport:
             return is_in_use
         if packet.sequence == 0 and self._in_use.get(socket.address, socket).number <= socket.number:
             self._in_use[socket.address] = socket  # Replies go to the peer's latest connection.
+        if socket.is_muted or packet.sequence > socket.read:
+            socket.unread[packet.sequence] = packet
+            return False
+        socket.read += 1
+        socket.is_muted = socket.muting.pop(packet.sequence, False)
+        if socket.unread and not socket.is_muted:
+            self._read_on(socket)
         return True
+
+    def _read_on(self, socket: Socket) -> None:
+        socket.is_muted = False
+        if socket.read in socket.unread:
+            self._world.agenda.push(self._world.now, Unmuted(socket.link.source, socket.service, socket.number))
 
     def _turn_away(self, packet: Arrival, closed: Socket | None) -> None:
         """Nobody reads from this connection any more. An operating system that runs answers with a reset."""
@@ -257,6 +273,8 @@ class Transport:
         socket = self._sockets.get(item.socket)
         if socket is None or socket.has_ended:
             return ()
+        if type(item) is Unmuted:
+            return (socket.unread.pop(socket.read),)
         if type(item) is Handshake:
             return self._shake_hands(socket)
         if type(item) is Acknowledgement:

@@ -4,9 +4,10 @@ import pickle
 import random
 
 import pytest
-from helpers.talkers import Line, Talk
+from helpers.talkers import BACK, Line, Talk
 
 from algorithms.connections import Channel, close
+from algorithms.machine import Send
 from algorithms.units import MS, SECOND
 from nodes import faults
 from nodes.faults import Cut, Heal, Kill, Pause, PowerLoss, Restart, Resume, ShutDown, StopService
@@ -158,3 +159,12 @@ def test_when_connections_end_nothing_arrives_twice_and_nothing_waits_for_ever()
         assert {*lines, *talk.lost} == set(range(60)), seed
         assert talk.world.next_at() is None
         assert chatter(seed, endings, is_copied=True).heard == talk.heard
+
+
+def test_a_muted_receiver_reads_on_in_order_with_each_of_its_replies():
+    muting = Channel("chat", mutes=True)
+    talk = connected().do(Line(1, muting), Line(2), Line(3, muting), Line(4), SECOND)
+    assert talk.words("b") == [0, 1]
+    for read in ([0, 1, 2, 3], [0, 1, 2, 3, 4]):
+        talk.world.ask("b", "talk", Send("a", Line(9, BACK)))
+        assert talk.do(SECOND).words("b") == read

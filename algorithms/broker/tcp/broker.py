@@ -33,12 +33,17 @@ class TcpBroker(BrokerMachine):
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         state = self.state
-        active, applied = state.active, state.raft.last_applied
+        active, epoch, applied = state.active, state.active.epoch, state.raft.last_applied
         effects = BrokerMachine.handle(self, event, now)
         if state.active is not active:
             _refuse_undecided(state, active)
+        if state.active.epoch > epoch:
+            # Kafka begins the sessions just before its first tick, so they are over at the eighth.
+            state.active.contact = dict.fromkeys(state.active.contact, state.now - 1)
         if state.raft.last_applied != applied:
             _end_idle_fetchers(state)
+            # The first writes make the controller commit at time 0, which must not give all seeds one phase.
+            self._phases.align(effects, now, ("metadata heartbeat",))
         if state.heartbeat is not None:
             state.flush_heartbeat()
         if now < 0:

@@ -25,10 +25,14 @@ def _on(name: str, *kinds: type[Record], connect_timeout: int = 0, user_timeout:
     return {kind: Channel(name, issubclass(kind, Response), connect_timeout, user_timeout) for kind in kinds}
 
 
+WRITE, UNANSWERED_WRITE = Channel(DATA, mutes=True), Channel(DATA)
+"""A broker reads a connection's next request when it has answered the last (SocketServer). So a write that waits for
+replicas holds up the producer's other partitions on that broker."""
+
 OF_CLIENTS = {
     **_on(
         DATA,
-        kafka.ProduceRequest, kafka.ProduceResponse,
+        kafka.ProduceResponse,
         kafka.FetchRequest, kafka.FetchResponse,
         kafka.ListOffsetsRequest, kafka.ListOffsetsResponse,
         kafka.MetadataRequest, kafka.MetadataResponse,
@@ -73,6 +77,8 @@ def channel_of(message: Record, is_between_brokers: bool) -> Channel:
     """The connection of a message. What no table names is administration, by a client or by a broker."""
     if channel := (OF_BROKERS if is_between_brokers else OF_CLIENTS).get(type(message)):
         return channel
+    if type(message) is kafka.ProduceRequest:
+        return WRITE if message.acks else UNANSWERED_WRITE
     if type(message) is MetadataQuorum:
         return Channel(QUORUM, type(message.message) in QUORUM_REPLIES)
     if isinstance(message, ApiVersionsRequest | ApiVersionsResponse):

@@ -10,12 +10,15 @@ from algorithms.broker.client.consumer import TRY_ELSEWHERE, Consumer
 from algorithms.broker.client.outcomes import Outcomes
 from algorithms.broker.client.session import Pending, Session
 from algorithms.broker.messages import Response
+from algorithms.broker.tcp.session import TcpSession
 from algorithms.units import MS
 
 HEARTBEAT, COMMIT = "consumer heartbeat", "consumer commit"
 
 
 class JavaConsumer(Consumer):
+    _session: TcpSession
+
     def __init__(self, session: Session, outcomes: Outcomes) -> None:
         super().__init__(session, outcomes)
         self._heard_at = 0
@@ -57,7 +60,8 @@ class JavaConsumer(Consumer):
         session = self._session
         if session.now - self._heard_at > session.settings.session_timeout:
             self._heard_at = session.now
-            session.lose_coordinator("GROUP", self.group)
+            for pending in session.leave_coordinator(self.group):
+                self.unanswered(pending)
         return session.coordinator("GROUP", self.group)
 
     def step(self) -> None:

@@ -6,14 +6,14 @@ from algorithms.machine import Effect, SetTimer
 
 PREFERRED_LEADERS = "preferred leaders"
 PERIODIC = (
-    "heartbeat", "metadata heartbeat", "controller", "isr", "checkpoint", "retention", "group check",
-    "transaction check", "consumer heartbeat", "consumer commit", "session age", PREFERRED_LEADERS,
+    "heartbeat", "metadata heartbeat", "controller", "isr", "checkpoint", "retention", "transaction check",
+    "consumer heartbeat", "consumer commit", "session age", PREFERRED_LEADERS,
 )  # fmt: skip
 """The periodic tasks, by the names of their timers. The last one has none of its own."""
 
 
 class Phases:
-    """For each periodic task, one instant at which it is due (us). Machines keep to them only before time 0."""
+    """For each periodic task, one instant at which it is due (us). Machines keep to them until time 0."""
 
     def __init__(self, instants: dict[str, int]) -> None:
         self._instants = instants
@@ -22,9 +22,9 @@ class Phases:
         """The time until the task is due next, which is at most one period."""
         return period - (now - self._instants[task]) % period if period else 0
 
-    def align(self, effects: list[Effect], now: int) -> None:
-        """Shorten the periodic timers among the effects."""
+    def align(self, effects: list[Effect], now: int, tasks: tuple[str, ...] = PERIODIC) -> None:
+        """Shorten the timers of these tasks among the effects."""
         for place, effect in enumerate(effects):
-            if type(effect) is SetTimer and effect.name in self._instants:
+            if type(effect) is SetTimer and effect.name in tasks:
                 wait = self.wait(effect.name, effect.shortest, now)
                 effects[place] = SetTimer(effect.name, wait, wait)

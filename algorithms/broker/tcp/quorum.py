@@ -18,8 +18,6 @@ from algorithms.raft.machine import RaftMachine
 from algorithms.units import MS
 
 RECONNECT_BACKOFF = (50 * MS, 500 * MS)
-CLOCK_RESOLUTION = MS
-"""Kafka's timers count whole milliseconds."""
 
 
 class Peer(Connection):
@@ -104,11 +102,13 @@ class KRaft(Inner):
         peer.flush(effects, now)
 
     def _election_timeout(self) -> tuple[int, int]:
-        """A follower's fetch timeout is fixed. Only an election's is random (QuorumState.randomElectionTimeoutMs)."""
+        """A follower waits for the fetch timeout, and others for a random time (QuorumState.randomElectionTimeoutMs)."""
         settings = self._settings
         fetch_timeout = settings.controller_election_timeout_shortest
         if self._raft.leader:
-            return fetch_timeout, fetch_timeout + CLOCK_RESOLUTION
+            # Each of KRaft's followers has its own long poll. Ours hear the leader together, and would split the vote.
+            half_a_poll = min(settings.controller_heartbeat_interval, fetch_timeout) // 2
+            return fetch_timeout - half_a_poll, fetch_timeout + half_a_poll
         spread = settings.controller_election_timeout_longest - fetch_timeout
         timeout = max(spread, settings.controller_heartbeat_interval)
         return timeout, 2 * timeout

@@ -10,7 +10,7 @@ from algorithms.broker.client.metadata import MetadataSession
 from algorithms.broker.client.session import Pending
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.messages import MetadataRequest, Request
-from algorithms.broker.tcp.channels import DATA, channel_of
+from algorithms.broker.tcp.channels import COORDINATOR, DATA, channel_of
 from algorithms.broker.tcp.connection import Connection, Status
 from algorithms.machine import CancelTimer, Send
 
@@ -78,6 +78,11 @@ class TcpSession(MetadataSession):
                 self._keep_quiet()
         self.refresh()
         return list(ended.values())
+
+    def leave_coordinator(self, group: str) -> list[Pending]:
+        """Forget the group's coordinator, and `close` the connection to it."""
+        broker = self._coordinators.pop(("GROUP", group), "")
+        return self.close(self.connection(broker, COORDINATOR)) if broker else []
 
     # ------------------------------------------------------------ whom to ask
 

@@ -13,6 +13,8 @@ from algorithms.machine import Answer, Send
 from algorithms.units import MS, SECOND
 from nodes.faults import Kill, ShutDown
 from nodes.observation import Turn
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import load
 from playground.session.plugin.production import values_of
 from playground.session.session import Session
 from playground.session.spec import ServiceSpec, Spec
@@ -23,15 +25,16 @@ from playground.systems.broker.settings import REAL_TIMINGS
 SERVERS = BrokerSettings(**values_of(PRODUCTION.settings))
 CLIENT = BrokerClientSettings(**values_of(PRODUCTION.client))
 SESSION, HEARTBEAT = SERVERS.broker_session_timeout, SERVERS.broker_heartbeat_interval
+WITHOUT_AND_WITH_TCP = pytest.mark.parametrize("edition", [1, 2])
 
 
 class Cluster:
     """Three brokers. `victim` leads `partition` and is not the controller, and c1 is connected to it."""
 
-    def __init__(self, **client):
+    def __init__(self, edition=2, **client):
         service = ServiceSpec("broker", "broker", SERVERS, replace(CLIENT, **client))
         self.turns = []
-        spec = Spec(nodes=("n1", "n2", "n3"), clients=("c1", "c2"), services=(service,))
+        spec = Spec(nodes=("n1", "n2", "n3"), clients=("c1", "c2"), services=(service,), production_edition=edition)
         self.session = Session(spec, 1, (lambda seen: self.turns.append(seen) if type(seen) is Turn else None,))
         self.world = self.session.world
         self.wait(4 * SECOND)
@@ -76,23 +79,26 @@ def test_a_wait_doubles_up_to_its_limit_with_a_fifth_of_jitter():
     assert [(each.shortest, each.longest) for each in timers] == [(80, 120), (160, 240), (800, 1_000)]
 
 
-def test_a_client_follows_a_killed_leaders_successor_as_soon_as_there_is_one():
-    cluster = Cluster()
+@WITHOUT_AND_WITH_TCP
+def test_a_client_follows_a_killed_leaders_successor_as_soon_as_there_is_one(edition):
+    cluster = Cluster(edition)
     cluster.session.do(f"kill {cluster.victim}")
     latest = SESSION + SESSION // 8 + CLIENT.retry_backoff_max + 100 * MS
     assert SESSION - HEARTBEAT < cluster.time_to_produce() < latest
 
 
-def test_a_killed_broker_refuses_a_client_that_has_missed_the_reset():
-    cluster = Cluster()
+@WITHOUT_AND_WITH_TCP
+def test_a_killed_broker_refuses_a_client_that_has_missed_the_reset(edition):
+    cluster = Cluster(edition)
     for command in (f"cut {cluster.victim} c1", f"kill {cluster.victim}", "heal"):
         cluster.session.do(command)
     assert cluster.time_to_produce() < CLIENT.request_timeout // 2
 
 
 @pytest.mark.parametrize("faults", [["pause"], ["power off"], ["kill", "power off"]])
-def test_a_silent_leader_costs_a_request_timeout(faults):
-    cluster = Cluster()
+@WITHOUT_AND_WITH_TCP
+def test_a_silent_leader_costs_a_request_timeout(edition, faults):
+    cluster = Cluster(edition)
     cluster.session.do(f"cut {cluster.victim} c1")
     for command in (*(f"{fault} {cluster.victim}" for fault in faults), "heal"):
         cluster.session.do(command)
@@ -100,8 +106,9 @@ def test_a_silent_leader_costs_a_request_timeout(faults):
 
 
 @pytest.mark.parametrize("link", ["c1 -> {}", "{} -> c1"])
-def test_a_lost_request_or_answer_is_repeated_soon_and_takes_effect_once(link):
-    cluster = Cluster(acks="1")
+@WITHOUT_AND_WITH_TCP
+def test_a_lost_request_or_answer_is_repeated_soon_and_takes_effect_once(edition, link):
+    cluster = Cluster(edition, acks="1")
     cluster.session.do(f"cut {link.format(cluster.victim)}")
     request = cluster.produce()
     cluster.wait(100 * MS)
@@ -110,8 +117,9 @@ def test_a_lost_request_or_answer_is_repeated_soon_and_takes_effect_once(link):
     assert lookup.leading_replica(cluster.world, "broker", cluster.partition).log.end_offset == 2
 
 
-def test_a_write_that_cannot_be_committed_holds_up_the_later_ones_of_its_connection():
-    cluster = Cluster()
+@WITHOUT_AND_WITH_TCP
+def test_a_write_that_cannot_be_committed_holds_up_the_later_ones_of_its_connection(edition):
+    cluster = Cluster(edition)
     follower = cluster.image.partitions[cluster.partition].replicas[1]
     cluster.session.do(f"pause {follower}")
     cluster.produce()
@@ -174,3 +182,66 @@ def test_an_eager_rebalance_makes_nobody_read_a_record_twice():
     results = (each.result for turn in cluster.turns for each in turn.effects if type(each) is Answer)
     values = [record.value for result in results if type(result) is Polled for record in result.records]
     assert sorted(map(int, values)) == list(range(175))
+
+
+def test_a_follower_that_was_cut_off_goes_on_with_tcps_next_retransmission():
+    """Those come after 0.2, 0.4, 0.8, 1.6, 3.2 and 6.4 s. The fetcher itself waits for 30 s."""
+    cluster = Cluster()
+    follower = cluster.image.partitions[cluster.partition].replicas[1]
+    cluster.session.do(f"cut {cluster.victim} {follower}")
+    request = cluster.produce()
+    cluster.wait(4 * SECOND)
+    cluster.session.do("heal")
+    assert cluster.time_until(lambda: request in cluster.world.outcomes) == pytest.approx(2.4 * SECOND, abs=300 * MS)
+
+
+def test_a_fenced_broker_returns_on_new_connections_long_before_tcp_would_retransmit():
+    cluster = Cluster()
+    cluster.session.do(f"isolate {cluster.victim}")
+    cluster.wait(16 * SECOND)
+    assert not cluster.image.is_active(cluster.victim)
+    cluster.session.do("heal")
+    assert cluster.time_until(lambda: cluster.image.is_active(cluster.victim)) < 3 * HEARTBEAT
+
+
+def test_a_new_controller_comes_after_the_fetch_timeout_and_fences_the_old_one_a_session_later():
+    cluster = Cluster()
+    (old,) = lookup.controllers(cluster.world, "broker")
+    cluster.session.do(f"kill {old}")
+    election = cluster.time_until(lambda: lookup.controllers(cluster.world, "broker"))
+    assert election < SERVERS.controller_election_timeout_shortest + SERVERS.controller_heartbeat_interval
+    assert cluster.time_until(lambda: cluster.image.brokers[old].is_fenced) == pytest.approx(SESSION, abs=50 * MS)
+
+
+def test_a_broker_halts_on_a_full_disk_and_its_machine_stays_up():
+    cluster = Cluster()
+    cluster.session.do(f"disk {cluster.victim} full")
+    assert cluster.time_to_produce() < CLIENT.request_timeout // 2
+    assert cluster.world.nodes[cluster.victim].up
+    assert cluster.victim not in lookup.brokers(cluster.world, "broker")
+
+
+def production(folder, script, seed=1):
+    path = folder / "script.chaos"
+    path.write_text(f'use production\nset services=["broker"]\nset nodes=3\n{script}\n')
+    return Run(load(str(path)), seed)
+
+
+@pytest.mark.slow
+def test_a_woken_consumer_reads_on_in_the_partitions_that_it_has_lost(tmp_path):
+    run = production(tmp_path, "set broker.client.session_timeout=6s\npause c2 for 12s\nwait 1s")
+    list(run.go_on())
+    assert "c2 read on before it learned" in str(run.result().figures["broker"])
+
+
+@pytest.mark.slow
+def test_the_seed_decides_when_heartbeats_are_due_and_a_group_stays_in_step(tmp_path):
+    worlds = [production(tmp_path, "wait 1s", seed).session.world for seed in range(6)]
+
+    def due(node, timer):
+        return [world.nodes[node].timers["broker", timer].due for world in worlds]
+
+    brokers, consumers = due("n1", "heartbeat"), due("c1", "consumer heartbeat")
+    assert max(brokers) - min(brokers) > HEARTBEAT / 2
+    assert max(consumers) - min(consumers) > CLIENT.heartbeat_interval / 2
+    assert consumers == due("c2", "consumer heartbeat")

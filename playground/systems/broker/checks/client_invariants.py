@@ -300,12 +300,18 @@ def _left_unanswered(turn: Turn) -> list[int]:
         if any(type(each) is SetTimer and each.name == event.name for each in turn.effects):
             return []  # It is only overdue.
         timers = [event.name]
-    elif type(event) is Received and type(event.message) in (Disconnected, ConnectionReset):
+    elif _loses_connection(turn):
         timers = []
     else:
         return []
     timers += [each.name for each in turn.effects if type(each) is CancelTimer and each.name.startswith("request ")]
     return [int(each.removeprefix("request ")) for each in timers]
+
+
+def _loses_connection(turn: Turn) -> bool:
+    if type(turn.event) is Received:
+        return type(turn.event.message) in (Disconnected, ConnectionReset)
+    return any(type(each) is Send and type(each.message) is Disconnected for each in turn.effects)
 
 
 def _take_ends(client: _Client, turn: Turn) -> None:

@@ -26,7 +26,10 @@ class Brokers(Servers):
         return isinstance(machine, BrokerMachine) and machine.state.is_shut_down
 
     def trouble(self, name: str) -> str:
-        if (trouble := super().trouble(name)) != CUT_OFF:
+        trouble = super().trouble(name)
+        if trouble == "stopped" and self.world.transport is not None and self.world.nodes[name].disk.full:
+            return NO_SPACE  # That is why it has halted.
+        if trouble != CUT_OFF:
             return trouble
         return "shut down" if self.is_shut_down(name) else NO_SPACE if self.is_out_of_space(name) else trouble
 
