@@ -164,7 +164,7 @@ class BrokerSettings(Record, frozen=True):
     exact_lifecycle: bool = False
     """Brokers come and go as in Kafka: one cannot register while the session of its last life is valid, and a
     controlled shutdown waits until all active brokers know the new leaders. On in production."""
-    request_timeout: Microseconds = 3_000_000
+    replica_request_timeout: Microseconds = 3_000_000
     """Over TCP, how long a follower waits for its leader before it closes the connection."""
     controller_socket_timeout: Microseconds = 3_000_000
     """Over TCP, how long a broker waits for the controller's decision before it closes the connection."""

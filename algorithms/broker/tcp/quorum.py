@@ -102,7 +102,7 @@ class KRaft(Inner):
         peer.flush(effects, now)
 
     def _election_timeout(self) -> tuple[int, int]:
-        """A follower waits for the fetch timeout, and others for a random time (QuorumState.randomElectionTimeoutMs)."""
+        """A follower waits for the fetch timeout, others for a random time (QuorumState.randomElectionTimeoutMs)."""
         settings = self._settings
         fetch_timeout = settings.controller_election_timeout_shortest
         if self._raft.leader:

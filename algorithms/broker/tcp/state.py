@@ -40,7 +40,7 @@ class TcpState(State):
         """By channel: the node that it takes for the controller."""
 
     def fetch_timeout(self, fetcher: Fetcher) -> int:
-        return self.settings.request_timeout
+        return self.settings.replica_request_timeout
 
     def stop_listening(self) -> None:
         followers = [(name, REPLICATION) for name in self.image.brokers if name != self.name]

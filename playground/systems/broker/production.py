@@ -39,7 +39,7 @@ SERVERS = {
     "auto_create_topics_enable": Default(True, "auto.create.topics.enable"),
     "eligible_leader_replicas_enable": Default(True, "eligible.leader.replicas.version"),
     "replica_fetch_timeout": Default(1500 * MS, remark="Over a slow link, fetches are sized to arrive in this time."),
-    "request_timeout": Default(30 * SECOND, "request.timeout.ms"),
+    "replica_request_timeout": Default(30 * SECOND, remark="The brokers' own `request.timeout.ms`."),
     "controller_socket_timeout": Default(30 * SECOND, "controller.socket.timeout.ms"),
     "controller_quorum_request_timeout": Default(2 * SECOND, "controller.quorum.request.timeout.ms"),
     "replica_fetch_backoff": Default(SECOND, "replica.fetch.backoff.ms"),

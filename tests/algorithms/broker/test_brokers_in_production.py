@@ -147,11 +147,13 @@ def test_a_broker_that_waits_to_register_holds_up_no_other_leader():
     assert cluster.time_to_produce(other) < HEARTBEAT
 
 
-def test_a_controlled_shutdown_waits_for_the_heartbeats_of_the_others_but_clients_do_not():
-    cluster = Cluster()
+@pytest.mark.parametrize(("edition", "long_poll"), [(1, 0), (2, SERVERS.replica_fetch_wait_max)])
+def test_a_controlled_shutdown_waits_for_the_heartbeats_of_the_others_but_clients_do_not(edition, long_poll):
+    """Over TCP, a follower ends its long poll at the new leader before it asks for the partition."""
+    cluster = Cluster(edition)
     cluster.wait(HEARTBEAT // 4)
     cluster.world.inject(ShutDown(cluster.victim))
-    assert cluster.time_to_produce() < SERVERS.controller_heartbeat_interval // 4
+    assert cluster.time_to_produce() < long_poll + SERVERS.controller_heartbeat_interval // 4
     assert HEARTBEAT // 2 < cluster.time_until(lambda: not cluster.world.nodes[cluster.victim].up) < 2 * HEARTBEAT
     assert cluster.image.brokers[cluster.victim].is_fenced
 
