@@ -6,8 +6,9 @@ cluster that is ready.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from math import ceil
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -37,6 +38,12 @@ def parts_of(spec: Spec) -> Iterator[tuple[ServiceSpec, Production]]:
     for service in spec.services:
         if part := system_of(service.kind).production:
             yield service, part
+
+
+def derived_settings(service: ServiceSpec, asked: Mapping[str, Any], edition: object) -> Iterable[str]:
+    """The settings that the real system computes from the `asked` ones. Neither they nor the edition are validated."""
+    part = system_of(service.kind).production
+    return part.derived(service, asked) if part and part.derived and edition != editions.FIRST else ()
 
 
 def head_start_for(spec: Spec) -> int:

@@ -20,7 +20,7 @@ from playground.session.language import read_duration, write_duration
 from playground.session.plugin.catalogue import system_called
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
-from playground.session.production import head_start_for
+from playground.session.production import derived_settings, head_start_for
 from playground.session.real_timings import timing_settings
 from playground.session.recording import changed, services_with, value_of
 from playground.session.spec import ServiceSpec, Spec
@@ -178,10 +178,9 @@ def _implied(spec: Spec, settings: Sequence[str]) -> Iterator[str]:
             yield f"{service.name}.members={write_list(left)}"
         prefix = f"{service.name}."
         own = {key.removeprefix(prefix): value for key, value in asked.items() if key.startswith(prefix)}
-        # What follows from a setting can depend on the edition.
-        own["production_edition"] = asked.get("production_edition", spec.production_edition)
         yield from system_of(service.kind).machines.implied(service, spec.work(service.name), nodes, own)
         yield from _upper_ends(service, own)
+        yield from derived_settings(service, own, asked.get("production_edition", spec.production_edition))
 
 
 def _upper_ends(service: ServiceSpec, asked: Mapping[str, Any]) -> Iterator[str]:

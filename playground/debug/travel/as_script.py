@@ -77,9 +77,11 @@ def _settings_for(spec: Spec, base: Spec) -> list[str] | None:
     if len(spec.nodes) != len(base.nodes):
         settings.append(f"nodes={len(spec.nodes)}")
     with suppress(BadInput):
-        settings += (f"{key}={json.dumps(value)}" for key, value in differences(spec, varied(base, settings)).items())
-        if varied(base, settings) == spec:
-            return settings
+        for _ in range(2):  # A setting may bring others along, which the second round sets back.
+            differing = differences(spec, varied(base, settings))
+            settings += (f"{key}={json.dumps(value)}" for key, value in differing.items())
+            if varied(base, settings) == spec:
+                return settings
     return None
 
 

@@ -5,11 +5,14 @@ The whole file is checked before anything runs. Whatever is not understood is re
 
 from __future__ import annotations
 
+import json
 import os
 import re
+import tomllib
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
 
 from msgspec import field
 from msgspec.structs import replace
@@ -48,6 +51,7 @@ from playground.session.language.validity import checks_of
 from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, programs_of
 from playground.session.plugin.catalogue import HOSTS, INTRODUCTIONS, OWN_CODE, PROGRAM, other_names, system_called
 from playground.session.plugin.faults import write_list
+from playground.session.production import derived_settings
 from playground.session.recording import FORMAT, cluster_table, workload_table
 from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
@@ -349,8 +353,19 @@ def _fill_in_cluster(root: Table) -> list[str]:
     tables = {"cluster": cluster_table(base)}
     if workloads := workload_table(base):  # An empty table would ask for the default workload.
         tables["workload"] = workloads
-    root.values = merged(tables, root.values)
+    root.values = merged(merged(tables, _derived_tables(base, cluster)), root.values)
     return switches
+
+
+def _derived_tables(base: Spec, cluster: Table) -> dict[str, Any]:
+    """The values that the real systems compute from those in the file."""
+    edition = cluster.values.get("production_edition", base.production_edition)
+    lines = []
+    for service in base.services:
+        if isinstance(asked := cluster.values.get(service.name), dict):
+            values = asked_by(derived_settings(service, asked, edition))
+            lines += [f"cluster.{key} = {json.dumps(value)}" for key, value in values.items()]
+    return tomllib.loads("\n".join(lines))
 
 
 def _refuse_draws_of_unknown_nodes(root: Table, spec: Spec, lines: tuple[Line, ...]) -> None:

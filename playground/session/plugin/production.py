@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any, NamedTuple
+from collections.abc import Callable, Iterable, Mapping
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
 from algorithms.connections import ChannelOf
 from playground.session.workload import WorkloadSpec
+
+if TYPE_CHECKING:
+    from playground.session.spec import ServiceSpec
 
 
 class Default(NamedTuple):
@@ -38,6 +41,8 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     """Client machines that only this service uses, with their further settings."""
     channel_of: ChannelOf | None = None
     """Which TCP connection each message takes. `Machines.in_cluster` gives the machines that expect TCP."""
+    derived: Callable[[ServiceSpec, Mapping[str, Any]], Iterable[str]] | None = None
+    """Gives the settings that the real system computes from those that a user changes, as `--set` takes them."""
     differences: Mapping[str, str] = {}
     """By kind of fault, as scripts call it: a clause for reports on how the real system is known to differ."""
 

@@ -14,12 +14,30 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
-from playground.session import editions
 from playground.session.language import read_duration, write_duration
 from playground.session.plugin.production import Default, Production
 from playground.session.plugin.timings import RealTimings
 from playground.session.spec import ServiceSpec
 from playground.session.workload import KvWorkload
+
+
+def implied_by_election_timeout(service: ServiceSpec, asked: Mapping[str, Any]) -> Iterator[str]:
+    """The settings that follow --election-timeout in etcd. One that the user has changed before stays."""
+    settings, client = service.settings, service.client
+    if "election_timeout_shortest" not in asked:
+        return
+    if not isinstance(settings, RaftSettings) or not isinstance(client, LogClientSettings):
+        return
+    try:
+        timeout = read_duration(str(asked["election_timeout_shortest"]))
+    except BadInput:
+        return  # It is reported when the setting itself is read.
+    before = settings.election_timeout_shortest
+    if settings.election_timeout_longest == 2 * before:
+        yield f"{service.name}.election_timeout_longest={write_duration(2 * timeout)}"
+    if client.request_timeout == request_timeout(before):
+        yield f"{service.name}.client.request_timeout={write_duration(request_timeout(timeout))}"
+
 
 PRODUCTION = Production(
     product="etcd 3.6",
@@ -48,6 +66,7 @@ PRODUCTION = Production(
         "request_timeout": Default(7 * SECOND, "ReqTimeout", "the server's limit; the client has none of its own"),
     },
     channel_of=channel_of,
+    derived=implied_by_election_timeout,
 )
 
 _TIMES = ("heartbeat_interval", "election_timeout_shortest", "election_timeout_longest")
@@ -57,21 +76,3 @@ ETCD_TIMINGS = RealTimings(
     client={"request_timeout": PRODUCTION.client["request_timeout"].value},
 )
 """What `real_timings` takes over from production."""
-
-
-def implied_by_election_timeout(service: ServiceSpec, asked: Mapping[str, Any]) -> Iterator[str]:
-    """The settings that follow --election-timeout in etcd. One that the user has changed before stays."""
-    settings, client = service.settings, service.client
-    if "election_timeout_shortest" not in asked or asked.get("production_edition", editions.FIRST) == editions.FIRST:
-        return
-    if not isinstance(settings, RaftSettings) or not isinstance(client, LogClientSettings):
-        return
-    try:
-        timeout = read_duration(str(asked["election_timeout_shortest"]))
-    except BadInput:
-        return  # It is reported when the setting itself is read.
-    before = settings.election_timeout_shortest
-    if settings.election_timeout_longest == 2 * before:
-        yield f"{service.name}.election_timeout_longest={write_duration(2 * timeout)}"
-    if client.request_timeout == request_timeout(before):
-        yield f"{service.name}.client.request_timeout={write_duration(request_timeout(timeout))}"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, get_args
 
@@ -38,11 +38,11 @@ from playground.session.plugin.system import (
     Messaging,
     Showing,
 )
-from playground.session.workload import KvWorkload, WorkloadSpec
+from playground.session.workload import KvWorkload
 from playground.systems.raft.checks.checker import CHECKS, AlwaysTrue
 from playground.systems.raft.checks.safety import RaftInvariants
 from playground.systems.raft.checks.weaknesses import weaknesses
-from playground.systems.raft.production import ETCD_TIMINGS, PRODUCTION, implied_by_election_timeout
+from playground.systems.raft.production import ETCD_TIMINGS, PRODUCTION
 from playground.systems.raft.state import RaftSettling, RaftState
 from playground.systems.raft.story import RaftLog, RaftNarrator
 from playground.systems.replicated.checks.checker import OneCopy, SameStore
@@ -113,11 +113,6 @@ class RaftMachines(LogMachines):
             if settings.round_robin and getattr(service.settings, "forward_requests", False):
                 return partial(GrpcClient if spec.has_tcp else RoundRobinClient, *factory.args)
         return factory
-
-    def implied(
-        self, service: ServiceSpec, work: WorkloadSpec | None, nodes: tuple[str, ...], asked: Mapping[str, Any]
-    ) -> Iterable[str]:
-        return implied_by_election_timeout(service, asked)
 
     def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
         super().validate(table, settings, nodes)

@@ -6,7 +6,7 @@ import pytest
 
 from algorithms.units import MS, SECOND
 from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import script_scenario
+from playground.runs.scenarios.scenario import read_scenario, script_scenario
 from playground.session.default_cluster import named_cluster
 from playground.session.variation import varied
 
@@ -70,3 +70,9 @@ def test_an_election_timeout_means_what_the_flag_of_etcd_means(timeout, more, lo
     (raft,) = varied(named_cluster("production", "test"), settings).services
     assert raft.settings.election_timeout_longest == longest * SECOND
     assert raft.client.request_timeout == request_timeout * SECOND
+
+
+def test_that_holds_for_a_scenario_in_toml_too():
+    source = 'title = "t"\nuse = "production"\nsteps = "wait 1s"\ncluster.raft.election_timeout_shortest = "5s"'
+    _, raft, _ = read_scenario(source, "t", "t.toml").spec.services
+    assert (raft.settings.election_timeout_longest, raft.client.request_timeout) == (10 * SECOND, 15 * SECOND)
