@@ -13,10 +13,10 @@ from algorithms.machine import (
     Answer,
     Effect,
     Event,
+    Note,
     Ok,
     Received,
     Record,
-    Rule,
     Saved,
     Send,
     Started,
@@ -171,7 +171,7 @@ class CassandraMachine(RingMachine, WallClock):
             case [connections.TIMER, peer, channel]:
                 state.outbound.retry(peer, channel)
             case ["suspicion", peer]:
-                convict(state, peer, rules.DEAD)
+                convict(state, peer, rules.DEAD.note(peer=peer))
             case ["phase"]:
                 self._end_phase()
             case ["ready"]:
@@ -227,7 +227,7 @@ class CassandraMachine(RingMachine, WallClock):
         state.explain(rules.SERVING)
         state.set_timer("ready", 0, state.settings.probe_interval)
         for peer in self._unanswered:
-            convict(state, peer, rules.DEAD_SINCE_START)
+            convict(state, peer, rules.DEAD_SINCE_START.note(peer=peer))
 
     def _turn_away(self, client: str, message: Record) -> None:
         if self.state.phase == "draining" and isinstance(message, ReadRequest | WriteRequest):
@@ -263,8 +263,8 @@ def _gossip(state: State, message: Record) -> None:
             state.send_at_once(peer, message)
 
 
-def convict(state: CassandraState, peer: str, rule: Rule) -> None:
-    """Take the peer for dead, for the reason that the rule gives (`Gossiper.markDead`)."""
+def convict(state: CassandraState, peer: str, reason: Note) -> None:
+    """Take the peer for dead (`Gossiper.markDead`)."""
     if peer in state.membership.dead:
         return
     known = state.membership.standing.get(peer)
@@ -272,11 +272,11 @@ def convict(state: CassandraState, peer: str, rule: Rule) -> None:
     state.cancel_timer(f"suspicion {peer}")
     state.dead_since[peer] = state.now
     state.outbound.interrupt(peer)
-    state.explain(rule, peer=peer)
+    state.effects.append(reason)
 
 
 def gossip_shutdown(state: CassandraState, source: str, message: GossipShutdown) -> None:
-    convict(state, source, rules.DEAD_BY_SHUTDOWN)
+    convict(state, source, rules.DEAD_BY_SHUTDOWN.note(peer=source))
 
 
 def node_up(state: CassandraState, source: str, message: NodeUp) -> None:

@@ -6,6 +6,7 @@ import msgspec
 import pytest
 
 from algorithms.client import ConnectionReset
+from algorithms.connections import Disconnected
 from algorithms.machine import Record
 from algorithms.placement.ring import Member
 from algorithms.ring import messages
@@ -44,7 +45,7 @@ PARTS = (Ballot, messages.Status)
 
 def test_every_message_of_the_ring_has_a_kind() -> None:
     sent = {each for each in vars(messages).values() if isinstance(each, type) and each.__module__ == messages.__name__}
-    assert (sent - set(PARTS)) | {ConnectionReset} == set(KINDS)
+    assert (sent - set(PARTS)) | {ConnectionReset, Disconnected} == set(KINDS)
     assert all(issubclass(each, Record) and issubclass(each, msgspec.Struct) for each in sent)
 
 
