@@ -23,6 +23,13 @@ OF_0_8_0 = {
     "tui.control.playback:READS": "tui.live.answer_line",
     "tui.dashboard.narrative:last_action": "cluster_playground.earlier_outcomes",
     "tui.dashboard.outcome:Part": "cluster_playground.earlier_outcomes",
+    "tui.live.lesson:Walk": ":PageWalk",
     "tui.live.replaying:PROMPTLY": "cluster_playground.earlier_outcomes",
     "tui.live.replaying:last_change": "cluster_playground.earlier_outcomes",
+    "tui.screens.lesson:BESIDE_A_WALK": "cluster_playground.retired",
+    "tui.views.lesson:SMALL_STORY": "cluster_playground.retired",
+    "tui.views.lesson:EVENT_LOG": "tui.views.lesson_stage",
+    "tui.views.lesson_layout:on_a_large_screen": ":with_column",
+    "tui.views.lesson_layout:on_a_small_screen": "cluster_playground.earlier_layout",
+    "tui.widgets.tutor:ONE_ROW": "cluster_playground.retired",
 }

@@ -16,6 +16,7 @@ BEGINNINGS = {
     "--svg": (b'<svg class="history"',),
     "--html": (b'<!doctype html>\n<html lang="en" data-made-by="playground"',),
 }
+BESIDE_A_WALK = ("forth", "kill", "partition", "heal", "help")
 CLUSTER_ID = "cluster-playground"
 CHECK = 1_000_000
 CLOSE = 10_000
@@ -23,6 +24,8 @@ CONNECTION_COMMANDS = (b"PING", b"ECHO", b"SELECT", b"CLIENT", b"CONFIG")
 FAIR_TRIAL = 5
 LISTEN_AT = 1_000_000
 NODE_SETTINGS = ("node", "mode", "transcript")
+ONE_ROW = 72
+SMALL_STORY = 2
 UNJUDGED = ("debug-topic-partitions", "commit", "commit_offsets", "list_committed_offsets")
 WORK_PER_KEYFRAME = 7
 

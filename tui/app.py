@@ -479,7 +479,7 @@ def _title(recording: Recording | None, saved_run: Sequence[str]) -> str:
 
 
 def lesson_screen(lesson: Sitting, config: Config) -> MainScreen:
-    """The main screen with a lesson beside it."""
+    """The main screen with a lesson."""
     # Importing the widgets for Markdown takes a tenth of a second, and most runs have no lesson.
     from tui.live.lesson import LessonRun, Taught
     from tui.screens.lesson import LessonScreen

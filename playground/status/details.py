@@ -8,6 +8,7 @@ Detail = Literal[
     "terms", "votes", "pre-votes", "timers", "logs", "commit", "match",
     "tree", "sessions", "stat", "zxids", "acls", "statistics",
     "notes", "captions", "status", "story",
+    "table", "promises", "brokers", "clients", "messages", "steps",
 ]  # fmt: skip
 
 DETAILS: tuple[Detail, ...] = get_args(Detail)

@@ -62,14 +62,15 @@ async def test_the_planned_steps_of_a_request_are_left_out_while_a_bet_is_undeci
         await reader.press("n", *"1" * is_asked)
         await reader.pilot.press("n")
         reader.screen.run.run_to_next_step()
-        reader.screen.playback.go_or_stand()
+        await reader.pilot.press("t")
+        reader.screen._refresh_layout()
         await reader.pilot.pause()
         steps = reader.screen.view.parts["story"].plain
         assert ("c1 sends" in steps, "planned" in steps) == (True, not is_asked)
 
 
 async def torn_questions(sitting):
-    """The pages at 80x24 that lack their picture at some time, or show their question without all of its options."""
+    """The pages at 80x24 that show their question without the picture, or without all of its options."""
     torn = set()
     async with reading(sitting, SIZES[0]) as reader:
         player = reader.screen.lesson.player
@@ -78,9 +79,9 @@ async def torn_questions(sitting):
             sees, asked = "".join(reader.sees.split()), player.asked
             passages = question(asked, player.say) if asked else ()
             seen = {"".join(f"{it.label}{it.text}".replace("`", "").split()) in sees for it in passages}
-            is_torn = False in seen and (True in seen or not reader.screen.lesson.view.tutor.has_more)
+            is_torn = False in seen and (True in seen or not reader.screen.lesson.view.has_more)
             has_picture = any(each.size.height >= 9 for name, each in parts.items() if name != "story")
-            if is_torn or not has_picture:
+            if is_torn or (True in seen and not has_picture):
                 torn.add(player.number + 1)
             if asked is not None and seen == {True} and player.number not in player.bets:
                 reader.screen.lesson.action_answer("0" if asked.options else "?")
@@ -97,14 +98,14 @@ async def test_a_small_screen_has_the_picture_beside_a_whole_question():
 
 
 @pytest.mark.slow
-async def test_a_small_screen_has_the_picture_beside_the_page_during_a_run_and_the_goal_above_the_console():
+async def test_a_small_screen_has_the_picture_above_the_caption_during_a_run_and_the_goal_above_the_console():
     goal = "```goal\nStop n2.\n{not up(n2)}\nlost n3 is gone. {not up(n3)}\n```\n```solution\nkill n2\n```\n"
     async with reading(written(f"Watch this.\n{ELECT}{'Many words. ' * 60}\n{goal}"), SIZES[0]) as reader:
         await reader.pilot.press("n")
-        assert all(each in shown(reader.pilot.app) for each in ("Watch this.", "This is running", "╭ Raft"))
+        assert all(each in shown(reader.pilot.app) for each in ("Watch this.", "enter Hurry", " n5 "))
         await reader.settle()
         await reader.press("colon")
-        assert all(each in shown(reader.pilot.app) for each in ("n2 is down", "╭ Raft"))
+        assert all(each in shown(reader.pilot.app) for each in ("n2 is down", " n5 "))
         await reader.type("kill n3")
         assert "n3 is gone." in reader.sees
         await reader.press("escape")

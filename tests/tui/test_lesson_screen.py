@@ -19,7 +19,7 @@ from playground.teaching.lessons import Stage, names
 from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.progress import ProgressStore, Sitting
-from playground.teaching.lessons.sheet import sheet
+from playground.teaching.lessons.sheet import Passage, sheet, what_runs
 from tui.live.lesson import LessonRun, Taught
 from tui.live.pace import Pace
 from tui.screens.lesson_keys import LessonControl
@@ -27,7 +27,7 @@ from tui.screens.palette import Palette
 
 pytestmark = pytest.mark.slow
 
-LONG = "".join(f"Sentence {number} is here.\n\n" for number in range(35))
+LONG = "".join(f"Sentence {number} is here.\n\n" for number in range(5))
 
 
 @pytest.fixture(autouse=True)
@@ -52,9 +52,12 @@ async def test_buckets_are_drawn_while_a_lesson_teaches_modulo_and_the_ring_once
         await reader.press("3")
         while player.number < 1:
             await reader.press("n")
-        assert view.modulo == (3, 4)
+        await reader.press("n")
+        assert "Five of them move" in reader.sees
+        assert sorted(re.findall(r"(\w+)\*", reader.picture)) == ["kiwi", "lemon", "melon", "pear", "plum"]
         while player.number < 2:
             await reader.press("n")
+        await reader.press("n")
         assert view.modulo == ()
 
 
@@ -79,31 +82,33 @@ async def test_a_page_is_copied_as_its_text_and_no_drawn_pane_as_its_name() -> N
 async def test_clicks_answer_go_on_go_back_and_ask_for_a_hint(size) -> None:
     async with reading(Sitting(Course(None, "en"), "first-look"), size) as reader:
         player = reader.screen.lesson.player
+        view = reader.screen.lesson.view
 
         async def click(words):
             await click_on(reader.pilot, words)
             await reader.settle()
 
-        while player.goal is None:
-            if player.asked is not None and player.number not in player.bets:
+        while player.goal is None or view.later:
+            if player.asked is not None and not view.later:
                 await click(player.asked.options[1].text[:20])
                 assert player.bets[player.number] == "2"
-            await click(next(each for each in ("n more", "n run it", "n go on") if each in reader.sees))
-        await click("i hint")
+            await click("enter Next")
+        await click("i Hint")
         page = player.number
         assert player.hints == 1
-        await click("b back")
+        for _ in range(view.index + 1):
+            await click("b Back")
         assert player.number == page - 1
 
 
 async def test_clicks_type_an_answer_and_close_the_console() -> None:
     body = "```predict\nHow many follow?\nanswer {count(follower(raft))}\n```\n\n```run\nwait 1s\n```\n"
     async with reading(written(body), (48, 44)) as reader:
-        for words in ("enter answer", "7  ", "del", "4  ", "2  ", "enter answer"):
+        for words in ("enter Answer", "7  ", "del", "4  ", "2  ", "enter Answer"):
             await click_on(reader.pilot, words)
         assert reader.screen.lesson.player.bets == {0: "42"}
         await reader.press("colon")
-        await click_on(reader.pilot, "leave the console")
+        await click_on(reader.pilot, "Leave the console")
         assert not reader.screen.has_class("typing")
 
 
@@ -127,7 +132,7 @@ async def test_a_run_is_told_in_sentences_and_its_commands_are_a_key_away() -> N
 
 async def test_the_first_lesson_follows_its_write_until_the_page_turns() -> None:
     async with reading(Sitting(Course(None, "en"), "first-look")) as reader:
-        await reader.press("n")
+        await reader.press("end", "n", "end")
         reader.screen.lesson.reaction_time = reader.screen.lesson._deaf_until = 0.0
         await reader.pilot.press("n")
         following = reader.screen.run.following
@@ -141,8 +146,8 @@ async def test_the_first_lesson_follows_its_write_until_the_page_turns() -> None
 
 def assert_the_text_comes_first(reader, seen):
     """The steps and the question are in sight, and a bet is offered, only after all of the page's text."""
-    player, tutor = reader.screen.lesson.player, reader.screen.lesson.view.tutor
-    is_open = player.asked is not None and not tutor.is_before_question
+    player, view = reader.screen.lesson.player, reader.screen.lesson.view
+    is_open = player.asked is not None and not view.later
     if is_open or any(player.say(label) in reader.sees for label in ("runs-next", "predict", "quiz")):
         assert [word for word in words_of(player.page.text) if word not in seen] == []
 
@@ -160,11 +165,13 @@ async def never_shown(sitting: Sitting, size: tuple[int, int], key: tuple[str, .
         while True:
             page, tutor = player.number + (player.stage is Stage.OVER), reader.screen.lesson.view.tutor
             assert reader.screen.region.contains_region(tutor.region)
-            text = " ".join(each.text for part in sheet(player, True) for each in part)
+            untold = [] if player.asked else what_runs(player, in_words=True)
+            untold += [Passage("muted", bet.asked.text) for bet in player.decided]  # It is repeated if there is room.
+            text = " ".join(each.text for part in sheet(player, True) for each in part if each not in untold)
             wanted |= {(page, word): None for word in words_of(text)}
             seen[page] = seen.get(page, "") + "".join(reader.sees.split())
             assert_the_text_comes_first(reader, seen[page])
-            if player.stage is Stage.OVER and not tutor.has_more:
+            if player.stage is Stage.OVER and not reader.screen.lesson.view.has_more:
                 return [(page, word) for page, word in wanted if word not in seen[page]]
             await reader.press(*key)
 
@@ -176,38 +183,28 @@ async def test_the_key_that_goes_on_shows_every_word(size: tuple[int, int]) -> N
 
 
 async def test_a_word_that_is_scrolled_past_is_found() -> None:
-    assert (0, "17") in await never_shown(written(LONG), (80, 24), ("end", "n"))
+    assert (0, "2") in await never_shown(written(LONG), (80, 24), ("end", "n"))
 
 
-async def test_a_digit_scrolls_on_until_the_question_is_in_sight():
+async def test_a_digit_goes_on_until_the_question_is_in_sight():
     async with reading(written(LONG + ASK), (80, 24)) as reader:
         while "What do you expect?" not in reader.sees:
-            assert " bet " not in reader.sees
+            assert "Answer" not in reader.footer
             await reader.press("1")
             assert reader.screen.lesson.player.bets == {}
-        await reader.press("home", "1")
+        await reader.press("1")
         assert reader.screen.lesson.player.bets == {0: "1"}
 
 
-async def test_a_page_opens_at_its_top_although_it_would_have_fitted_the_pane_of_the_page_before():
-    """An overview leaves the text a wide and low pane, in place of a narrow and high one."""
-    lines = "".join(f"Line {number}.\n\n" for number in range(5))
-    body = f"First.\n```run\nwait 1ms\n```\n```show\npane overview\n```\n## Heading\n\n{lines}"
-    async with reading(written(body, '[cluster]\nservices = ["raft", "ring"]\n'), (80, 24)) as reader:
-        tutor = reader.screen.lesson.view.tutor
-        height = tutor.size.height
-        await reader.press("n")
-        assert (tutor.size.height < height, tutor.has_more) == (True, True)
-        assert reader.sees.startswith("Heading Line 0.")
-
-
-async def test_a_page_breaks_between_paragraphs():
-    async with reading(written(f"{'Many words. ' * 30}The end.\n\n" * 6), (80, 24)) as reader:
-        assert "The end. ... n more" in reader.sees
+async def test_a_block_that_is_longer_than_the_screen_scrolls_from_its_top():
+    lines = "".join(f"- Line{number}.\n" for number in range(50))
+    assert await never_shown(written(f"First.\n\n{lines}\nLast.\n"), (80, 24)) == []
 
 
 async def test_a_goal_names_the_key_that_it_needs_and_the_one_that_starts_a_lost_page_again():
     async with reading(written(AIM.replace("hint First.", "lost n1 had to stay up. {not up(n1)}"))) as reader:
+        await reader.press("n")
+        assert "x Kill n1" in reader.footer
         assert "Commands: kill NODES (select a node, then key x)" in reader.sees
         await reader.press("1", "x")
         assert "can no longer be reached: n1 had to stay up. R starts the page again." in reader.sees
@@ -240,7 +237,7 @@ async def test_keys_scroll_to_the_question_and_alternate_with_the_cluster() -> N
         await reader.press("t")
         assert all(reader.screen.query_one(pane).size.height for pane in ("#board-tile-0", "#board-story"))
         await reader.press("t")
-        assert ("Sentence 34" in reader.sees, reader.screen.run.now) == (True, 0)
+        assert ("Will n1 be up?" in reader.sees, reader.screen.run.now) == (True, 0)
 
 
 # ---------------------------------------------------------------- what is shown
@@ -264,7 +261,7 @@ async def test_another_cluster_and_the_next_lesson_get_their_own_panes() -> None
     written("The next.\n", name="next")
     async with reading(written(f'{ELECT}```cluster\n[cluster]\nservices = ["ring"]\n```\nA ring.\n')) as reader:
         await reader.press("n", "n")
-        assert reader.screen.query_one("#board-tile-0").plain.startswith("╭ Hash ring ")
+        assert "copies held" in reader.picture
         await reader.press("n", "n")
         assert reader.sees.startswith("The next.")
 
@@ -291,7 +288,7 @@ async def test_what_is_done_on_the_screen_is_saved_at_once_and_replays() -> None
         await reader.press("1", "enter", "n")
         assert "As you expected: 1" in reader.sees
         await reader.type("kill majority")
-        await reader.press("1", "n")
+        await reader.press("n", "1", "n")
         assert "not as the lesson expects" in reader.sees
         await reader.press("R", "1")
         await reader.type("put y 2")
@@ -301,7 +298,7 @@ async def test_what_is_done_on_the_screen_is_saved_at_once_and_replays() -> None
         reader.screen.console.enter("wait 30ms")
         await reader.type("kill n2")
         assert ("Accepted:" in reader.sees, reader.screen.run.now) == (True, began + 30_000)
-        await reader.press("b")
+        await reader.press("home", "b")
         Path("record.json").write_bytes(msgspec.json.encode(ProgressStore().attempt(sitting.key)))
         assert "will open on page 2" in reader.screen.farewell()
     graded = grade(sitting.lesson, "record.json")
@@ -327,7 +324,7 @@ async def test_a_key_that_comes_too_late_to_hurry_a_run_skips_no_page(monkeypatc
             reader.screen.lesson.action_grow()
         await reader.settle()
         moves = len(player.attempt.moves)
-        await reader.press("n", "n")
+        await reader.press("end", "n", "n")
         assert len(player.attempt.moves) == moves
         reader.screen.lesson._deaf_until = 0.0
         await reader.press("n", "n")
@@ -343,7 +340,7 @@ async def test_after_a_goal_the_first_key_goes_on(size, line, monkeypatch) -> No
         await reader.type(line)
         assert "Accepted: Stop n2. [✓] n2 is down [✓] n3 is up" in reader.sees
         await reader.press("n")
-        assert reader.sees.startswith("The moral.")
+        assert reader.sees.endswith("The moral.")
 
 
 async def test_a_goal_does_not_close_the_console_under_a_line_that_is_being_typed() -> None:
@@ -358,6 +355,7 @@ async def test_the_story_tells_the_lessons_requests_from_the_readers() -> None:
     async with reading(written(f"{ELECT}```run\nput x 1\nwait 50ms\n```\nOne.\n```run\nwait 1s\n```\n")) as reader:
         await reader.press("n", "n")
         await reader.type("put y 2")
+        await reader.press("t")
         story = " ".join(reader.screen.query_one("#board-story").plain.split())
         assert ("step Ran `put x 1" in story, "you Ran `put y 2" in story) == (True, True)
 
@@ -376,7 +374,7 @@ async def test_the_story_tells_the_lessons_requests_from_the_readers() -> None:
 async def test_each_released_pane_shows_the_picture_once(pane, tiles, part, size) -> None:
     body = f"```show\npane {pane}\n```\nLook at the map.\n"
     async with reading(written(body, '[cluster]\nservices = ["raft", "ring"]\n'), size) as reader:
-        await reader.press(*("t" if size[0] < 100 else ""))
+        await reader.press("t")
         shown = [name for name, each in reader.screen.view.parts.items() if each.size.area]
         assert (sum(name.startswith("tile") for name in shown), part in shown) == (tiles, True)
 

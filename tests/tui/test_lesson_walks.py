@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import html
+import re
 from contextlib import closing
 from pathlib import Path
 
@@ -128,13 +129,12 @@ class Walker:
         await self.reader.pilot.pause()
 
     @property
-    def title(self):
-        return str(self.screen.lesson.view.tutor.border_title)
+    def page(self):
+        return int(re.search(r"page (\d+)", self.screen.view.parts["header"].plain)[1])
 
     def reads(self, step):
         """Whether all words of the step are on the screen, in their order."""
-        parts = (self.reader.sees, self.screen.view.parts["story"].plain.replace("│", " "))
-        return any(step.text in " ".join(each.split()) for each in parts)
+        return self.reader.sees.endswith(step.text)
 
 
 @pytest.mark.parametrize(
@@ -147,11 +147,11 @@ async def test_the_page_turns_only_after_its_last_step_has_been_seen(size, key, 
         await reader.press("n")
         walker = Walker(reader)
         await walker.press("n")
-        assert all(words in shown(reader.pilot.app) for words in ("space Next step", ", Step back", "esc Skip"))
+        assert all(words in shown(reader.pilot.app) for words in ("enter Next step", "b Back", "esc Skip"))
         for step in steps:
-            assert (walker.reads(step), walker.title[:2]) == (True, "2/"), step
+            assert (walker.reads(step), walker.page) == (True, 2), step
             await walker.press(key)
-        assert (walker.title[:2], reader.sees[:8]) == ("3/", "The end.")
+        assert (walker.page, "The end." in reader.sees) == (3, True)
 
 
 async def test_a_step_back_shows_the_cluster_of_that_step_and_escape_leaves_the_walk():
@@ -161,20 +161,19 @@ async def test_a_step_back_shows_the_cluster_of_that_step_and_escape_leaves_the_
         for key in ("n", "space", "space", "space"):
             await walker.press(key)
             pictures.append((reader.sees, tile.plain))
-        for key, number in (("comma", 2), ("comma", 1), ("space", 2), ("space", 3), ("comma", 2)):
+        for key, number in (("comma", 2), ("b", 1), ("space", 2), ("space", 3), ("comma", 2)):
             await walker.press(key)
             assert (reader.sees, tile.plain) == pictures[number] != pictures[number - 1]
         await reader.press("escape")
-        assert (walker.title[:2], reader.screen.view.past) == ("3/", None)
+        assert (walker.page, reader.screen.view.past) == (3, None)
 
 
-async def test_a_small_screen_has_the_bet_below_the_first_step():
+async def test_a_small_screen_has_the_bet_above_the_first_step():
     ask = "```\n```predict\nUp?\n- Yes. {up(old)}\n- No. {otherwise}\n```\n```run\nlet"
     async with reading(written(walked().replace("```\n```run\nlet", ask), THREE), SIZES[0]) as reader:
-        await reader.press("n", "2")
+        await reader.press("n", "n", "2")
         await Walker(reader).press("n")
-        assert reader.sees.startswith("Step 1 Killed")
-        assert "Up? Your bet: No." in reader.sees
+        assert reader.sees.startswith("Up? Your bet: No. Step 1 Killed")
 
 
 async def test_keys_on_the_last_step_do_not_reach_the_next_page_and_the_record_replays():

@@ -58,7 +58,7 @@ def test_the_walk_through_figure_7_jumps_back_as_the_stated_rule_does():
 async def test_figure_7_is_whole_on_the_smallest_screen():
     async with reading(sitting_at("raft-log-after-a-crash", "Figure 7"), SIZES[0]) as reader:
         header = next(row for row in shown(reader.pilot.app).splitlines() if "index" in row)
-        assert header.split("│")[1].split()[1:] == [str(index) for index in range(1, 13)]
+        assert header.partition("index")[2].split() == [str(index) for index in range(1, 13)]
 
 
 @pytest.mark.slow
@@ -116,9 +116,9 @@ def test_the_broadcast_of_zab_names_its_three_messages_in_order():
 
 
 @pytest.mark.slow
-def test_the_lesson_on_groups_walks_through_a_slow_member_and_a_static_one():
+def test_the_deeper_lesson_on_groups_walks_through_a_slow_member_and_a_static_one():
     for words, step in (
         ("its first poll has returned", "sends LeaveGroup"),
         ("group.instance.id", "gives it its old place"),
     ):
-        assert any(step in each.text for each in steps_on(*page_with("groups-and-rebalancing", words)))
+        assert any(step in each.text for each in steps_on(*page_with("consumer-protocol", words)))

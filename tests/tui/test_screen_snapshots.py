@@ -115,7 +115,7 @@ SCREENS: dict[str, tuple[Callable[[], PlaygroundApp], tuple[str, ...]]] = {
     "zoom": (paused, ()),
     "overview": (lambda: after_the_first_kill(1_400_000), ("o",)),
     "sides": (newcomer, ("p",)),
-    "lesson": (after_a_stale_read, ("1",)),
+    "lesson": (after_a_stale_read, ("end", "1")),
     "events": (paused, ("E", "up")),
     "inspector": (paused, ("I",)),
     "menu": (paused, ("B",)),

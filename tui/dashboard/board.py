@@ -12,10 +12,11 @@ from tui.dashboard import layout
 from tui.dashboard.about import draw_about
 from tui.dashboard.charts import draw_charts
 from tui.dashboard.events import draw_events
-from tui.dashboard.header import draw_header
+from tui.dashboard.header import draw_header, draw_progress
 from tui.dashboard.machines import draw_machines
 from tui.dashboard.node import draw_node
 from tui.dashboard.picture import Picture, Viewpoint, machines_of, topology_on_screen
+from tui.dashboard.quotes import quoted
 from tui.dashboard.spotlight import draw_spotlight
 from tui.dashboard.tabs import draw_tabs
 from tui.dashboard.telling import draw_telling
@@ -46,8 +47,15 @@ def _draw_diagram(canvas: Canvas, picture: Picture) -> None:
         draw_diagram(canvas, Plot(picture.view.diagram, (canvas.width, canvas.height), None), {})
 
 
+def _draw_first_line(canvas: Canvas, picture: Picture) -> None:
+    if picture.view.staging is None:
+        draw_header(canvas, picture)
+    else:
+        draw_progress(canvas, picture, picture.view.staging)
+
+
 PAINTERS: dict[str, Callable[[Canvas, Picture], None]] = {
-    layout.HEADER: draw_header,
+    layout.HEADER: _draw_first_line,
     layout.ABOUT: draw_about,
     layout.MACHINES: draw_machines,
     layout.STORY: draw_telling,
@@ -93,6 +101,7 @@ class Board:
             selected_link=view.link,
             everything=view.everything,
             hidden=view.hidden,
+            is_staged=view.staging is not None,
         )
         moment = Moment(world, aim, log.services, {name: display.view for name, display in log.displays.items()})
         machines = machines_of(run.session)
@@ -106,6 +115,8 @@ class Board:
             if service not in self._memories:
                 self._memories[service] = Memory()
             flights = partial(self._all_flights if view.everything and view.zoom else self._flights, run, service)
+            if view.staging is not None:
+                flights = partial(quoted, flights, view, view.staging, run, service)
             request = followed if followed is not None and followed.service == service else None
             watched = run.monitor.services[service]
             return Scene(
@@ -174,7 +185,7 @@ def paint_part(name: str, picture: Picture, size: tuple[int, int], look: Look) -
     elif service := service_in(name, picture.view):
         canvas.marks.service = service
         draw_tile(canvas, picture, service)
-        color_values(canvas.page, canvas.ground)
+        color_values(canvas.page, canvas.ground, labels=(look.palette.gold,) if picture.view.staging else ())
         draw_spotlight(canvas, picture.view, service)
     return canvas
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from rich.cells import cell_len
 
 from tui.dashboard.followed import SIGNS
-from tui.dashboard.layout import RESULT, ROOMY, TILE
+from tui.dashboard.layout import RESULT, ROOMY, TILE, UPRIGHT
 from tui.dashboard.narrative import action_at, actor_of, given_at
-from tui.dashboard.picture import Picture, tone_color
+from tui.dashboard.picture import Picture, Staging, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
@@ -19,9 +19,7 @@ ROOM_FOR_BOTH = 90
 def draw_header(canvas: Canvas, picture: Picture) -> None:
     """The health of the services is left to their tiles and tabs."""
     run, colors, glyphs = picture.run, canvas.colors, canvas.look.glyphs
-    icon, color = (glyphs.paused, colors.gold) if run.standing else (glyphs.playing.strip(), colors.text)
-    end = canvas.right(0, f"{icon} {_shortened(picture.view.pace, canvas.width // 2)} ", color, bold=True)
-    end = canvas.part(0, 0, end, 1).right(0, f"{run.now / 1e6:.2f} s   ", colors.text)
+    end = _draw_clock(canvas, picture)
     left, verdict = canvas.part(0, 0, end - 2, 1), run.verdict
     x = left.text(1, 0, f"{glyphs.logo} ", colors.gold, bold=True)
     conclusion = picture.conclusion
@@ -65,6 +63,29 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     for fact in (*span, *facts):
         if x + len(fact) <= left.width:
             x = left.text(x, 0, fact) + 2
+
+
+def _draw_clock(canvas: Canvas, picture: Picture) -> int:
+    """The time and the pace, at the right end. Returns the column where they begin."""
+    run, colors, glyphs = picture.run, canvas.colors, canvas.look.glyphs
+    icon, color = (glyphs.paused, colors.gold) if run.standing else (glyphs.playing.strip(), colors.text)
+    end = canvas.right(0, f"{icon} {_shortened(picture.view.pace, canvas.width // 2)} ", color, bold=True)
+    return canvas.part(0, 0, end, 1).right(0, f"{run.now / 1e6:.2f} s   ", colors.text)
+
+
+def draw_progress(canvas: Canvas, picture: Picture, staging: Staging) -> None:
+    """A lesson's header. While time matters, the clock takes the place of the bar."""
+    colors = canvas.colors
+    end = canvas.right(0, f" {staging.progress} ".rjust(len(" 10 of 20 ")))
+    if staging.has_clock:
+        end = _draw_clock(canvas.part(0, 0, end, 1), picture)
+    elif canvas.width >= UPRIGHT:
+        width = canvas.width // 5
+        canvas.bar(end - width, 0, width, staging.share, colors.mint)
+        end = canvas.part(0, 0, end - width, 1).right(0, f"{staging.page} ", colors.faint)
+    left = canvas.part(0, 0, end - 1, 1)
+    x = left.text(1, 0, f"{canvas.look.glyphs.logo} ", colors.gold, bold=True)
+    left.fitted(x, 0, staging.title, colors.bright, bold=True)
 
 
 def _spans(picture: Picture) -> list[str]:

@@ -82,6 +82,26 @@ class Spotlight(NamedTuple):
     thing: tuple[str, str] | None = None
 
 
+class Staging(NamedTuple):
+    """What a lesson's scene adds to the viewpoint. The picture then stands alone, below a plain header."""
+
+    title: str
+    page: str
+    progress: str
+    share: float
+    """How much of the lesson is behind the reader."""
+    has_clock: bool
+    has_events: bool
+    has_outcome: bool
+    """Whether the rows for the outcome are kept even while a question hides it, so that the picture stands still."""
+    names: tuple[str, ...]
+    """The machines, keys and partitions that the caption names."""
+    messages: tuple[str, ...]
+    """The types of messages that it may name."""
+    case: tuple[tuple[str, ...], ...]
+    """A table, headings first, in place of the selected service's tile."""
+
+
 class Viewpoint(Struct):
     """What the user has selected, and the texts that the run does not have."""
 
@@ -129,6 +149,9 @@ class Viewpoint(Struct):
     """What a lesson's page leaves out."""
     hides_plans: bool = False
     """Whether the planned steps of a followed request are left out, because they would answer a lesson's question."""
+    modulo_keys: Mapping[str, int] = field(default_factory=dict)
+    """The keys in the sketch of `modulo`, with their hashes."""
+    staging: Staging | None = None
 
     @property
     def shows_several(self) -> bool:

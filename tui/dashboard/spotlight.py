@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from functools import lru_cache, partial
 from itertools import takewhile
 
@@ -10,12 +11,16 @@ from rich.style import Style
 from tui.dashboard.picture import Viewpoint
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix
+from tui.tiles.member import mark_acting
 
 DIMMED = 0.3
 """The share of its colour that a dimmed cell keeps."""
 
 DOUBLE = str.maketrans("╭╮╯╰─│┏┓┛┗━┃", "╔╗╝╚═║" * 2)
 HASHES = str.maketrans("+-|@", "####")
+
+MOST_LIT = 3
+"""A key that stands in more places, as in every entry of a log, is not lit: that would point nowhere."""
 
 REACH, LENGTH = 2, 3
 """An arrow stands at most so many columns from its thing, and is at most so long."""
@@ -24,6 +29,9 @@ REACH, LENGTH = 2, 3
 def draw_spotlight(canvas: Canvas, view: Viewpoint, service: str) -> None:
     """Change the finished tile of this service, which fills the canvas's page."""
     spoken, thing = view.spotlight
+    for name in view.staging.names if view.staging is not None else ():
+        if (spoken, thing) != (service, ("node", name)):  # That one gets the arrow.
+            _light(canvas, name)
     if spoken not in view.tiles:
         return
     has_shades = canvas.colors.tint > 0 and not canvas.look.monochrome
@@ -36,6 +44,31 @@ def draw_spotlight(canvas: Canvas, view: Viewpoint, service: str) -> None:
         _frame(canvas)
     if service == spoken and thing is not None:
         _point(canvas, thing)
+
+
+def places_of(canvas: Canvas, name: str) -> list[tuple[int, int]]:
+    """The cells at which a finished picture has this name, as a word of its own."""
+    pattern = re.compile(rf"(?<![\w./]){re.escape(name)}(?![\w'])")
+    rows = ("".join(char[:1] or " " for char in row) for row in canvas.page.chars)
+    return [(found.start(), y) for y, row in enumerate(rows) for found in pattern.finditer(row)]
+
+
+def _light(canvas: Canvas, name: str) -> None:
+    """A machine gets the mark of a walk. It also turns gold, like a key, unless its colour says something."""
+    lit = ink(canvas.colors.ink, canvas.colors.gold, bold=True, underline=canvas.look.monochrome)
+    places = [each for each in canvas.marks.targets if (each.kind, each.value) == ("node", name)]
+    if not places:
+        cells = places_of(canvas, name)
+        for x, y in cells if len(cells) <= MOST_LIT else ():
+            canvas.put(x, y, name, lit)
+        return
+    machine = canvas.machines.get(name)
+    widest = max(each.width for each in places)
+    for x, y, width, *_ in (each for each in places if each.width == widest):
+        if machine is None or (machine.hue is None and machine.up and not machine.paused):
+            canvas.page.styles[y][x : x + width] = [lit] * width
+        elif _is_empty(canvas, x - 1, y):
+            mark_acting(canvas, x - 1, y)
 
 
 @lru_cache(maxsize=1_024)

@@ -52,6 +52,9 @@ def _is_script(run: LiveRun) -> bool:
 def draw_telling(canvas: Canvas, picture: Picture) -> None:
     """The answer to the latest key is in the lower border, whatever is told."""
     telling, finale = picture.view.telling, picture.run.finale
+    if picture.view.staging is not None:  # The caption does the telling.
+        draw_message(canvas, picture.view)
+        return
     if telling == REQUEST and picture.followed is not None:
         draw_followed(canvas, picture, picture.followed)
     elif telling == OPENING and canvas.height >= 3:

@@ -7,24 +7,39 @@ from dataclasses import replace
 from tui.dashboard.about import wrapped
 from tui.dashboard.layout import ROOMY
 from tui.dashboard.modulo import draw_modulo
-from tui.dashboard.outcome import WIDE, draw_outcome
+from tui.dashboard.outcome import WIDE, draw_outcome, rows_of_outcome
 from tui.dashboard.picture import Picture, draw_box, draw_hint, gateways_of, outcome_badge
 from tui.dashboard.request_strip import draw_tile_strip
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.input.remedies import remedy_for
+from tui.tiles.case_table import draw_case
+
+AIRY = 16
+"""A picture without a frame keeps a row's distance from the header if it has so many rows."""
 
 
 def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     """Draw the tile of one service on the whole canvas."""
     view = picture.view
-    if view.modulo and service == view.service:
-        draw_modulo(canvas, view.modulo)
+    staging = view.staging
+    if staging is not None and staging.case and service == view.service:
+        draw_case(canvas, staging.case)
         return
-    _frame(canvas, picture, service)
+    if view.modulo and service == view.service:
+        draw_modulo(canvas, view.modulo, view.modulo_keys)
+        return
     margin = 1 if canvas.width < 34 else 2
-    inner = canvas.part(margin, 1, canvas.width - 2 * margin, canvas.height - 2)
-    rows = 0 if "captions" in view.hidden else draw_outcome(inner, picture, service)
+    if staging is not None and len(picture.run.log.services) == 1:  # The lesson says what this is.
+        inner = canvas.part(margin, int(canvas.height >= AIRY), canvas.width - 2 * margin, canvas.height)
+    else:
+        _frame(canvas, picture, service)
+        inner = canvas.part(margin, 1, canvas.width - 2 * margin, canvas.height - 2)
+    rows = 0
+    if "captions" not in view.hidden:
+        rows = draw_outcome(inner, picture, service)
+    elif staging is not None and staging.has_outcome:
+        rows = rows_of_outcome(inner.width, inner.height, is_lesson=True)
     if rows and (more := _rows_of_detail(inner, picture)):
         rows += more
         _detail(inner.part(0, inner.height - rows, inner.width, more), picture, service)

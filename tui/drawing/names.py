@@ -30,16 +30,17 @@ def color_names(page: Paper, servers: tuple[str, ...], look: Look) -> None:
                 styles[name.start() : name.end()] = [colored] * len(name[0])
 
 
-def color_values(page: Paper, ground: str) -> None:
+def color_values(page: Paper, ground: str, labels: tuple[str, ...] = ()) -> None:
     """Put each value that is named after a colour on that colour. On a node's or a term's, "red" could be blue.
 
-    One that stands in a coloured cell, such as an entry of a log, colours all of that cell.
+    One that stands in a coloured cell, such as an entry of a log, colours all of that cell. A sentence on one of
+    the colours of `labels` is no such cell.
     """
     for chars, styles in page.rows():
         text = "".join(chars)
         for value in COLORED_VALUE.finditer(text) if len(text) == len(chars) else ():
             (start, end), style = value.span(), styles[value.start()]
-            if style.bgcolor is not None and style.bgcolor.name != ground:
+            if style.bgcolor is not None and style.bgcolor.name not in (ground, *labels):
                 while start and styles[start - 1] is style:
                     start -= 1
                 while end < len(styles) and styles[end] is style:

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from io import StringIO
+from itertools import groupby
 from typing import ClassVar, NamedTuple
 
 from rich.console import Console, ConsoleOptions, RenderableType, RenderResult
 from rich.markdown import CodeBlock, Heading, Markdown, MarkdownElement, TableElement
 from rich.segment import Segment
+from rich.style import Style
 from rich.table import Table
 from rich.text import Text
 from rich.theme import Theme
@@ -37,6 +40,14 @@ class Inks(NamedTuple):
     bad: str
     muted: str
     is_ascii: bool = False
+
+
+NO_INKS = Inks("default", "default", "default", "default", "default")
+"""For counting rows."""
+
+SIDE_BY_SIDE = {"option": "option", "chosen": "option", "value": "value"}
+"""Neighbours with the same word here may share a row."""
+GUTTER = 4
 
 
 class _Heading(Heading):
@@ -70,6 +81,32 @@ class _Prose(Markdown):
     }
 
 
+def caption_lines(passages: Iterable[Passage], width: int, inks: Inks = NO_INKS, is_airy: bool = False) -> list[Strip]:
+    """Set a caption with short options or values side by side. If it `is_airy`, an empty row precedes those."""
+    lines: list[Strip] = []
+    for kind, neighbours in groupby(passages, lambda each: SIDE_BY_SIDE.get(each.tone)):
+        if kind and is_airy and lines:
+            lines.append(Strip([]))
+        own = [_with_button(each, typeset(each, width, inks)) for each in neighbours]
+        lines += _side_by_side(own, width) if kind else [line for each in own for line in each]
+    return lines
+
+
+def _with_button(passage: Passage, lines: Sequence[Strip]) -> Sequence[Strip]:
+    """A click on an option bets on it."""
+    if passage.tone not in ("option", "chosen") or not passage.label.isdigit():
+        return lines
+    return [line.apply_style(Style(meta={"action": f"answer('{passage.label}')"})) for line in lines]
+
+
+def _side_by_side(items: Sequence[Sequence[Strip]], width: int) -> list[Strip]:
+    """All in one row if they fit, and else below each other."""
+    lines = [line for each in items for line in each]
+    if len(lines) > len(items) or sum(line.cell_length + GUTTER for line in lines) - GUTTER > width:
+        return lines
+    return [Strip.join(line.adjust_cell_length(line.cell_length + GUTTER) for line in lines)]
+
+
 @lru_cache(maxsize=256)
 def typeset(passage: Passage, width: int, inks: Inks) -> tuple[Strip, ...]:
     console, text = _console(inks), BREAKS.sub(BREAK, visible_lines(passage.text))
@@ -95,7 +132,7 @@ def typeset(passage: Passage, width: int, inks: Inks) -> tuple[Strip, ...]:
 def _sentence(passage: Passage, text: str, inks: Inks) -> tuple[Text, Text]:
     """What stands in the margin, and the rest."""
     content = Text(style={"muted": inks.muted, "chosen": "bold"}.get(passage.tone, ""))
-    ink = {"good": inks.good, "bad": inks.bad, "plain": ""}.get(passage.tone, inks.accent)
+    ink = {"good": inks.good, "bad": inks.bad, "plain": "", "value": inks.code}.get(passage.tone, inks.accent)
     if passage.tone in BOXES:
         passage, ink = passage._replace(label=BOXES[passage.tone]), inks.good if passage.tone == "met" else ink
     is_listed = len(passage.label) == 1
@@ -114,6 +151,7 @@ def _printable(segment: Segment, inks: Inks) -> Segment:
 
 @lru_cache(maxsize=4)
 def _console(inks: Inks) -> Console:
-    styles = {"heading": f"bold {inks.accent}", "markdown.code": inks.code, "markdown.table.header": "bold"}
+    styles = {"heading": f"bold {inks.code}", "markdown.code": inks.code, "markdown.table.header": "bold"}
+    styles["markdown.em"] = styles["markdown.emph"] = f"bold {inks.accent}"  # Rich has renamed it.
     quiet = ("item.bullet", "item.number", "block_quote", "table.border", "link", "link_url")
     return Console(file=StringIO(), theme=Theme(styles | {f"markdown.{each}": inks.muted for each in quiet}))

@@ -49,6 +49,8 @@ class Flight(NamedTuple):
     number: int = 0
     words: str = ""
     message: Record | None = None
+    quote: str = ""
+    """Its type and its content in words, if a lesson's caption speaks of it."""
 
 
 @dataclass(slots=True)

@@ -142,13 +142,13 @@ KEYS: tuple[Key, ...] = (
 
 LESSON_KEYS: tuple[Key, ...] = (
     Key("onward", "enter", "enter", "Go on", "Go on like n, or type an answer."),
-    Key("branches", "b", "b", "Back", 'Go back one page. "page 3" in the console goes to any earlier one.'),
+    Key("branches", "b", "b", "Back", 'Go back one scene. "page 3" in the console goes to an earlier page.'),
     Key("repeat", "R", "R", "Repeat", "Repeat the page, with the cluster as the lesson expects it."),
     Key("commands", "X", "X", "Commands", "Show what runs next as commands, or as sentences again."),
-    Key("read(1)", "pagedown", "pgdn", "More", "Scroll the lesson down (also space)."),
-    Key("read(-1)", "pageup", "pgup", "Up", "Scroll the lesson up."),
-    Key("read(-9999)", "home", "home", "Top", "Scroll to the top of the page."),
-    Key("read(9999)", "end", "end", "End", "Scroll to the end of the page."),
+    Key("read(1)", "pagedown", "pgdn", "More", "Show the page's next scene (also space)."),
+    Key("read(-1)", "pageup", "pgup", "Up", "Show the page's previous scene."),
+    Key("read(-9999)", "home", "home", "Top", "Show the page's first scene."),
+    Key("read(9999)", "end", "end", "End", "Show the page's last scene."),
     Key("practice", "Q", "Q", "Practice", "Answer questions on fresh cases of the lesson's system.", True),
 )
 """Keys that exist only in a lesson, or mean something else there."""

@@ -35,7 +35,7 @@ SKIPPED_FRAME = 0.1
 
 
 @dataclass
-class Walk:
+class PageWalk:
     """The walk through the run of the page with this index. The page stays on the screen until the walk is left.
 
     The player turns the page when the run ends, as it does without a walk, so a record does not depend on the steps.
@@ -64,7 +64,9 @@ class Taught:
         self.player = LessonPlayer(sitting.lesson, sitting.attempt, self._open)
         self._released = 0
         """The visit of a page in which the reader has started time."""
-        self.walk: Walk | None = None
+        self.walk: PageWalk | None = None
+        self.first_slide = 0
+        """The index of the slide at which the next page opens; -1 for a reader who goes back."""
 
     def _open(self, spec: Spec, seed: int) -> Session:
         """The log and the checkers must see the earlier pages too, which are played before there is a run."""
@@ -123,7 +125,7 @@ class LessonRun(LiveRun):
         return Verdict(violation=super().verdict.violation)
 
     @property
-    def walk(self) -> Walk | None:
+    def walk(self) -> PageWalk | None:
         """The walk that the page has asked for, while it goes on."""
         return self.taught.walk
 
@@ -141,7 +143,7 @@ class LessonRun(LiveRun):
             return
         self.stop_following()
         self.following = following = Following(self.session, service=service)
-        self.taught.walk = Walk(following, page, self.now, len(self.session.interventions))
+        self.taught.walk = PageWalk(following, page, self.now, len(self.session.interventions))
         player.advance()
         following.look()
         if following.has_unseen:
@@ -244,7 +246,7 @@ class LessonRun(LiveRun):
         play_again(past.session, session.recording().first(commands), at)
         return past
 
-    def as_of_step(self, walk: Walk) -> LessonRun:
+    def as_of_step(self, walk: PageWalk) -> LessonRun:
         """A stand-in for the step that the reader has gone back to. As on the dashboard, the walk is told again."""
         past = self.as_of(walk.began, walk.commands)
         past.following = Following(past.session, service=walk.following.service)

@@ -22,21 +22,19 @@ from tui.dialogs.finder import Entry, has_all
 from tui.input.keys import LESSON_KEYS, Key
 from tui.live.lesson import LessonRun
 from tui.screens.help import Help
-from tui.screens.lesson_keys import LessonControl
+from tui.screens.lesson_keys import FOR_A_GOAL, GIVE_WAY, LessonControl
 from tui.screens.lesson_walk import WalkControl
 from tui.screens.main import MainScreen
 from tui.widgets.keybar import Button
 
 OTHER_MEANINGS = {key.action: (key.label, key.help) for key in LESSON_KEYS} | {
-    "grow": ("Go on", "Scroll while there is more to read, then go on. During a run, hurry."),
+    "grow": ("Go on", "Go on to the next scene. During a run, hurry."),
     "tutor": ("Lesson", "Switch between the lesson and the cluster."),
     "step_back": ("Step back", "In a walk through a run, show the step before."),
     "leave": ("Leave", "Leave the lesson."),
 }
 """By action: its label and its help in a lesson."""
 REFUSED = ("jump_back", "jump_forth", "compare", "present", "what_if")
-BESIDE_A_WALK = ("forth", "kill", "partition", "heal", "help")
-"""The footer's usual actions that stay in it during a walk."""
 
 WATCH = 0.5
 """Real seconds between two looks at the file of a lesson that is being written."""
@@ -58,7 +56,7 @@ class LessonScreen(MainScreen):
         self.controls.keys = (*map(_in_a_lesson, self.controls.keys), LESSON_KEYS[3])
         self.tools.irreplaceable = "the lesson needs this cluster"
         self.tools.practice_topics = lesson.sitting.practice
-        self.tools.help = lambda: LessonHelp(self.controls, lesson.player)
+        self.tools.help = lambda: LessonHelp(self.controls, lesson.player, lesson.sitting.prerequisites(lesson.player))
 
     def on_mount(self) -> None:
         """Textual calls the main screen's handler after this one."""
@@ -82,9 +80,22 @@ class LessonScreen(MainScreen):
         return super().footer_names() | {"forth": self.controls.key_names["forth"]}
 
     def _buttons(self) -> tuple[Button, ...]:
-        """In a walk, its keys come first, and take the place of those that would end it."""
-        usual, walk = super()._buttons(), self.lesson.buttons_of_walk()
-        return (*walk, *(each for each in usual if each.action in BESIDE_A_WALK)) if walk else usual
+        """The keys that a goal needs come first. In a full footer, they give way after the lesson's least ones."""
+        rounds = {action: number for number, action in enumerate(FOR_A_GOAL, len(GIVE_WAY) + 1)}
+        usual = (each._replace(gives_way=rounds[each.action]) for each in super()._buttons())
+        return *usual, *self.lesson.buttons()
+
+    def on_tutor_moved(self) -> None:
+        self._footer.show(self._buttons())
+
+    async def action_perform(self, action: str) -> None:
+        """The key that a scene waits for starts the scene's run, whichever node is selected."""
+        if action == self.lesson.wanted_action:
+            self.lesson.act()
+        else:
+            await super().action_perform(action)
+
+    action_at_once = action_perform
 
     def farewell(self) -> str:
         """Save, and say what is kept."""
@@ -121,9 +132,10 @@ def _in_a_lesson(key: Key) -> Key:
 class LessonHelp(Help):
     """The glossary, before the usual help. A search finds the terms of other pages too."""
 
-    def __init__(self, controls: Controls, player: LessonPlayer) -> None:
+    def __init__(self, controls: Controls, player: LessonPlayer, prerequisites: str = "") -> None:
         super().__init__(controls)
-        self._title, self._about = player.say("key-glossary"), player.say("glossary-help")
+        self._title = player.say("key-glossary")
+        self._about = f"{player.say('glossary-help')} {prerequisites}".strip()
         own = [
             key
             for action in ("grow", "branches", "repeat", "commands")

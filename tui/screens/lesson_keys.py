@@ -1,4 +1,4 @@
-"""The keys of a lesson. One key goes on: it scrolls first, and asks before it gives anything away."""
+"""The keys of a lesson. One key goes on: it shows each slide, and asks before it gives anything away."""
 
 from __future__ import annotations
 
@@ -14,10 +14,11 @@ from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
 from playground.session.language.table import STEPS
 from playground.teaching.lessons import Stage
-from playground.teaching.lessons.lesson import ENGLISH, Demonstration
+from playground.teaching.lessons.lesson import ENGLISH
 from playground.teaching.lessons.player import is_step
 from playground.teaching.lessons.progress import Sitting
-from playground.teaching.lessons.sheet import GAP, Passage, in_english
+from playground.teaching.lessons.sheet import Passage, in_english
+from playground.teaching.lessons.showing import PRESSABLE, first_command
 from tui.control.controls import Controls
 from tui.input.completion import TIME_TRAVEL
 from tui.input.keys import BY_ACTION, LESSON_KEYS, SHORT_LABELS
@@ -25,11 +26,14 @@ from tui.live.lesson import LessonRun, Taught
 from tui.views.dashboard import DashboardView
 from tui.views.lesson import LessonView
 from tui.widgets.keybar import Button
-from tui.widgets.tutor import Tutor
 from tui.widgets.typing_line import TypingLine
 
 FIELD = 6
 """Columns of the field for an answer."""
+GIVE_WAY = ("leave", "repeat", "back")
+"""The words of the buttons that a full footer leaves out, the first one first."""
+FOR_A_GOAL = ("pause", "forth", "heal", "links", "partition", "kill")
+"""The dashboard's actions that the footer can offer for a goal. They give way next, in this order."""
 
 
 class LessonControl:
@@ -77,7 +81,6 @@ class LessonControl:
             self._deaf_until = monotonic() + self.reaction_time
         self.was_running = self._is_running
         self.view.show(show, everything)
-        self.on_tutor_moved()
         if self._saved != len(self.player.attempt.moves):
             self._saved, self._doubt = len(self.player.attempt.moves), ""
             self.sitting.save()
@@ -102,9 +105,8 @@ class LessonControl:
         return self.player.goal is not None and self.player.scene.is_reached
 
     def _clear_the_way(self) -> None:
-        """Let the next key go on: it must neither scroll old text nor be typed. A line that was begun is left alone."""
+        """Let the next key go on: it must not be typed. A line that was begun is left alone."""
         self._deaf_until = 0.0
-        self.view.tutor.skip_to_task()
         console = self._controls.console
         if self._screen.has_class("typing") and not console.widget.prompt.value:
             console.close()
@@ -114,7 +116,7 @@ class LessonControl:
         if self.player.stage is Stage.OVER:
             practice = Passage("muted", self.words("practice", self._named["practice"]))
             return (*self._following, *[practice] * bool(self.sitting.practice), Passage("muted", self.words("yours")))
-        doubt = (GAP, Passage("ask", "", self._doubt)) if self._doubt else ()
+        doubt = (Passage("ask", "", self._doubt),) if self._doubt else ()
         if not (self.line.display or self._wants_typing):
             return doubt
         field = Passage("ask", f"[{self.line.value + '_':_<{FIELD}}]", self.words("your-bet"))
@@ -126,39 +128,47 @@ class LessonControl:
         asked = self.player.asked
         return asked is not None and not asked.options and self.player.number not in self.player.bets
 
-    def on_tutor_moved(self, _: Tutor.Moved | None = None) -> None:
-        """Name the keys that matter now."""
-        keys = self._keys_of_walk() or self._keys()
-        if self.view.tutor.has_more and self.player.stage is not Stage.RUNNING and self.run.walk is None:
-            keys = {"grow": "more"} | {action: word for action, word in keys.items() if action != "grow"}
-        if self.view.alternates or not self.view.is_reading:
-            keys["tutor"] = "cluster" if self.view.is_reading else "lesson"
-        keys |= {"branches": "back"} if self._page else {}
-        keys = {"out": "out"} if self._screen.has_class("typing") else keys | {"help": "glossary"}
-        buttons = self._buttons(keys)
+    def buttons(self) -> list[Button]:
+        """The lesson's keys that matter now."""
         if self.line.display:  # A finger has no keys for digits.
-            buttons = [Button(each, "", f"type('{each}')") for each in "1234567890.?"]
-            buttons += [Button("del", "", "type('')"), Button("enter", self.words("key-type"), "submit")]
-        self.view.tutor.offer(buttons)
+            digits = [Button(each, "", f"type('{each}')") for each in "1234567890.?"]
+            enter = self._button("onward", "type")._replace(action="submit")
+            return [*digits, Button("del", "", "type('')"), enter]
+        if self._screen.has_class("typing"):
+            return [self._button("out", "out")]
+        keys = self._keys_of_walk() or self._keys()
+        if not self.view.is_reading:
+            keys["tutor"] = "lesson"
+        if self._page or self.view.index or self.run.walk is not None:
+            keys["branches"] = "back"
+        buttons = [self._button(*each) for each in (keys | {"help": "help", "leave": "leave"}).items()]
+        if action := self.wanted_action:
+            verb = first_command(self.player.page).split()[0]
+            label = verb.capitalize() if verb in ("restart", "resume") else BY_ACTION[action].label
+            buttons.insert(0, Button(self._named[action], self.words.label(label), action))
+        return buttons
 
-    def _buttons(self, keys: dict[str, str]) -> list[Button]:
-        """`keys` has the id of each action's words."""
-        return [
-            Button(self._named.get(action, action), self.words(f"key-{word}"), action if action in self._named else "")
-            for action, word in keys.items()
-        ]
+    def _button(self, action: str, word: str) -> Button:
+        """`word` is the id of its label. In place of an action, there may be keys that cannot be clicked."""
+        label = self.words(f"key-{word}").capitalize()
+        gives_way = GIVE_WAY.index(word) + 1 if word in GIVE_WAY else 0
+        return Button(self._named.get(action, action), label, action if action in self._named else "", gives_way)
 
-    def buttons_of_walk(self) -> list[Button]:
-        """For the footer; none unless the page's run is walked through."""
-        buttons = self._buttons(self._keys_of_walk())
-        return [each._replace(label=each.label.capitalize()) for each in buttons]
+    @property
+    def wanted_action(self) -> str:
+        """The dashboard's action that the present slide waits for; empty if it waits for none."""
+        player = self.player
+        is_ready = player.stage is Stage.READING or (player.stage is Stage.ASKING and player.number in player.bets)
+        if player.page.focus.press and is_ready and not self.view.later and self.run.walk is None:
+            return PRESSABLE[player.page.focus.press].action
+        return ""
 
     def _keys_of_walk(self) -> dict[str, str]:
         if (walk := self.run.walk) is None:
             return {}
         if self.run.is_page_held and not (walk.following.has_unseen or walk.back):
-            return {"pause": "next", "step_back": "step-back"}
-        return {"pause": "step", "step_back": "step-back", "out": "skip"}
+            return {"onward": "next"}
+        return {"onward": "step", "out": "skip"}
 
     @property
     def _page(self) -> int:
@@ -168,59 +178,68 @@ class LessonControl:
     def _keys(self) -> dict[str, str]:
         player, asked = self.player, self.player.asked
         mend = {"repeat": "put-right"} if player.changes else {}
-        onward = {"grow": "run" if isinstance(player.page.task, Demonstration) else "next"}
+        onward = {} if self.wanted_action else {"onward": "next"}
+        if self.view.later and player.stage is not Stage.RUNNING:
+            return onward | mend
+        if self.view.has_more:
+            mend = {"grow": "more"} | mend
         match player.stage:
-            case Stage.ASKING if asked is not None and not self.view.tutor.is_before_question:
+            case Stage.ASKING if asked is not None:
                 bet = {f"0-{len(asked.options)}": "bet"} if asked.options else {"onward": "type"}
-                return mend | (onward if player.number in player.bets else {}) | bet
+                return mend | bet | (onward if player.number in player.bets else {})
             case Stage.RUNNING if self.run.following is not None:
-                return {"pause": "next", "grow": "hurry"}
+                return {"pause": "next", "onward": "hurry"}
             case Stage.RUNNING:
-                return {"grow": "hurry"}
+                return {"onward": "hurry"}
             case Stage.TRYING:
                 return (
                     mend
                     | (onward if player.was_reached else {})
                     | {"console": "console", "lesson_hint": "hint", "lesson_solution": "solution"}
-                    | (mend or {"repeat": "repeat"})
+                    | ({} if player.changes else {"repeat": "repeat"})
                 )
             case Stage.CODING:
                 return {"onward": "try", "lesson_hint": "hint", "lesson_solution": "solution"}
             case Stage.OVER:
                 practice = {"practice": "practice"} if self.sitting.practice else {}
-                return ({"grow": "next-lesson"} if self._following else {}) | practice | {"leave": "leave"}
+                return ({"onward": "next-lesson"} if self._following else {}) | practice | {"tutor": "cluster"}
             case _:
                 return mend | onward
 
     def labels(self, usual: dict[str, str]) -> dict[str, str]:
-        """The lesson's own keys are named under its text."""
-        is_read = self.player.stage in (Stage.READING, Stage.ASKING)
-        hidden = ("grow", "zoom", "jump_back", "what_if", "slower", "faster", "leave", *(("pause",) if is_read else ()))
-        named = usual | {"pause": "Run" if self.run.standing else "Pause", "calm": "", "repeat": ""}
+        """Of the dashboard's keys, the footer has only those that the open goal needs."""
+        needed = []
+        if self.view.is_at_open_goal and not self._screen.has_class("typing"):
+            needed = [action for action in self.view.actions_for_goal if action in FOR_A_GOAL]
+            needed += ["forth", "pause"] if needed else ["pause"]
+        named = usual | {"pause": "Run" if self.run.standing else "Pause"}
         named |= {action: BY_ACTION[action].label for action in SHORT_LABELS}  # Translations know the full labels.
-        named |= dict.fromkeys(hidden, "")
-        return {action: self.words.label(label) for action, label in named.items()}
+        return {action: self.words.label(label) if action in needed else "" for action, label in named.items()}
 
     # ------------------------------------------------------------ going on
 
     def action_grow(self) -> None:
         """Go on."""
-        self._move(self._go_on)
+        self._move(lambda: self._go_on("grow"))
 
     def action_onward(self) -> None:
         """Type an answer or try code where that is wanted; elsewhere, go on."""
-        if self._wants_typing and not self.view.tutor.is_before_question:
+        if self._wants_typing and not self.view.later:
             self._open_line()
-        elif self.player.stage is Stage.CODING:
+        elif self.player.stage is Stage.CODING and not self.view.later:
             self._move(lambda: self._voice.say(self.sitting.hand_in(self.player)))
         else:
-            self.action_grow()
+            self._move(lambda: self._go_on("onward"))
+
+    def act(self) -> None:
+        """The reader has pressed the key that the slide waits for. The page's run begins with that key's command."""
+        self._move(self.run.go_on)
 
     @property
     def _is_running(self) -> bool:
         return self.player.stage is Stage.RUNNING or self.player.scene.script is not None or self.run.walk is not None
 
-    def _go_on(self) -> None:
+    def _go_on(self, action: str) -> None:
         player = self.player
         if self._is_running:
             self.run.stop_following()
@@ -230,19 +249,23 @@ class LessonControl:
             return
         elif not self.view.is_open:
             self.view.open()
-        elif self.view.tutor.has_more:
-            self.view.tutor.turn(1)
+        elif self.view.has_more:
+            self.view.turn(1)
         elif player.stage is Stage.OVER:
             if following := self.sitting.following():
                 self._begin(Sitting(self.sitting.course, following.name, self.sitting.progress))
         elif player.is_stuck:
-            self._give_up("grow")
-        elif player.asked is None or player.number in player.bets or self._is_sure("sure-no-bet", "grow"):
+            self._give_up(action)
+        elif self.wanted_action:
+            if self._is_sure("sure-press", action, self.wanted_action):
+                self.run.go_on()
+        elif player.asked is None or player.number in player.bets or self._is_sure("sure-no-bet", action):
             self.run.go_on()
 
-    def _is_sure(self, sentence: str, action: str) -> bool:
+    def _is_sure(self, sentence: str, *actions: str) -> bool:
         """False the first time, when it asks."""
-        asked, self._doubt = self._doubt, self.words(sentence, self._named[action])
+        asked = self._doubt
+        self._doubt = self.words(sentence, *(self._named[action] for action in actions))
         return asked == self._doubt
 
     def _give_up(self, action: str) -> None:
@@ -262,13 +285,33 @@ class LessonControl:
         self._show_goal()
 
     def action_branches(self) -> None:
-        """Go back one page; from the score, to the last one."""
-        is_on_score = self.player.stage is Stage.OVER and self.run.walk is None
-        self._move(lambda: self.player.turn_to(self._page - (not is_on_score)))
+        """Go back one slide."""
+        self._move(self._go_back)
+
+    def _go_back(self) -> None:
+        """From a run, that is the slide which started it. From the score, it is the last page's."""
+        self._doubt = ""
+        is_running = self.player.stage is Stage.RUNNING or self.run.walk is not None
+        if not is_running and (self.view.index or self.view.tutor.is_scrolled):
+            self.view.turn(-1)
+            return
+        page = self._page if is_running or self.player.stage is Stage.OVER else self._page - 1
+        if page >= 0:
+            self.player.turn_to(page)
+            self.taught.first_slide = -1
 
     def action_repeat(self) -> None:
         """Repeat the page, with the cluster as the lesson expects it."""
-        self._move(self.player.repeat if self.run.walk is None else lambda: self.player.turn_to(self._page))
+        self._move(self._repeat)
+
+    def _repeat(self) -> None:
+        """A reader who starts a goal again need not read up to it again."""
+        if self.run.walk is not None:
+            self.player.turn_to(self._page)
+            return
+        is_at_task = not self.view.later and (self.player.goal or self.player.asked) is not None
+        self.player.repeat()
+        self.taught.first_slide = -1 if is_at_task else 0
 
     def _move(self, move: Callable[[], None]) -> None:
         """Make a move, and follow the player if it has started a new scene."""
@@ -296,6 +339,8 @@ class LessonControl:
     def _begin(self, sitting: Sitting, greeting: str = "") -> None:
         self.run.close()
         taught = Taught(sitting)
+        if sitting.name == self.sitting.name:  # Its author has changed the file.
+            taught.first_slide = max(0, self.view.index - len(self.player.decided))
         self._go_over(LessonRun(taught, self.run.own_pace), greeting or sitting.greeting(taught.player))
 
     # ------------------------------------------------------------ reading, and time
@@ -317,19 +362,21 @@ class LessonControl:
         raise SkipAction
 
     def _show_goal(self) -> None:
-        if self.player.goal is not None:
+        if self.player.goal is not None and self.run.walk is None:
+            self.view.skip_to_task()
+            self._voice.paint()
             self.view.tutor.skip_to_end()
 
     def action_read(self, pages: int) -> None:
-        """Scroll the lesson."""
-        self.view.tutor.turn(pages)
+        """Go forth or back within the page."""
+        self.view.turn(pages)
 
     def action_pause(self) -> None:
-        """Scroll while there is more to read; then start or stop time, where that is the reader's to do."""
+        """Go on while there is more to read; then start or stop time, where that is the reader's to do."""
         if not self.taught.holds():
             self._playback.action_pause()
-        elif self.view.tutor.has_more:
-            self.view.tutor.turn(1)
+        elif self.view.has_more:
+            self.view.turn(1)
         elif self.player.stage is Stage.TRYING:
             self.run.paused = False
             self._move(self.taught.release)
@@ -363,8 +410,8 @@ class LessonControl:
             self._close_line()
         elif asked is None or self.run.walk is not None or not character.isdigit():
             return
-        elif self.view.tutor.is_before_question:
-            self.view.tutor.turn(1)
+        elif self.view.later:
+            self.view.turn(1)
         elif asked.options:
             self.action_answer(character)
         else:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from textual.actions import SkipAction
 
 from tui.control.controls import Controls
-from tui.live.lesson import LessonRun, Walk
+from tui.live.lesson import LessonRun, PageWalk
 
 
 class WalkControl:
@@ -14,7 +14,7 @@ class WalkControl:
     def __init__(self, controls: Controls) -> None:
         self._controls, self._playback = controls, controls.playback
 
-    def _walking(self) -> tuple[LessonRun, Walk]:
+    def _walking(self) -> tuple[LessonRun, PageWalk]:
         run = self._controls.run
         if not isinstance(run, LessonRun) or run.walk is None or run.closed:
             raise SkipAction
@@ -45,6 +45,13 @@ class WalkControl:
         else:
             self._controls.voice.warn(run.taught.player.say("first-step"))
         self._playback.go_or_stand()
+
+    def action_branches(self) -> None:
+        """Go back a step. From the first one, the lesson goes back to its text."""
+        _, walk = self._walking()
+        if walk.step <= 1:
+            raise SkipAction
+        self.action_step_back()
 
     def action_out(self) -> None:
         """Leave the walk. The run goes on."""

@@ -6,7 +6,7 @@ Health, leaders and the story are not here: the screen takes them from the servi
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -14,6 +14,7 @@ from msgspec import Struct
 
 from algorithms.machine import Record
 from nodes.world import World
+from playground.io.escaping import visible
 from playground.status.details import Detail
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
@@ -74,6 +75,11 @@ class Inspection:
 NOTHING = Inspection()
 
 
+def is_answer(message: Record | None) -> bool:
+    """Whether it is named after the request that it answers."""
+    return type(message).__name__.endswith("Response")
+
+
 def _inspect(view: Record) -> Inspection:
     return Inspection(usual.facts(view))
 
@@ -111,6 +117,10 @@ class Display:
     """By the id of a rule: the detail with which a lesson hides its notes from the event log."""
     questions: Callable[[Situation], Iterable[Question]] = _no_questions
     """The questions "what if" whose answers are likely to differ after the user's last fault, the best first."""
+    says: Callable[[Record], str] = lambda message: ""
+    """A message's content as its sender would say it, for a lesson that speaks of it; empty for its usual words."""
+    unwrap: Callable[[Record], Record | None] = lambda message: message
+    """The message inside a packet, in a system that sends them through channels of its own."""
 
     def kind(self, message: Record) -> Kind:
         """The message's kind, which decides its glyph and colour."""
@@ -124,6 +134,16 @@ class Display:
         label = self.messages.get(type(message))
         words = label.words if label is not None else ""
         return (words if isinstance(words, str) else words(message)) or type(message).__name__
+
+    def quote(self, message: Record, types: Container[str]) -> str:
+        """`Promise: I accepted red`, if the message or the request that it answers has one of these types."""
+        full_name = type(self.unwrap(message) or message).__name__
+        name = full_name.removesuffix("Request").removesuffix("Response")
+        if not any(each in types for each in (name, name.upper(), full_name)):
+            return ""
+        content = self.says(message) or self.words(message)
+        heading = "Answer" if is_answer(message) else name
+        return visible(heading if content == full_name else f"{heading}: {content}")
 
     def is_quiet(self, message: Record) -> bool:
         """Whether the message is periodic, such as a probe or a fetch without new records."""

@@ -5,11 +5,9 @@ from __future__ import annotations
 from playground.status.details import Detail
 from playground.teaching.practice.case import LogPicture, LogRow, Table
 from tui.drawing.canvas import Canvas
+from tui.tiles.case_table import GAP, draw_columns
 from tui.tiles.log_grid import LogGrid
 from tui.tiles.logs import Entry, Log, Logs, Terms
-
-GAP = 3
-"""Columns between two parts of a row."""
 
 
 class _Undecided:
@@ -63,13 +61,5 @@ def draw_logs(canvas: Canvas, picture: LogPicture) -> int:
 
 def draw_table(canvas: Canvas, table: Table) -> int:
     """Returns the rows used."""
-    x = 0
-    for heading, *cells in zip(table.headings, *table.rows, strict=True):
-        canvas.text(x, 0, heading)
-        for y, cell in enumerate(cells, 1):
-            if x:
-                canvas.text(x, y, cell, canvas.colors.text)
-            else:
-                canvas.name(x, y, cell)
-        x += max(map(len, (heading, *cells))) + GAP
+    draw_columns(canvas, table.headings, table.rows)
     return len(table.rows) + 1

@@ -59,6 +59,8 @@ MOST = 13
 CLIENT = 9
 """The least columns for a client."""
 
+FEW_CLIENTS = 4
+
 Names = tuple[str, ...]
 
 
@@ -80,6 +82,8 @@ class Graph(NamedTuple):
     """None for those that have made requests."""
     has_mesh: bool = False
     """Whether faint lines show which servers can talk, in a system without lasting ties."""
+    note_rows: int = 0
+    """Further rows below the lowest servers, for their notes."""
 
 
 def fits(scene: Scene, width: int, height: int) -> bool:
@@ -93,7 +97,7 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     is_roomy = canvas.width >= WITH_CLIENTS[0] and canvas.height >= WITH_CLIENTS[1]
     has_corners = scene.is_calm and canvas.width >= CALM_WITH_CLIENTS[0] and canvas.height >= CALM_WITH_CLIENTS[1]
     clients = _clients(scene, graph, is_roomy or has_corners)
-    places = arrange(canvas.width, canvas.height, scene.topology, tuple(each.name for each in clients))
+    places = arrange(canvas.width, canvas.height - graph.note_rows, scene.topology, tuple(it.name for it in clients))
     assert places is not None, "The caller has asked whether the graph fits."
     points = scene.memory.glide.towards(dict(places.points), scene.time.step, (canvas.width, canvas.height))
     members = [as_shown(scene, each) for each in (*graph.members, *clients) if each.name in points]
@@ -111,6 +115,7 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
         canvas.text(0, canvas.height - 1, f"+{counted(hidden, 'client')}")
     for member in members:
         _card(canvas, member, points[member.name], places, taken)
+    traffic.draw_quotes(canvas)
     links.draw_signs(canvas, taken, has_words=is_roomy or scene.is_calm)
     traffic.draw(canvas, graph.wording if is_roomy and not scene.is_calm else None)
     has_labels = scene.followed is not None and bool(scene.followed.carriers)  # They may need the corners.
@@ -157,7 +162,16 @@ def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:
 
 
 def _clients(scene: Scene, graph: Graph, is_roomy: bool) -> Sequence[Member]:
-    """While something is followed, the clients that have a part in it are drawn at any size, and no others."""
+    """While something is followed, the clients that have a part in it are drawn at any size, and no others.
+
+    A lesson's few clients are always there, so that the servers do not move when one of them begins.
+    """
+    aim = scene.moment.aim
+    if not scene.shows("clients"):
+        return ()
+    if aim.is_staged and is_roomy and len(aim.clients) <= FEW_CLIENTS:
+        known = {each.name: each for each in (clients_of(scene) if graph.clients is None else graph.clients)}
+        return [known.get(name, Member(name, "client")) for name in aim.clients]
     if scene.followed is not None and scene.is_walk:
         acting = {name for step in scene.followed.steps for name in step.nodes}
         acting |= {each.node for each in scene.followed.remarks}
@@ -213,6 +227,8 @@ def _card(canvas: Canvas, member: Member, point: Point, places: Places, taken: s
             spans.append((x, draw_timer(canvas, x, y + 1, 10 if is_tall else 8, member)))
         elif member.caption:
             write(member.caption, member.color(canvas), member.loud)
+    for note in member.notes if is_tall else ():
+        write(note, canvas.colors.text, False)
     if member.remark and (is_tall or len(spans) == 1):
         write(member.remark, member.remark_color(canvas), member.tone != "plain")
     elif member.tally and is_tall:

@@ -74,6 +74,8 @@ class Member(NamedTuple):
     countdown: int | None = None
     """The time that its `timer` has left (us), if that is to be written on the bar."""
     is_dim: bool = False
+    notes: tuple[str, ...] = ()
+    """Rows below the caption, in a graph that has `note_rows`."""
 
     @property
     def has_bare_timer(self) -> bool:
@@ -147,7 +149,8 @@ def as_shown(scene: Scene, member: Member) -> Member:
     if member.has_answered and not scene.shows("votes"):
         member = member._replace(remark="")
     if scene.followed is None:
-        return member._replace(is_dim=scene.is_calm and member.name not in scene.moment.servers)
+        is_quiet = scene.is_calm or scene.moment.aim.is_staged
+        return member._replace(is_dim=is_quiet and member.name not in scene.moment.servers)
     member, remark = member._replace(acts=member.name in scene.followed.acting), scene.followed.remark(member.name)
     return member if remark is None else member._replace(remark=remark.text, tone=remark.tone)
 
@@ -188,7 +191,7 @@ def draw_dim_chip(canvas: Canvas, x: int, y: int, name: str) -> int:
 
 def mark_acting(canvas: Canvas, x: int, y: int) -> int:
     """Point at the name that follows, and return its column."""
-    return canvas.sign(x, y, "»", canvas.colors.gold, "a machine that the newest step is about")
+    return canvas.sign(x, y, "»", canvas.colors.gold, "a machine that the newest step or the caption is about")
 
 
 def draw_timer(canvas: Canvas, x: int, y: int, width: int, member: Member) -> int:

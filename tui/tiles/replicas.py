@@ -20,6 +20,9 @@ LANE = 2
 ROOMY_GRAPH = 16
 """Rows in which a graph has space for the words of its messages."""
 
+CROWD = 7
+"""A lesson with so many servers has no room for words in its graph, so its logs get those columns."""
+
 Panel = Callable[[Canvas], None]
 Row = Callable[[Canvas, str], None]
 
@@ -34,6 +37,8 @@ def draw_with_graph(
     """
     width, height = canvas.width, canvas.height
     half = min(max(33, width * 10 // 21 if width > 90 else width * 11 // 20), 4 * height)
+    if is_long and scene.moment.aim.is_staged and len(graph.members) >= CROWD and width <= 90:
+        half = 33
     can_stand_beside = width - half > 18 and height >= rows and fits(scene, half, height)
     above = max(height - max(rows, wanted), min(height - rows, 12))
     is_better_beside = (width >= 90 and not (is_long and above >= ROOMY_GRAPH)) or (width >= 66 and above < 12)

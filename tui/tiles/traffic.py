@@ -72,14 +72,21 @@ class Traffic:
                 color = mix(canvas.ground, canvas.color_of(flight.source), 0.75)
                 dots.line(self._points[flight.source], between(*self._way(flight), flight.progress), color)
         for flight, _ in self._carriers:
-            dots.line(*self._way(flight), canvas.color_of(flight.source), 0.7)
+            dots.line(*self._way(flight), canvas.colors.gold if flight.quote else canvas.color_of(flight.source), 0.7)
+
+    def draw_quotes(self, canvas: Canvas) -> None:
+        """Draw the messages that a caption speaks of. They get their room before any other sign."""
+        for flight, label in self._carriers:
+            if flight.quote:
+                self._carrier(canvas, flight, clip(label, canvas.width - 3), is_first=True)
 
     def draw(self, canvas: Canvas, wording: Wording | None) -> None:
-        """Draw the messages; with `wording`, those that are slow enough have words."""
+        """Draw the other messages; with `wording`, those that are slow enough have words."""
         firsts = {label: flight for flight, label in reversed(self._carriers)}
         # If not all labels have room, each kind of message gets one before any gets a second.
         for flight, label in sorted(self._carriers, key=lambda each: each[0] is not firsts[each[1]]):
-            self._carrier(canvas, flight, label, is_first=flight is firsts[label])
+            if not flight.quote:
+                self._carrier(canvas, flight, label, is_first=flight is firsts[label])
         worded = (each for each in self._others if each.words and each.kind not in UNSPOKEN)
         spoken = [*{(each.source, each.target, each.words): each for each in worded}.values()]  # Repeats stay silent.
         if wording is None or self._scene.followed is not None or len(spoken) > MOST_LABELS:
@@ -97,7 +104,7 @@ class Traffic:
         start, end = self._way(flight)
         width = cell_len(label) + 3
         # Time stops just when a message is sent. It starts a little way out, so that one sees where it is going.
-        ahead = flight._replace(progress=0.25 + 0.65 * flight.progress)
+        ahead = flight._replace(progress=0.5 if flight.quote else 0.25 + 0.65 * flight.progress)
         middle = between(start, end, 0.5)
         if spot := self._spot(canvas, ahead, width) or self._beside(canvas, middle, width, FAR if is_first else NEAR):
             self._take(*spot, width)
@@ -152,7 +159,9 @@ def _cells(start: Point, end: Point) -> tuple[Cell, ...]:
 
 
 def carried(scene: Scene, flight: Flight) -> str | None:
-    """The label of a message that belongs to what is followed; None for any other."""
+    """The label of a message that belongs to what is followed, or that a caption speaks of; None for any other."""
+    if flight.quote:
+        return flight.quote
     return None if scene.followed is None or not flight.number else scene.followed.carrier(flight.number)
 
 
@@ -185,7 +194,7 @@ def draw_message(canvas: Canvas, x: int, y: int, flight: Flight, scene: Scene) -
 
 def draw_carrier(canvas: Canvas, x: int, y: int, label: str, arrow: str, flight: Flight) -> None:
     """A message of the followed request: its label and an arrow, three cells wider than the label."""
-    style = ink(canvas.colors.ink, canvas.colors.bright, bold=True)
+    style = ink(canvas.colors.ink, canvas.colors.gold if flight.quote else canvas.colors.bright, bold=True)
     end = canvas.put(x, y, f"{arrow} {label} " if arrow == "←" else f" {label} {arrow}", style)
     canvas.explain(arrow, style, "a message of the followed request")
     canvas.target(x, y, end - x, "message", str(flight.number))

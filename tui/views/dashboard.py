@@ -135,6 +135,8 @@ class DashboardView:
     def show_message(self) -> None:
         """Only the message has changed."""
         self._take_message(perf_counter())
+        if self.viewpoint.staging is not None:  # A scene has rows for a message only while there is one.
+            self.widget.rearrange()
         self.parts[STORY].repaint()
 
     def still(self) -> Picture:
@@ -148,6 +150,7 @@ class DashboardView:
         if run.following is not self._following and (run.following is None or run.following.shown):
             self._zoom_for(run.following)
         self._controls.touring.aim(view)
+        self._take_message(now)
         if self._regions(self.widget.size) != placed:
             self.widget.rearrange()
         run.watched = (view.service,) if view.zoom == TILE else view.tiles
@@ -163,7 +166,6 @@ class DashboardView:
             view.pace = f"presenting, {view.pace}"
         if len(run.branches.all) > 1:
             view.pace = f"branch {run.branches.current.name}, {view.pace}"
-        self._take_message(now)
 
     def _zoom_for(self, following: Following | None) -> None:
         """A followed request gets its service's tile enlarged. Afterwards the zoom is as before."""

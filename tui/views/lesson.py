@@ -1,47 +1,42 @@
-"""What the screen shows during a lesson: the page, and of the cluster whatever the page speaks of.
-
-The lesson has a column of its own. On a phone it alternates with the cluster, under which a strip of it stays.
-"""
+"""What the screen shows during a lesson: one slide of the page, below a picture of what it speaks of."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
+from functools import cache, partial
 
 from textual.actions import SkipAction
-from textual.content import Content
 from textual.geometry import Region
 
 from playground.session.language import Ask, parse
 from playground.session.plugin.followed import Step
-from playground.status.details import SPOILERS
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.catalogue import Phrases
-from playground.teaching.lessons.sheet import GAP, Passage, Sheet, diagram_of, moment_of, sheet
+from playground.teaching.lessons.sheet import Passage, moment_of
+from playground.teaching.lessons.slides import Slide, paragraphs_of, slides_of
+from playground.teaching.lessons.vocabulary import forms_in
 from tui.control.controls import Controls
 from tui.dashboard import layout
-from tui.dashboard.picture import Spotlight, Viewpoint
+from tui.dashboard.picture import Spotlight, Staging, Viewpoint, machines_of
 from tui.dashboard.regions import with_events
 from tui.input.key_commands import ACTION_OF_FORM
-from tui.live.lesson import LessonRun, Walk
+from tui.live.lesson import LessonRun, PageWalk
 from tui.live.live import LiveRun
 from tui.views import lesson_layout
 from tui.views.dashboard import DashboardView
-from tui.views.guidance import TILES
+from tui.views.guidance import TILES, TIME
 from tui.views.lesson_layout import TUTOR
-from tui.widgets.tutor import Tutor
+from tui.views.lesson_stage import choose_pane, hide_details, staging_of
+from tui.widgets.tutor import Captions, Passages, Tutor
 
-EVENT_LOG = re.compile(r"\bevent\s+log\b|事件日志")
-"""A page that speaks of the event log has it in sight."""
-
-SMALL_STORY = 2
-"""Rows for the story on a small screen."""
+MOST_EARLIER = 4
+"""Captions that stay in view."""
 
 
 class LessonView:
-    """Aims the `board` at what each page speaks of, and puts the page beside it.
+    """Aims the `board` at what each page speaks of, and puts the present slide below it.
 
-    `turned` is called when the page or the stage has changed. `closing_words` gives what follows the sheet.
+    `turned` is called when the page or the stage has changed. `closing_words` gives what ends the page's last slide.
     """
 
     def __init__(
@@ -61,14 +56,19 @@ class LessonView:
         self.player, self._turned, self._closing_words = player, turned, closing_words
         self.tutor = Tutor(controls.config.glyphs == "ascii", id="tutor")
         self.is_reading = True
-        """Whether the whole lesson is shown, and not only its strip."""
+        """Whether the scene is shown, and not the whole dashboard."""
         self._in_words = True
         """Whether a run is told in sentences, and not as its commands."""
         self._command_keys = {form: controls.key_names[action] for form, action in ACTION_OF_FORM.items()}
-        self._has_events = False
-        """Whether the page has asked for the event log."""
         self._state = (0, Stage.READING)
-        self._sheet = Sheet((), ())
+        self._slides = [Slide("text", ())]
+        self.index = 0
+        """Which of the page's slides is shown, from 0."""
+        self._shown = self._slides[0]
+        """The slide or the step on the screen."""
+        self._shown_at: tuple[int, ...] = ()
+        self._staging: Staging | None = None
+        self._band_rows = cache(partial(lesson_layout.band_rows, player.lesson))
         self._commands = 0
         self._earlier_step = 0
         """The step of a walk that the reader has gone back to; 0 if none."""
@@ -84,73 +84,148 @@ class LessonView:
         assert isinstance(run, LessonRun), "A lesson's screen shows only its scenes."
         return run
 
+    # ------------------------------------------------------------ from slide to slide
+
+    @property
+    def later(self) -> int:
+        """How many slides of the page are still to come. Its question or goal is the last."""
+        return len(self._slides) - 1 - self.index
+
+    @property
+    def has_more(self) -> bool:
+        """Whether the page has more to read."""
+        return bool(self.later) or (self.is_open and self.tutor.has_more)
+
+    @property
+    def is_at_open_goal(self) -> bool:
+        return self.player.stage is Stage.TRYING and not self.later and self.run.walk is None
+
+    @property
+    def actions_for_goal(self) -> list[str]:
+        """The dashboard's actions that give a command of the goal's solution."""
+        forms = forms_in(self.player.goal.solution) if self.player.goal is not None else ()
+        return [ACTION_OF_FORM[form] for form in forms if form in ACTION_OF_FORM]
+
+    def turn(self, distance: int) -> None:
+        """Go so many slides forth or back within the page. One that is too long for its pane is scrolled first."""
+        index = max(0, min(len(self._slides) - 1, self.index + distance))
+        can_scroll = self.tutor.has_more if distance > 0 else self.tutor.is_scrolled
+        if index == self.index or (can_scroll and abs(distance) == 1):
+            self.tutor.turn(distance)
+        else:
+            self.index = index
+            self._controls.voice.paint()
+
+    def skip_to_task(self) -> None:
+        """Show the page's last slide in the next frame."""
+        self.index = len(self._slides) - 1
+
     # ------------------------------------------------------------ showing
 
     def show(self, show_board: Callable[[bool], None], everything: bool) -> None:
-        """Update the board with `show_board`, and then the page."""
-        run = self.run
+        """Choose the slide, and update the board with `show_board`."""
+        run, view = self.run, self._board.viewpoint
         if run.closed:
             return
         walk = run.walk if run.walk is not None and run.walk.step else None
         self._show_earlier_step(walk)
         if walk is None or not (run.is_page_held or self._state[1] is Stage.RUNNING):
-            self._show_present(show_board, everything)
+            everything |= self._follow_player()
+            if everything:
+                self._take_slide()
         if walk is not None:
-            self._show_walk(walk, show_board, everything)
+            self._take_step(walk)
+        view.staging = self._staging if self._is_staged else None
+        show_board(everything)
+        if everything or walk is not None:
+            self._show_caption(walk)
 
-    def _show_present(self, show_board: Callable[[bool], None], everything: bool) -> None:
-        """Show the player's page at its present stage."""
+    def _follow_player(self) -> bool:
+        """Returns whether the page or its stage has changed."""
         run, player, view = self.run, self.player, self._board.viewpoint
         is_new, has_turned = player.visits != self._state[0], (player.visits, player.stage) != self._state
         self._state = player.visits, player.stage
         self._follow_commands()
-        if is_new and player.stage is not Stage.OVER:
-            self._aim_at_page()
+        if is_new:
+            self._slides = slides_of(player)
+            self.index = min(run.taught.first_slide, len(self._slides) - 1) % len(self._slides)
+            run.taught.first_slide = 0
+            if player.stage is not Stage.OVER:
+                self._aim_at_page()
+        if player.goal is not None and (player.stage is Stage.RUNNING or (has_turned and not is_new)):
+            self.skip_to_task()
         if has_turned:
-            self.is_reading = player.stage is not Stage.RUNNING or not self.alternates
+            self.is_reading = True
             self._turned()
         if not run.standing:  # What happens now matters more than pictures of the past.
             self._board.past = None
             view.zoom = layout.TILE if view.zoom == layout.DIAGRAM else view.zoom
-        view.modulo = player.page.focus.modulo if player.stage in (Stage.READING, Stage.ASKING) else ()
-        self._hide_details()
-        show_board(everything or has_turned)
-        if everything or has_turned:
-            self._show_page(is_new)
+        return has_turned
 
-    def _show_walk(self, walk: Walk, show_board: Callable[[bool], None], everything: bool) -> None:
-        """The page stays as it was when its run began. On a small screen, the step takes the place of its text."""
+    def _take_slide(self) -> None:
+        player, view = self.player, self._board.viewpoint
+        self._slides = slides_of(player, self._in_words, self._command_keys)
+        slide = self._slides[self.index]
+        self._shown = slide if self.later else slide.followed_by(*self._closing_words())
+        self._staging = staging_of(player, slide, self.later)
+        if self._selection.is_on_node or (self.is_at_open_goal and self.actions_for_goal):
+            # Nothing else in a scene says which node the keys would act on.
+            view.spotlight = Spotlight(self._selection.service, ("node", self._selection.node))
+        hide_details(view, player, slide)
+        if player.stage is Stage.OVER and not self.is_reading:
+            view.hidden = frozenset()
+
+    def _take_step(self, walk: PageWalk) -> None:
+        """The step is the caption. All else stays as it was when the run began."""
         view = self._board.viewpoint
-        view.modulo, view.hidden = (), view.hidden | {"captions"}  # The caption would repeat the step.
-        show_board(everything)
-        steps = tuple(walk.following.steps[: walk.step])
-        if self._is_small and self.is_open:
-            self.tutor.show(Sheet((), _step(steps, self.player.say) + _bets(self._sheet.task)), None, True)
-        else:
-            self.tutor.show(self._sheet, None if self.is_open else _gist(self._sheet.task), False)
+        view.modulo, view.hidden = (), view.hidden | {"captions"}  # The tile's sentence would repeat the step.
+        step = _step(walk.following.steps[walk.step - 1], walk.step, self.player.say)
+        self._shown = Slide("step", (step,), question=_bets(self._slides[-1].passages))
+        if self._staging is not None:
+            self._staging = self._staging._replace(names=(), messages=(), case=(), has_events=False)
 
-    def _show_earlier_step(self, walk: Walk | None) -> None:
+    def _show_caption(self, walk: PageWalk | None) -> None:
+        at = self._state[0], self.index, walk.step if walk is not None else 0, self.is_open
+        if self.is_open:
+            captions = Captions(self._shown.passages, self._earlier(walk)[-MOST_EARLIER:], self._colors())
+        else:
+            captions = Captions(_gist(self._shown))
+        self.tutor.show(captions, is_new=at != self._shown_at)
+        self._shown_at = at
+
+    def _earlier(self, walk: PageWalk | None) -> tuple[Passages, ...]:
+        """What stays in view above the caption. On a low screen, that is only what the caption depends on."""
+        player, slide = self.player, self._shown
+        is_tall = self._screen.app.size.height >= lesson_layout.TALL
+        question = ((Passage("plain", slide.question),),) if slide.question else ()
+        if walk is not None:
+            steps = walk.following.steps[: walk.step - 1] if is_tall else ()
+            return (*question, *((_step(step, number, player.say),) for number, step in enumerate(steps, 1)))
+        if question or slide.kind == "score":
+            return question
+        pages = player.lesson.pages[player.lesson.opening(player.number) : player.number]
+        own = [each.text for each in self._slides[: self.index]]
+        if is_tall:
+            return (*(each.text for page in pages for each in paragraphs_of(page.text)), *own)
+        if own and lesson_layout.depends_on(slide, self._slides[self.index - 1], self._board.viewpoint):
+            return (own[-1],)
+        return ()
+
+    def _colors(self) -> dict[str, str]:
+        """A name has the colour in the caption that it has in the picture. One letter may be an ordinary word."""
+        look = self._board.parts[layout.HEADER].look
+        colors = dict.fromkeys(self._staging.names if self._staging is not None else (), look.palette.gold)
+        for name, machine in machines_of(self.run.session).items():
+            if machine.hue is not None:
+                colors[name] = look.node_hue(machine.hue)
+        colors = {name: color for name, color in colors.items() if len(name) > 1}
+        return colors | {self.player.page.focus.press: look.palette.gold}
+
+    def _show_earlier_step(self, walk: PageWalk | None) -> None:
         step = walk.step if walk is not None and walk.back else 0
         if step != self._earlier_step:
             self._earlier_step = step
             self._board.past = self.run.as_of_step(walk) if walk is not None and step else None
-
-    def _hide_details(self) -> None:
-        """Leave out what the page hides, and what would answer its question. After the last page, nothing is hidden."""
-        player, view = self.player, self._board.viewpoint
-        is_open = player.asked is not None or bool(player.bets or player.lesson.answered_by(player.number))
-        view.hides_plans = is_open and player.stage is not Stage.OVER
-        view.hidden = player.lesson.hidden_on(player.number) if player.stage is not Stage.OVER else frozenset()
-        view.hidden |= SPOILERS if view.hides_plans else frozenset()
-
-    def _show_page(self, is_new: bool) -> None:
-        player, (body, task) = self.player, sheet(self.player, self._in_words, self._command_keys)
-        task += self._closing_words()
-        title = f"{player.number + 1}/{len(player.lesson.pages)} {player.lesson.cover.title}"
-        if is_new:
-            self.tutor.border_title = Content(title)
-        self._sheet = Sheet(body, task)
-        self.tutor.show(self._sheet, None if self.is_open else _gist(task), is_new)
 
     def _follow_commands(self) -> None:
         """Look at the service of the last request, unless the page names one."""
@@ -158,20 +233,19 @@ class LessonView:
         new, self._commands = given[self._commands :], len(given)
         if new:
             self._board.past = None
+        if new and self.player.scene.commands and self.player.goal is not None:
+            self.skip_to_task()
         asked = (command.service for each in reversed(new) if isinstance(command := parse(each.text), Ask))
         is_named = self.player.page.focus.service and self.player.stage is Stage.RUNNING
         if (service := next(asked, None)) and not is_named:
             self._selection.look_at(service)
 
     def _aim_at_page(self) -> None:
-        """The panes `tile`, `map`, `service` and `time` all mean the service's picture."""
         focus, selection, board, view = self.player.page.focus, self._selection, self._board, self._board.viewpoint
         selection.look_at(focus.service or selection.service)
         selection.filter = focus.events
-        self._has_events = bool(focus.events) or focus.pane == "events" or bool(EVENT_LOG.search(self.player.page.text))
-        view.zoom = {"overview": "", "diagram": layout.DIAGRAM}.get(focus.pane, layout.TILE)
-        view.focus, view.line, view.is_full = layout.NODE if focus.pane == "inspect" else TILES, None, False
-        view.diagram = diagram_of(self.player) if focus.pane == "diagram" else None
+        selection.is_on_node = False
+        choose_pane(view, self.player)
         board.wanted = tuple(self.run.log.services) if focus.pane == "overview" else ()
         if focus.node is not None:
             selection.node = self.player.scene.node(focus.node) or selection.node
@@ -191,51 +265,41 @@ class LessonView:
         return self._screen.has_class("narrow")
 
     @property
-    def alternates(self) -> bool:
-        """Whether the screen is too narrow for the page beside a picture."""
-        return self._screen.app.size.width < layout.UPRIGHT
-
-    @property
-    def _is_beside_console(self) -> bool:
-        """Whether the page keeps its column above the console, with only what matters most."""
-        return self.is_reading and not (self.alternates or self._board.viewpoint.is_full)
+    def _is_staged(self) -> bool:
+        """Whether the picture stands alone. The rest of the dashboard returns when the reader turns to a part of it."""
+        view = self._board.viewpoint
+        follows_own_request = self.run.following is not None and self.run.walk is None
+        return self.is_reading and not (view.is_full or follows_own_request or view.focus in (layout.STORY, TIME))
 
     @property
     def is_open(self) -> bool:
-        """Whether the whole sheet is in sight."""
+        """Whether the whole caption is in sight."""
         view = self._board.viewpoint
         if view.is_full:
             return view.focus == TUTOR
         return self.is_reading and not (self._is_small and self._screen.has_class("typing"))
 
     def open(self) -> None:
-        """Bring the whole sheet into sight."""
+        """Bring the whole caption into sight."""
         self._screen.remove_class("typing")
         self._board.take_focus()
         self.is_reading, self._board.viewpoint.is_full = True, False
 
     def _place(self, width: int, height: int, view: Viewpoint) -> dict[str, Region]:
         """The header spans the screen. Below it, the cluster gets what the lesson leaves."""
-        if self.is_open and (self.alternates or view.is_full):
+        band = self._band_rows(width, self._screen.app.size.height - 1)
+        if not self.is_open:
+            rows = min(lesson_layout.STRIP, lesson_layout.rows_of(_gist(self._shown), width))
+            found = lesson_layout.with_strip(width, height, view, rows)
+        elif view.is_full:
             found = lesson_layout.alone(width, height)
-        elif not (self.is_open or self._is_beside_console):
-            found = lesson_layout.with_strip(width, height, view)
-        elif self._is_small:
-            found = lesson_layout.on_a_small_screen(width, height, view, self._rows_of_story(view))
         else:
-            found = lesson_layout.on_a_large_screen(width, height, view)
-        has_events = self._has_events and self.run.following is None  # The steps need the room.
-        is_beside_cluster = not (view.is_full or (self.is_open and self.alternates))
-        if has_events and is_beside_cluster and view.zoom != layout.EVENTS:
+            before = self._slides[self.index - 1] if self.index else None
+            found = lesson_layout.for_slide(width, height, view, band, self._shown, before)
+        has_events = self._staging is not None and self._staging.has_events
+        if has_events and view.staging is None and not view.is_full and view.zoom != layout.EVENTS:
             found = with_events(found)
         return found | {layout.HEADER: Region(0, 0, width, 1)}
-
-    def _rows_of_story(self, view: Viewpoint) -> int:
-        """On a small screen. They also hold the answer to the latest key."""
-        if view.telling and self.run.walk is None:  # The reader follows something of their own.
-            return view.telling_rows
-        is_told = ("story" not in view.hidden or self._has_events) and self.run.walk is None
-        return SMALL_STORY if is_told or view.message else 0
 
     # ------------------------------------------------------------ keys
 
@@ -250,26 +314,19 @@ class LessonView:
         if (view.zoom, view.focus, view.is_full) != (layout.TILE, TILES, False) or len(self.run.log.services) > 1:
             raise SkipAction
 
-    def _look_at_cluster(self) -> None:
-        """On a small screen, the cluster takes the place of the lesson."""
-        self.is_reading = self.is_reading and not self._is_small
-        raise SkipAction
 
-    action_events = action_overview = action_filter = action_next_pane = action_previous_pane = _look_at_cluster
+def _step(step: Step, number: int, say: Phrases) -> Passage:
+    return Passage("bad" if step.tone == "bad" else "ask", step.text, say("walk-step", number))
 
 
-def _step(steps: tuple[Step, ...], say: Phrases) -> tuple[Passage, ...]:
-    """The last of these steps, below its number."""
-    heading = Passage("bad" if steps[-1].tone == "bad" else "ask", "", say("walk-step", len(steps)))
-    return heading, Passage("plain", steps[-1].text), GAP
+def _bets(task: Passages) -> str:
+    """The open questions with the reader's bets."""
+    return " ".join(f"{each.label} {each.text}".strip() for each in task if each.tone in ("ask", "chosen"))
 
 
-def _bets(task: tuple[Passage, ...]) -> tuple[Passage, ...]:
-    """The open questions with the reader's bets, in the background."""
-    return tuple(Passage("muted", f"{it.label} {it.text}".strip()) for it in task if it.tone in ("ask", "chosen"))
-
-
-def _gist(task: tuple[Passage, ...]) -> tuple[Passage, ...]:
-    """What matters most while the reader watches: the bet and its question, or the conditions of the goal."""
-    order = (("bad",), ("good",), ("chosen",), ("met", "unmet"), ("plain",), ("ask",), ("code", "step"))
-    return tuple(each for tones in order for each in task if each.tone in tones)
+def _gist(slide: Slide) -> Passages:
+    """What matters most while the reader types or looks around: of a goal, its conditions and its hints."""
+    if slide.kind != "goal":
+        return slide.passages
+    order = (("bad",), ("good",), ("met", "unmet"), ("plain",), ("muted",))
+    return tuple(each for tones in order for each in slide.passages if each.tone in tones)

@@ -1,77 +1,135 @@
-"""Where a lesson's page and the parts of the dashboard go. From 80x24 on, page and picture are both in sight."""
+"""Where a lesson's caption and its picture go: the picture at full width, and the caption in a band below it."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from textual.geometry import Region
 
+from playground.teaching.lessons import Lesson
+from playground.teaching.lessons.catalogue import Phrases
+from playground.teaching.lessons.lesson import Predict
+from playground.teaching.lessons.sheet import Passage, question, steps_of
+from playground.teaching.lessons.slides import Slide, in_one_paragraph
 from tui.dashboard import layout
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.regions import grid, regions
+from tui.drawing.passages import caption_lines
+from tui.drawing.wrapping import wrap
+from tui.widgets.tutor import line_width
 
 TUTOR = "tutor"
 
 STRIP = 6
-"""Rows of the lesson under the cluster while the reader looks at that, with its border."""
+"""The least rows of the band."""
+BELOW = 14
+"""The most rows of the band."""
 COLUMN = (42, 76)
-"""The narrowest and the widest that the lesson's column is on a large screen."""
+"""The narrowest and the widest that a column for what does not fit into the band is, on a large screen."""
 SMALL_COLUMN = 36
 """Its least width on a small screen. Of 80 columns, that leaves a graph the room for its clients and messages."""
-BELOW = 12
-"""Its rows on a small screen, below a row of tiles."""
-SMALLEST_TILE = 9
+SMALLEST_TILE = 14
+"""The band does not grow for a question if that leaves the picture fewer rows."""
+BORROWED = 2
+"""The most rows by which the band grows for one caption."""
+TALL = 30
+"""From so many rows on, the band has room for earlier captions."""
+
+
+def rows_of(caption: Iterable[Passage], width: int) -> int:
+    """The rows that a caption needs in a pane of this width."""
+    return len(caption_lines(caption, line_width(width)))
+
+
+def band_rows(lesson: Lesson, width: int, height: int) -> int:
+    """The band's rows, which hold the questions if they can. They never change, so the picture keeps its shape."""
+    say, needed = Phrases(lesson.language), [STRIP, height // 4 + 1]
+    for number, page in enumerate(lesson.pages):
+        if page.question is not None:
+            caption = [*question(page.question, say)]
+            if isinstance(page.question, Predict) and "steps" not in lesson.hidden_on(number):
+                steps = steps_of(lesson.next_run(number)[1], lesson.setup_of(number).spec, lesson.language)
+                caption += in_one_paragraph([Passage("muted", say("runs-next")), *steps]) if steps else []
+            needed.append(rows_of(caption, width))
+    return min(max(needed), BELOW, max(STRIP, height - 1 - SMALLEST_TILE))
+
+
+def for_slide(
+    width: int, height: int, view: Viewpoint, band: int, slide: Slide, before: Slide | None
+) -> dict[str, Region]:
+    """A caption that is a little too long borrows rows from the picture. Only a longer one gets a column."""
+    rows = rows_of(slide.passages, width)
+    most = max(band, min(band, height - 1 - SMALLEST_TILE) + BORROWED)
+    if before is not None and depends_on(slide, before, view):
+        together = rows + rows_of(before.text, width)
+        if together <= most or before.kind == "block":
+            rows = together
+    if band < rows <= most and _ends_in_empty_rows(view):
+        return _cluster(width, height - band, view) | {TUTOR: Region(0, height - rows, width, rows)}
+    if rows <= most:
+        return with_strip(width, height, view, max(band, rows))
+    needs_screen = slide.kind == "block" and rows_of(slide.passages, _column(width)) >= height
+    return alone(width, height) if needs_screen or width < layout.UPRIGHT else with_column(width, height, view)
+
+
+def depends_on(slide: Slide, before: Slide, view: Viewpoint) -> bool:
+    """Whether the slide before should stay in view. A lesson that hides its steps has questions that say it all."""
+    if slide.kind == "question":
+        return before.kind == "block" or (before.kind == "text" and "steps" not in view.hidden)
+    return slide.kind == "block" and before.subject.endswith((":", "："))
+
+
+def _ends_in_empty_rows(view: Viewpoint) -> bool:
+    """Whether the picture keeps rows for an outcome that is hidden now. The band can cover those, and nothing moves."""
+    if view.staging is None or view.staging.has_events or view.message or view.modulo:
+        return False
+    is_lone_tile = len(view.tiles) == 1 and view.zoom == layout.TILE and view.focus != layout.NODE
+    return is_lone_tile and view.staging.has_outcome and "captions" in view.hidden
 
 
 def alone(width: int, height: int) -> dict[str, Region]:
-    """The page without the cluster. The last row has the answer to the latest key."""
+    """The caption without the cluster. The last row has the answer to the latest key."""
     return {TUTOR: Region(0, 1, width, max(0, height - 2)), layout.STORY: Region(0, height - 1, width, 1)}
 
 
-def with_strip(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
-    """The cluster above a few rows of the page."""
-    strip = min(STRIP, max(0, height - 1))
-    return _cluster(width, height - strip, view) | {TUTOR: Region(0, height - strip, width, strip)}
+def with_strip(width: int, height: int, view: Viewpoint, rows: int = STRIP) -> dict[str, Region]:
+    """The cluster above a band of so many rows."""
+    rows = min(rows, max(0, height - 1))
+    return _cluster(width, height - rows, view) | {TUTOR: Region(0, height - rows, width, rows)}
 
 
-def on_a_large_screen(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
-    """The page stands beside the cluster."""
-    share = 45 if view.zoom else 35  # Several tiles need more room than one.
-    column = max(COLUMN[0], min(COLUMN[1], width * share // 100))
+def with_column(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
+    """The caption beside the cluster."""
+    column = _column(width)
     return _cluster(width - column, height, view) | {TUTOR: Region(width - column, 1, column, max(0, height - 1))}
 
 
-def on_a_small_screen(width: int, height: int, view: Viewpoint, story: int) -> dict[str, Region]:
-    """The page stands beside one picture, which has `story` rows below it, or below one row of tiles.
-
-    Of more tiles than fit into one row, only the selected one is shown.
-    """
-    is_row_of_tiles = not view.zoom and 1 < len(view.tiles) <= width // layout.NARROWEST
-    if is_row_of_tiles and height > BELOW + SMALLEST_TILE:
-        above, page = Region(0, 1, width, height - 1).split_horizontal(height - 1 - BELOW)
-        above, last_row = above.split_horizontal(above.height - bool(view.message))
-        tiles = {layout.tile_id(place): each for place, each in enumerate(grid(above, len(view.tiles)))}
-        return tiles | _with_area({layout.STORY: last_row, TUTOR: page})
-    column = max(SMALL_COLUMN, width * 45 // 100)
-    return _one_part(width - column, height, view, story) | {TUTOR: Region(width - column, 1, column, height - 1)}
+def _column(width: int) -> int:
+    least = COLUMN[0] if width >= layout.BESIDE else SMALL_COLUMN
+    return max(least, min(COLUMN[1], width * 45 // 100))
 
 
 def _cluster(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
-    """As on the dashboard, except that a picture gets the rows of a story that is hidden."""
-    is_picture_alone = view.zoom == layout.TILE and view.focus != layout.NODE and not (view.telling or view.is_full)
-    if is_picture_alone and "story" in view.hidden:
-        return _one_part(width, height, view, 1)
-    return regions(width, height, view)
-
-
-def _one_part(width: int, height: int, view: Viewpoint, story: int) -> dict[str, Region]:
-    tile = layout.tile_id(view.tiles.index(view.service))
-    part = layout.NODE if view.focus == layout.NODE else tile if view.zoom in ("", layout.TILE) else view.zoom
-    found = {
-        layout.TABS: Region(0, 1, width, 1),
-        part: Region(0, 2, width, max(0, height - 2 - story)),
-        layout.STORY: Region(0, height - story, width, story),
-    }
-    return _with_area(found)
-
-
-def _with_area(found: dict[str, Region]) -> dict[str, Region]:
+    """The answer to the latest key lies over the picture's last rows, which would otherwise move."""
+    if view.staging is None:
+        return regions(width, height, view)
+    top = 2 if len(view.tiles) > 1 else 1
+    events = max(4, height // 3) if view.staging.has_events else 0
+    area = Region(0, top, width, max(0, height - top - events))
+    found = {layout.TABS: Region(0, 1, width, top - 1), layout.EVENTS: Region(0, area.bottom, width, events)}
+    found |= _pictures(area, view)
+    message = min(2, len(wrap(view.message, width - 2)))
+    found[layout.STORY] = Region(0, height - message, width, message)
     return {name: region for name, region in found.items() if region.area}
+
+
+def _pictures(area: Region, view: Viewpoint) -> dict[str, Region]:
+    """Of more tiles than fit, only the selected one is shown."""
+    tile = layout.tile_id(view.tiles.index(view.service))
+    if view.focus == layout.NODE:
+        left, right = area.split_vertical(area.width // 2 if area.width >= layout.UPRIGHT else 0)
+        return {tile: left, layout.NODE: right}
+    most = area.width // layout.NARROWEST * max(1, area.height // 12)
+    if not view.zoom and len(view.tiles) <= most:
+        return {layout.tile_id(place): each for place, each in enumerate(grid(area, len(view.tiles)))}
+    return {tile if view.zoom in ("", layout.TILE) else view.zoom: area}

@@ -115,6 +115,8 @@ def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) 
 
 
 def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: bool) -> int:
+    from tui.views.lesson_check import advice_on_pictures
+
     lessons = {name: course.original(name) for name in names or (cover.name for cover in course.covers)}
     for lesson in lessons.values():
         ask_about_programs(lesson, confirm)
@@ -124,6 +126,8 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
         if catalogue := course.catalogue(name):
             proof.flaws += [Flaw(1, f"{course.language}: {each}", []) for each in drift(lesson, catalogue)]
         proof.ok = not proof.flaws
+        if proof.ok:  # The pictures of an untrue lesson are not those that its author means.
+            proof.advice += advice_on_pictures(Sitting(course, name))
         if not as_json:
             say(proof.report(whole=bool(names)))
     good = sum(each.ok for each in proofs)

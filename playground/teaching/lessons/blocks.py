@@ -19,10 +19,11 @@ EDGE = "+++"
 FENCE = "```"
 KINDS = (
     "run", "predict", "counter", "quiz", "goal", "solution", "wrong", "claim", "show", "cluster", "code", "skeleton",
+    "setup",
 )  # fmt: skip
 """The blocks with a meaning. All others are displayed unchanged."""
-ALWAYS = tuple(kind for kind in KINDS if kind != "wrong")
-"""These have their meaning in any fence. Released lessons display `~~~wrong`, so it has one only where it can."""
+ALWAYS = tuple(kind for kind in KINDS if kind not in ("wrong", "setup"))
+"""These have their meaning in any fence. Released lessons display `~~~setup`, and `~~~wrong` outside a goal."""
 SHOWN = ("", "text", "console", "toml", "python")
 
 _OPENING = re.compile(r"((?:[ \t>]|[-*+] |\d{1,9}[.)] )*+)(`{3,}+(?!.*`)|~{3,}+)(.*)")

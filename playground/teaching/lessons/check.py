@@ -1,8 +1,8 @@
 """Proves a lesson: plays it headless under several seeds, and verifies everything that it says.
 
 A question must be a real one. Its conditions depend on the cluster, what is true changes during the run behind it, and
-each option comes true under some seed or in a counter-run. A goal is false before its solution and true after it,
-and no wrong solution reaches it.
+each counter-run makes another option come true. A goal is false before its solution and true after it, and no wrong
+solution reaches it.
 """
 
 from __future__ import annotations
@@ -166,6 +166,8 @@ class _Checker:
     def _read(self, player: LessonPlayer) -> None:
         page, scene = player.page, player.scene
         sheet(player)
+        if page.preparation:
+            self._failures(scene)
         for premise in page.premises:
             if not self._is_answerable(premise.line, premise.condition, scene):
                 continue
@@ -272,22 +274,34 @@ class _Checker:
             self.flaw(page.line, f'"{write_condition(part)}" is a constant: it does not depend on the cluster')
 
     def try_counters(self, index: int, run: Demonstration) -> None:
-        for counter in run.counters:
-            self._try_counter(index, counter)
-        for page, asked in self.lesson.answered_by(index).items():
+        """An option may be a misconception that no run makes true. But then no counter may be left that fails to."""
+        questions = self.lesson.answered_by(index)
+        usual = {page: set(self.came_true[page]) for page in questions}
+        outcomes = [(counter, self._try_counter(index, counter)) for counter in run.counters]
+        futile = [counter for counter, found in outcomes if all(found[page] <= usual[page] for page in questions)]
+        for page, asked in questions.items():
+            happened = " / ".join(option_of(asked, each).text for each in sorted(usual[page])) or "nothing"
             for number, option in enumerate(asked.options, 1):
-                if str(number) not in self.came_true[page]:
-                    sentence = f'"{option.text}" is true in no run; add a counter in which it is'
-                    self.flaw(self.lesson.pages[page].line, sentence)
+                if str(number) in self.came_true[page]:
+                    continue
+                sentence = f'"{option.text}" is true in no run; what happened is "{happened}"'
+                if futile:
+                    self.flaw(futile[0].line, f"{sentence}, and this counter makes no other option true")
+                else:
+                    self.see(sentence)
 
-    def _try_counter(self, index: int, counter: CounterRun) -> None:
+    def _try_counter(self, index: int, counter: CounterRun) -> dict[int, set[str]]:
+        """Returns the answers that it makes true, by the pages of their questions."""
+        answers = {}
         with guarded(counter.setup) as opener, closing(scene_at(self.lesson, index, counter.setup, opener)) as scene:
             scene.play(counter.lines)
             for page, asked in self.lesson.answered_by(index).items():
                 found = truths(asked, scene)
+                answers[page] = set(found)
                 self.came_true[page].update(found)
                 texts = " / ".join(option_of(asked, each).text for each in found) or "nothing"
                 self.see(f"if {counter.text or f'line {counter.line} is played'} -> {texts}")
+        return answers
 
     def advise_on_dead_ends(self, line: int, goal: Goal) -> None:
         for each in goal.dead_ends:

@@ -167,6 +167,12 @@ class Focus(Record, frozen=True):
     """What is left out from this page on."""
     modulo: tuple[int, ...] = ()
     """Numbers of nodes. A sketch of hash mod n for each replaces the service's picture until the page runs."""
+    modulo_keys: tuple[str, ...] = ()
+    """The keys in that sketch; none for the first few hashes."""
+    case: tuple[tuple[str, ...], ...] = ()
+    """A table, headings first, that replaces the picture beside the page's question and its answer."""
+    press: str = ""
+    """The dashboard's key with which the reader starts the page's run."""
 
 
 class Page(Record, frozen=True):
@@ -179,6 +185,8 @@ class Page(Record, frozen=True):
     focus: Focus = Focus()
     question: Predict | Quiz | None = None
     task: Demonstration | Goal | None = None
+    preparation: tuple[Line, ...] = ()
+    """The block `setup`: steps that have run when the page appears."""
 
 
 class Cover(Record, frozen=True):

@@ -121,7 +121,11 @@ class _Assembly:
             else:
                 self._add(part)
         self._refuse_open_predicts()
-        return (*self.pages, self.page) if self.page.line else tuple(self.pages)
+        if self.page.line:
+            self._end()
+        for page in self.pages:
+            showing.check_page(page, self.place)
+        return tuple(self.pages)
 
     def _add(self, block: Block) -> None:
         if block.kind not in ("claim", "show", "predict", "run", *FOLLOWS):
@@ -131,11 +135,11 @@ class _Assembly:
                 self._change(premises=self.page.premises + tasks.premises(block, self.place))
             case "show":
                 self._change(focus=showing.focus(block, self.page.focus, self.place))
+            case "setup":
+                lines, self.place = tasks.read_lines(block, self.place)
+                self._change(preparation=self.page.preparation + lines)
             case "cluster":
-                table = read_toml("\n" * block.line + block.source, self.place.where)
-                if self.page.premises or self.page.focus != Page(0).focus:
-                    self._end()
-                self._start(_setup(table, self.setup.seed), block.line)
+                self._cluster(block)
             case "code":
                 self._code(block)
             case "predict":
@@ -151,6 +155,12 @@ class _Assembly:
             case _:
                 raise self.place.wrong(block.line, f"a {block.kind} must directly follow its {FOLLOWS[block.kind]}")
 
+    def _cluster(self, block: Block) -> None:
+        table = read_toml("\n" * block.line + block.source, self.place.where)
+        if self.page.premises or self.page.preparation or self.page.focus != Page(0).focus:
+            self._end()
+        self._start(_setup(table, self.setup.seed), block.line)
+
     def _start(self, setup: Setup, line: int) -> None:
         """Give this page a new cluster. The result of the old one's last run is read while that is still there."""
         if self.pages and isinstance(self.pages[-1].task, Demonstration):
@@ -165,6 +175,10 @@ class _Assembly:
             raise self.place.wrong(block.line, "a code must be directly followed by a skeleton, a solution and a run")
         if not is_hosted(self.setup.spec):
             raise self.place.wrong(block.line, f'a code needs a cluster with services = ["{OWN_CODE}"]')
+        if self.page.preparation:
+            raise self.place.wrong(
+                block.line, "a code starts its own cluster; move the steps of the setup into its run"
+            )
         self._start(self.setup, block.line)
         self._end(task=tasks.exercise(block, skeleton, reference, tasks.read_lines(trial, self.place)[0], self.place))
         self._change(setup=self.setup)

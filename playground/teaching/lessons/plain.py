@@ -64,9 +64,8 @@ class _Dialogue:
 
     def hold(self, lines: Iterator[str]) -> None:
         player, sitting = self.player, self.sitting
-        self.print(
-            "\n".join(filter(None, (player.lesson.cover.title, sitting.greeting(player), self.say("plain-help"))))
-        )
+        greeting = sitting.greeting(player) or sitting.prerequisites(player)
+        self.print("\n".join(filter(None, (player.lesson.cover.title, greeting, self.say("plain-help")))))
         self._tell_page()
         while player.stage is not Stage.OVER and (line := next(lines, "quit").strip()) not in ("quit", "q"):
             log, known, self.has_walked = self.log, self.log.total, False
@@ -92,6 +91,8 @@ class _Dialogue:
                 self.print(self.sitting.hand_in(player))
                 self.told = sheet(player).body
             case [] | ["n" | "next"]:
+                self._go_on()
+            case [key] if key == player.page.focus.press and player.asked is None:
                 self._go_on()
             case ["hint" | "i"]:
                 player.hint()

@@ -344,6 +344,7 @@ class LessonPlayer:
     def _surprises(self, scene: Scene) -> list[str]:
         """How the run of this page has ended otherwise in `scene` than the lesson means it to."""
         goes_on = self.number + 1 < len(self.lesson.pages) and self.lesson.pages[self.number + 1].setup is None
+        goes_on = goes_on and not self.lesson.pages[self.number + 1].preparation  # Its claims hold only after that.
         changes = self._failed(scene) or (self._untrue(self.number + 1, scene) if goes_on else [])
         questions = [each for each in self.lesson.answered_by(self.number).values() if each.options]
         if changes or not questions:
@@ -371,6 +372,7 @@ class LessonPlayer:
             self._restart(self.number + 1)
         else:
             self.number += 1
+            self.scene.prepare(self.page)
             self._arrive()
         self.decided = decided
 
@@ -380,7 +382,7 @@ class LessonPlayer:
         if page.setup is not None or not (self._meddled and isinstance(goal, Goal)):
             return page.setup is not None
         is_decided = self.scene.meets(goal) or self.scene.dead_end_of(goal) is not None
-        return goal.faults is not None or bool(goal.forbidden) or is_decided
+        return goal.faults is not None or bool(goal.forbidden or page.preparation) or is_decided
 
     def _restart(self, page: int) -> None:
         self.scene.close()

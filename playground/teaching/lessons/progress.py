@@ -194,8 +194,12 @@ class Sitting:
             return self.trouble
         if self.is_outdated:
             return player.say("older-edition-in-browser" if IN_BROWSER else "older-edition")
-        if player.number:
-            return player.say("resumed", player.number + 1)
+        return player.say("resumed", player.number + 1) if player.number else ""
+
+    def prerequisites(self, player: LessonPlayer) -> str:
+        """A sentence on the lessons that this one builds on, and that the reader has not finished; often nothing."""
+        if self.trouble or self.progress is None:
+            return ""
         done = {Path(key).stem for key in self._done}
         missing = [name for name in self.lesson.cover.requires if name not in done]
         return player.say("requires", ", ".join(missing)) if missing else ""

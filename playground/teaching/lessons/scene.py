@@ -232,6 +232,14 @@ class Scene:
             self.session.run_until(at)
             self.look()
 
+    def prepare(self, page: Page) -> None:
+        """Run the steps that come before a page appears. The `failures` of the run before them are kept."""
+        if page.preparation:
+            earlier = self.failures
+            self.watch(None)
+            self.play(page.preparation)
+            self.failures = earlier + self.failures
+
     def perform(self, page: Page) -> None:
         """Do the task of a page in the lesson's own way."""
         self.watch(page.task if isinstance(page.task, Goal) else None)
@@ -246,7 +254,9 @@ def scene_at(lesson: Lesson, page: int, setup: Setup | None = None, opener: Open
     scene = Scene(setup or lesson.setup_of(page), opener)
     try:
         for each in lesson.pages[lesson.opening(page) : page]:
+            scene.prepare(each)
             scene.perform(each)
+        scene.prepare(lesson.pages[page])
     except BaseException:
         scene.close()
         raise

@@ -20,8 +20,8 @@ from playground.runs.checking.second_run import second_run
 from playground.runs.conditions.evaluation import calls_in, named
 from playground.runs.narration.captions.steps import captions
 from playground.session.language.conditions import Condition
-from playground.session.language.steps import Let
-from playground.session.language.values import Group
+from playground.session.language.steps import Let, Step, Wait, commands_in
+from playground.session.language.values import Ask, Group
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -39,7 +39,7 @@ NO_KEYS: Mapping[str, str] = {}
 
 Tone = Literal[
     "prose", "code", "step", "drawing", "ask", "option", "chosen", "good", "bad", "plain", "muted", "gap", "met",
-    "unmet",
+    "unmet", "value",
 ]  # fmt: skip
 
 
@@ -68,12 +68,17 @@ def sheet(player: LessonPlayer, in_words: bool = False, keys: Mapping[str, str] 
     """
     verdicts = [verdict(bet, player.say) for bet in player.decided]
     if player.stage is Stage.OVER:
-        return Sheet(_spaced(*verdicts, _ending(player)), _spaced(_changes(player)))
+        return Sheet(_spaced(*verdicts, ending(player)), _spaced(changes_of(player)))
     text = [Passage("prose", player.page.text)] if player.page.text else []
     notice = [Passage("muted", player.lesson.notice)] if player.lesson.notice and not player.number else []
     body = _spaced(notice, *verdicts, text, readings(player))
-    task = _spaced(_commands(player, in_words), *_questions(player), _goal(player, keys), _changes(player))
+    task = _spaced(what_runs(player, in_words), task_of(player, keys), changes_of(player))
     return Sheet(body if body or task else (Passage("muted", player.say("look")),), task)
+
+
+def task_of(player: LessonPlayer, keys: Mapping[str, str] = NO_KEYS) -> tuple[Passage, ...]:
+    """The page's question, the bets that its run decides, or its goal."""
+    return _spaced(*_questions(player), _goal(player, keys))
 
 
 def _spaced(*groups: Iterable[Passage]) -> tuple[Passage, ...]:
@@ -89,29 +94,47 @@ def in_english(passage: Passage, player: LessonPlayer) -> tuple[Passage, ...]:
 
 
 def steps_of(run: Demonstration, spec: Spec, language: str, names: dict[str, Group] | None = None) -> list[Passage]:
-    """The steps in sentences; none if one of them has no translation, since half a list would mislead.
+    """What a run does, in sentences; as commands if one has no translation, since half a list would mislead.
 
     `names` are those that the lesson has given to nodes so far.
     """
     steps = [line.step for line in run.lines]
     anew = [step.name for step in steps if isinstance(step, Let)]
     nodes = {name: group for name, group in named(names or {}).items() if name not in anew}
-    texts = [each.text for each in captions(steps, [each.name for each in spec.services], nodes)]
+    told = captions(steps, [each.name for each in spec.services], nodes)
+    texts = [each.text for each in told if each.acts or _is_length_of_fault(steps, each.place)]
     if language != ENGLISH:
         known = translated_captions(language)
-        texts = [known[each] for each in texts] if all(each in known for each in texts) else []
+        if not all(each in known for each in texts):
+            return [Passage("code", preview(run))]
+        texts = [known[each] for each in texts]
     return [Passage("step", each, "-") for each in texts]
+
+
+def _is_length_of_fault(steps: Sequence[Step], place: int) -> bool:
+    """Whether this step waits between two changes to the cluster. An answer may depend on that, unlike other waits."""
+    if not (isinstance(steps[place], Wait) and 0 < place < len(steps) - 1):
+        return False
+    neighbours = steps[place - 1], steps[place + 1]
+    return all(any(not isinstance(command, Ask) for command in commands_in(step)) for step in neighbours)
 
 
 # ---------------------------------------------------------------- questions
 
 
-def _commands(player: LessonPlayer, in_words: bool) -> Iterator[Passage]:
-    if isinstance(player.page.task, Demonstration) or isinstance(player.page.question, Predict):
-        yield Passage("muted", player.say("running" if player.stage is Stage.RUNNING else "runs-next"))
-        run = player.lesson.next_run(player.number)[1]
-        steps = steps_of(run, player.scene.session.spec, player.lesson.language, player.scene.names) if in_words else []
-        yield from steps or [Passage("code", preview(run))]
+def what_runs(player: LessonPlayer, in_words: bool) -> list[Passage]:
+    """The page's run, or the one that answers its question, below a heading. One that only waits has no words."""
+    lesson, scene = player.lesson, player.scene
+    if not (isinstance(player.page.task, Demonstration) or isinstance(player.page.question, Predict)):
+        return []
+    if in_words and "steps" in lesson.hidden_on(player.number):
+        return []
+    run = lesson.next_run(player.number)[1]
+    steps = [Passage("code", preview(run))]
+    if in_words:
+        steps = steps_of(run, scene.session.spec, lesson.language, scene.names)
+    heading = Passage("muted", player.say("running" if player.stage is Stage.RUNNING else "runs-next"))
+    return [heading, *steps] if steps else []
 
 
 def _questions(player: LessonPlayer) -> Iterator[Iterable[Passage]]:
@@ -247,7 +270,8 @@ def rules(goal: Goal, say: Phrases, used: int = 0) -> Iterator[Passage]:
         yield Passage("muted", say("without", ", ".join(goal.forbidden)))
 
 
-def _changes(player: LessonPlayer) -> Iterator[Passage]:
+def changes_of(player: LessonPlayer) -> Iterator[Passage]:
+    """What the reader's own commands have done to the lesson."""
     if player.changes and player.are_changes_current:
         yield Passage("bad", "", player.say(player.changes_are))
         yield from (Passage("option", each, "-") for each in player.changes[:3])
@@ -256,7 +280,8 @@ def _changes(player: LessonPlayer) -> Iterator[Passage]:
         yield Passage("ask", "", player.say("strayed"))
 
 
-def _ending(player: LessonPlayer) -> Iterator[Passage]:
+def ending(player: LessonPlayer) -> Iterator[Passage]:
+    """The score, and the bugs that were planted."""
     say, score = player.say, player.attempt.score(player.lesson)
     yield Passage("good", say("points", score.points, score.most), say("finished"))
     answered = sum(mark.is_answered for mark in player.attempt.marks.values())
@@ -283,7 +308,7 @@ def readings(player: LessonPlayer) -> Iterator[Passage]:
         yield Passage("muted", player.say("moment", duration(moment_of(player))))
     for gauge in focus.gauges:
         value = scene.value(gauge.term)
-        yield Passage("plain", "-" if value is None else rounded(value), f"{gauge.text}:")
+        yield Passage("value", "-" if value is None else rounded(value), f"{gauge.text}:")
     if focus.operations is not None:
         run = second_run(scene.session)
         operations = run.histories[focus.service] if focus.service else run.operations

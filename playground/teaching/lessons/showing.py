@@ -3,24 +3,51 @@
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from playground.io.escaping import brief
-from playground.session.language import parse_step, read_duration
+from playground.session.language import parse_step, read_duration, write
 from playground.session.language.names import no_such
-from playground.session.language.steps import Let
+from playground.session.language.steps import Let, commands_in
 from playground.status.details import DETAILS, Detail
 from playground.teaching.lessons.blocks import Block
-from playground.teaching.lessons.lesson import Focus, Gauge
+from playground.teaching.lessons.lesson import Demonstration, Focus, Gauge, Page
 from playground.teaching.lessons.tasks import Entry, Place, entries_of
+from playground.teaching.lessons.vocabulary import SERVICE
 
 PANES = ("tile", "map", "overview", "service", "events", "inspect", "time", "diagram")
 SHOWABLE = (
     "service", "pane", "node", "key", "events", "moment", "diagram", "operations", "check", "value", "follow", "modulo",
-    "hide",
+    "hide", "case", "press",
 )  # fmt: skip
 NOTHING = "nothing"
+MOST_KEYS = 12
+"""In a sketch of hash mod n."""
+
+
+class Pressable(NamedTuple):
+    """A key of the dashboard that a page can ask for: its action, and how the commands that it gives begin."""
+
+    action: str
+    commands: tuple[str, ...]
+
+
+PRESSABLE = {
+    "x": Pressable("kill", ("kill", "restart")),
+    "z": Pressable("freeze", ("pause", "resume")),
+    "p": Pressable("partition", ("partition", "isolate")),
+    "l": Pressable("links", ("cut", "slow", "lose", "duplicate")),
+    "H": Pressable("heal", ("heal",)),
+    "C": Pressable("calm", ("calm",)),
+    "e": Pressable("elect", ("transfer",)),
+    "n": Pressable("grow", ("add node",)),
+    "N": Pressable("shrink", ("remove node",)),
+    "m": Pressable("add_consumer", ("add consumer", "consume")),
+    "M": Pressable("remove_consumer", ("remove consumer", "consume stop")),
+    "f": Pressable("follow_write", ("put", "produce", "create", "set", "propose")),
+}
 
 
 def focus(block: Block, shown: Focus, place: Place) -> Focus:
@@ -34,16 +61,16 @@ def _shown(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
     match entry.word:
         case "service":
             return {"service": place.known(entry, place.names.services)}
-        case "pane":
-            return {"pane": place.known(entry, PANES)}
-        case "diagram":
-            return {"pane": entry.word}
+        case "pane" | "diagram":
+            return {"pane": place.known(entry, PANES) if entry.word == "pane" else entry.word}
         case "follow":  # Released lessons may have any words here, so only the check objects to them.
             return {"follows": True, "followed": entry.text}
         case "hide":
             return {"hidden": (*(shown.hidden or ()), *_details(entry, place))}
-        case "modulo":
-            return {"modulo": _node_counts(entry, place)}
+        case "modulo" | "case":
+            return _sketch(entry, shown, place)
+        case "press":
+            return {"press": _key(entry, place)}
         case "key" | "events" | "operations":
             return {entry.word: entry.text}
         case "node":
@@ -74,7 +101,44 @@ def _details(entry: Entry, place: Place) -> list[Detail]:
     return [each for each in DETAILS if each in words]
 
 
-def _node_counts(entry: Entry, place: Place) -> tuple[int, ...]:
-    if not re.fullmatch(r"[2-6](\s+[2-6])?", entry.text):
+def _key(entry: Entry, place: Place) -> str:
+    if entry.text not in PRESSABLE:
+        raise place.wrong(entry.number, f"press takes one of the keys {', '.join(PRESSABLE)}")
+    return entry.text
+
+
+def _sketch(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
+    """What takes the place of the cluster's picture."""
+    if entry.word == "case":
+        return {"case": (*shown.case, _row_of_case(entry, shown, place))}
+    counts, _, keys = entry.text.partition(" of ")
+    if not re.fullmatch(r"[2-6](\s+[2-6])?\s*", counts):
         raise place.wrong(entry.number, 'modulo takes one or two numbers of nodes from 2 to 6, as in "modulo 3 4"')
-    return tuple(map(int, entry.text.split()))
+    if len(keys.split()) > MOST_KEYS:
+        raise place.wrong(entry.number, f"modulo draws {MOST_KEYS} keys at most")
+    return {"modulo": tuple(map(int, counts.split())), "modulo_keys": tuple(keys.split())}
+
+
+def _row_of_case(entry: Entry, shown: Focus, place: Place) -> tuple[str, ...]:
+    cells = tuple(cell.strip() for cell in entry.text.split("|"))
+    if shown.case and len(cells) != len(shown.case[0]):
+        raise place.wrong(entry.number, 'each line of a case has as many cells as the first, with "|" between them')
+    return cells
+
+
+def check_page(page: Page, place: Place) -> None:
+    """Raise BadInput if the finished page lacks what its `show` refers to."""
+    if page.focus.case and page.question is None:
+        raise place.wrong(page.line, "a case needs a question on its page")
+    if key := page.focus.press:
+        commands = PRESSABLE[key].commands
+        if not first_command(page).startswith(commands):
+            verbs = " or ".join(f'"{each}"' for each in commands)
+            raise place.wrong(page.line, f'"press {key}" needs a run on its page whose first command is {verbs}')
+
+
+def first_command(page: Page) -> str:
+    """The first command of the page's run, without its service; empty if there is none."""
+    lines = page.task.lines if isinstance(page.task, Demonstration) else ()
+    commands = (write(command) for line in lines for command in commands_in(line.step))
+    return SERVICE.sub("", next(commands, ""))

@@ -16,7 +16,6 @@ from markdown_it import MarkdownIt
 from playground.debug.causes.diagram import as_svg
 from playground.debug.export.page import SCRIPT, embed
 from playground.io.pages import render, source
-from playground.session.spec import Spec
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.check import guarded
 from playground.teaching.lessons.glossary import terms_in, terms_of
@@ -35,6 +34,7 @@ from playground.teaching.lessons.sheet import (
     solution,
     steps_of,
     verdict,
+    what_runs,
 )
 from playground.teaching.lessons.vocabulary import code, preview
 from playground.teaching.lessons.walk import advance_and_walk, told
@@ -68,7 +68,8 @@ def _counters(lesson: Lesson) -> dict[tuple[int, str], str]:
                 began = scene.now
                 scene.play(counter.lines)
                 caption = say("web-counter", counter.text) if counter.text else say("web-other")
-                commands = _steps(Demonstration(counter.lines), counter.setup.spec, lesson.language)
+                run = Demonstration(counter.lines)
+                commands = _steps(run, steps_of(run, counter.setup.spec, lesson.language), say)
                 clip = _folded(caption, commands + _clip(scene, began))
                 for at, asked in lesson.answered_by(index).items():
                     found = {(at, answer): clip for answer in truths(asked, scene)} | found
@@ -91,8 +92,8 @@ class _Author:
             parts = [*self._text()]
             if isinstance(page.task, Demonstration) or isinstance(page.question, Predict):
                 run = player.lesson.next_run(player.number)[1]
-                parts.append(_html([Passage("muted", self.say("runs-next"))]))
-                parts.append(_steps(run, scene.session.spec, player.lesson.language))
+                told_of_run = what_runs(player, in_words=True)
+                parts += [_html(told_of_run[:1]), _steps(run, told_of_run[1:], self.say)]
             if page.question is not None:
                 parts.append(self._question(page.question))
             if player.goal is not None:
@@ -106,6 +107,8 @@ class _Author:
 
     def _text(self) -> Iterator[str]:
         player, page = self.player, self.player.page
+        if page.preparation:
+            yield _clip(player.scene, player.scene.began, page.focus.service)
         yield MARKDOWN.render(page.text)
         if terms := terms_in(page.text, terms_of(player.scene.setup.spec)):
             meanings = (Passage("plain", meaning, f"{term}:") for term, meaning in terms.items())
@@ -163,13 +166,13 @@ class _Author:
             yield _folded(say("web-wrong", wrong.text), _html(outcome))
 
 
-def _steps(run: Demonstration, spec: Spec, language: str) -> str:
+def _steps(run: Demonstration, steps: list[Passage], say: Phrases) -> str:
     """A run as a list of sentences, with its commands folded away below."""
-    commands, steps = _html([Passage("code", preview(run))]), steps_of(run, spec, language)
-    if not steps:
+    commands = _html([Passage("code", preview(run))])
+    if any(each.tone == "code" for each in steps):
         return commands
     items = "".join(f"<li>{_inline(each.text)}</li>" for each in steps)
-    return f"<ol>{items}</ol>{_folded(Phrases(language)('key-commands'), commands, 'terms')}"
+    return f"<ol>{items}</ol>{_folded(say('key-commands'), commands, 'terms')}"
 
 
 def _clip(scene: Scene, since: int, service: str = "", rest: str = "End") -> str:

@@ -33,6 +33,14 @@ class Reader:
     def sees(self) -> str:
         return " ".join(self.screen.lesson.view.tutor.plain.split())
 
+    @property
+    def footer(self) -> str:
+        return " ".join(self.screen.query_one("#keys").render_line(0).text.split())
+
+    @property
+    def picture(self) -> str:
+        return self.screen.view.parts["tile-0"].plain
+
     async def press(self, *keys: str) -> None:
         for key in keys:
             await self.pilot.press(key)

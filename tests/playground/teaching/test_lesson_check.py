@@ -15,6 +15,12 @@ def test_a_true_lesson_passes() -> None:
     assert proof.seen == ["Will n1 be up? -> no", "Stop n2. -> reached", "if n2 is killed -> yes"]
 
 
+def test_a_misconception_needs_no_counter_and_the_report_says_what_happened() -> None:
+    proof = prove(lesson(ASK), seeds=1)
+    assert proof.ok
+    assert '"yes" is true in no run; what happened is "no"' in proof.report()
+
+
 PLANTS = {
     "an untrue claim": (ELECT + "```claim\nup(n1) and not up(n2)\n```\n", "line 11: up(n1) and not up(n2): n2 is up"),
     "an expectation that is not met": ("```run\nkill n1\nexpect up(n1)\n```\nSo.\n", "line 9: expect up(n1)"),
@@ -22,7 +28,8 @@ PLANTS = {
     "a command that cannot be carried out": ("```run\nkill leader(raft)\n```\nSo.\n", "there is no leader"),
     "a question with two right answers": (ASK.replace("{up(n1)}", "{up(n3)}"), "2 right"),
     "a question without a right answer": (ASK.replace("not up(n1)", "not up(n2)"), "0 right"),
-    "an option that never comes true": (ASK, '"yes" is true in no run'),
+    "a setup that fails": ("```setup\nexpect not up(n1)\n```\nSo.\n", "line 8: expect not up(n1)"),
+    "a later setup that fails": (ELECT + "```setup\nexpect not up(n1)\n```\nSo.\n", "line 11: expect not up(n1)"),
     "a counter-run that changes nothing": (ASK + COUNTER.replace("n2", "n1"), '"yes" is true in no run'),
     "an answer that is known before": (ASK.replace("kill n1", "kill n4"), "the same answer before its run"),
     "a constant": (ASK.replace("{up(n1)}", "{up(n1) and 1 == 2}"), '"1 == 2" is a constant'),

@@ -20,8 +20,6 @@ seed = 1
 nodes = 3
 +++
 
-First question.
-
 ```quiz
 How many of three are a majority?
 - Two. {right}

@@ -19,6 +19,7 @@ from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip
 from tui.frame.moment import Moment
 from tui.frame.scene import Scene
+from tui.tiles.member import draw_dim_chip
 from tui.tiles.replicas import DETAILED
 from tui.tiles.traffic import draw_lane
 
@@ -102,6 +103,10 @@ def _score(moment: Moment, spec: ServiceSpec) -> tuple[str, ...]:
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one pool. If not all workers fit, those with the longest queues are shown."""
     pool, colors = scene.recent(pool_frame), canvas.colors
+    aim = scene.moment.aim
+    if aim.is_staged and scene.shows("clients") and canvas.height > len(pool.queues) + len(pool.scores) + 5:
+        _clients(canvas, aim.clients)
+        canvas = canvas.part(0, 2, canvas.width, canvas.height)
     is_detailed = canvas.width >= DETAILED and canvas.height > len(pool.scores) + 7
     scores = len(pool.scores) + 2 if is_detailed else 1
     _balancers(canvas, scene, pool)
@@ -121,11 +126,23 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     if len(queues) < len(pool.queues):
         canvas.fitted(3, room, f"and {len(pool.queues) - len(queues)} more")
     draw_lane(canvas.part(1, 1, 2, room), scene, {name: max(0, y - 1) for name, y in rows.items()}, is_upright=True)
+    if not scene.shows("table") or (aim.is_staged and not scene.world.now):
+        return
     if is_detailed:
         _scores(canvas.part(0, min(canvas.height - scores, pitch * len(queues) + 2), canvas.width, scores), pool)
     else:
         _, p50, p99, *_ = next(score for score in pool.scores if score[0] == pool.service)
         canvas.fitted(0, canvas.height - 1, "" if p50 == "-" else f"balancer: median {p50}, p99 {p99} ms", colors.text)
+
+
+def _clients(canvas: Canvas, names: tuple[str, ...]) -> None:
+    """Above the balancers. A lesson has no strip of machines that would show them."""
+    x = 0
+    for name in names:
+        x = draw_dim_chip(canvas, x, 0, name) + 1
+    if names:
+        canvas.text(x, 0, "clients" if len(names) > 1 else "client")
+        canvas.text(1, 1, "│", canvas.colors.faint)
 
 
 def _balancers(canvas: Canvas, scene: Scene, pool: PoolFrame) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from algorithms.machine import Ok, Record
 from tui.systems.broker.questions import questions
 from tui.systems.broker.tile import draw_tile
-from tui.systems.broker.words import MESSAGES, outcome_words
+from tui.systems.broker.words import MESSAGES, outcome_words, says
 from tui.systems.display import Display
 
 
@@ -25,6 +25,7 @@ DISPLAY = Display(
     "Up and down, or a click, show a partition's copies. Consumers read them up to the high watermark.",
     picture=draw_tile,
     messages=MESSAGES,
+    says=says,
     outcome=outcome,
     questions=questions,
 )

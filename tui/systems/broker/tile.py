@@ -17,6 +17,7 @@ from tui.systems.broker.partitions import Partition, partitions_of
 from tui.systems.broker.readers import NOBODY, Group, clients_of, groups_of, is_joining
 from tui.systems.broker.replica_logs import draw_logs, rows_of_logs
 from tui.systems.broker.table import draw_table
+from tui.systems.broker.topic import TopicPicture, topic_fits
 from tui.systems.broker.words import brief_words
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits, rows_of_strip
 from tui.tiles.member import Member
@@ -36,6 +37,12 @@ LOGS = 7
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one broker cluster. Internal topics are left out unless the user asks for everything."""
+    if not scene.shows("brokers"):
+        state = _state(scene)
+        partitions = partitions_of(state, with_internal=False)
+        if topic_fits(canvas, partitions):
+            TopicPicture(canvas, scene, state, partitions).draw()
+            return
     wants_details = scene.followed is not None or scene.chosen or scene.everything
     if scene.is_calm and not wants_details and len(scene.timeline.shards) > FEW:
         scene.steady(canvas, "lanes", lambda own: _lanes(own, scene))
@@ -43,7 +50,12 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     width, height = canvas.width, canvas.height
     count, graph = scene.lately(canvas, lambda: _take(canvas, scene))
     left, above = min(64, width - PANEL - 3, width * 2 // 5 - 3), min(height - count - LOGS - 2, height // 2 + 2)
-    if scene.followed is not None and left < 36:  # The way of the request matters more than the table.
+    if scene.moment.aim.is_staged and not count and fits(scene, width, height):
+        draw_graph(canvas, scene, graph)
+        return
+    if scene.moment.aim.is_staged and left < 36 and width >= 72:  # As in a walk, so that it keeps its shape.
+        left = max(40, width * 2 // 5)
+    elif scene.followed is not None and left < 36:  # The way of the request matters more than the table.
         left, above = width // 2 + 2 if width >= 72 else 0, min(height - LOGS, 13)
         if not scene.followed.topic:  # The table shows who reads what, so it must be whole.
             above = min(above, height - min(count, LOGS) - 5)

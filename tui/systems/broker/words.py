@@ -150,6 +150,23 @@ def _heartbeat_words(message: Record) -> str:
             return ""
 
 
+def says(message: Record) -> str:
+    """See `Display.says`."""
+    match message:
+        case kafka.JoinGroupRequest():
+            return "let me in"
+        case kafka.HeartbeatRequest():
+            return "I am still here"
+        case kafka.OffsetCommitRequest(offsets=offsets):
+            return ", ".join(f"p{each.partition.partition} is at {each.offset}" for each in offsets)
+        case Response() if refusal(message) is Error.REBALANCE_IN_PROGRESS:
+            return "join again"
+        case Response() if refusal(message) is Error.UNKNOWN_MEMBER_ID:
+            return "you are not a member"
+        case _:
+            return ""
+
+
 MESSAGES = {each: Label(broker_kind, broker_words, is_quiet_broker) for each in KINDS}
 
 

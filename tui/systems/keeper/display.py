@@ -6,6 +6,7 @@ from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.view import view_of
 from algorithms.machine import Record
 from nodes.world import World
+from playground.systems.keeper.lookup import carried
 from tui.systems.display import Display
 from tui.systems.keeper.tile import draw_tile
 from tui.systems.keeper.words import MESSAGES
@@ -27,4 +28,5 @@ DISPLAY = Display(
     picture=draw_tile,
     view=light_view,
     messages=MESSAGES,
+    unwrap=carried,
 )

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from algorithms.machine import Record
 from algorithms.raft import rules
+from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, RequestVote, RequestVoteResponse
 from nodes.world import World
 from tui.systems.display import Display
+from tui.systems.log_picture import payload_words
 from tui.systems.raft.messages import MESSAGES
 from tui.systems.raft.questions import questions
 from tui.systems.raft.tile import draw_tile
@@ -16,6 +19,23 @@ def transfer(world: World, service: str, node: str, clients: tuple[str, ...]) ->
     return f"transfer {heir(world, service, node, clients)}"
 
 
+def says(message: Record) -> str:
+    """See `Display.says`."""
+    match message:
+        case RequestVote(term=term, pre_vote=False):
+            return f"me for term {term}?"
+        case RequestVoteResponse(vote_granted=is_granted):
+            return "yes" if is_granted else "no"
+        case AppendEntries(entries=[entry]):
+            return payload_words(entry.payload, room=12)
+        case AppendEntries(entries=entries):
+            return f"{len(entries)} entries" if entries else "I still lead"
+        case AppendEntriesResponse(success=success, match_index=index):
+            return f"I have up to {index}" if success else "no"
+        case _:
+            return ""
+
+
 DISPLAY = Display(
     name="raft",
     help="One node leads, and copies its log to the followers. A node that misses the leader counts down, and then "
@@ -23,6 +43,7 @@ DISPLAY = Display(
     "term. A bar marks the node's commit index, and ≠ an entry that conflicts.",
     picture=draw_tile,
     messages=MESSAGES,
+    says=says,
     actions={"elect": transfer, "voter": change_voters},
     details={rules.PRE_VOTE.id: "pre-votes", rules.ANSWER_PRE_VOTE.id: "pre-votes"},
     questions=questions,

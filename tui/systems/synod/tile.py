@@ -18,8 +18,9 @@ from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.frame.scene import Flight, Scene
+from tui.systems.synod.cards import MOST_ROWS, graph_of_cards
 from tui.tiles.election import Reasons, refusals_of, refusing
-from tui.tiles.graph import Graph, Spoke
+from tui.tiles.graph import Graph, Spoke, draw_graph, fits
 from tui.tiles.member import Member, Tally, candidate, draw_rows, rows_of
 from tui.tiles.replicas import draw_list, draw_with_graph
 
@@ -38,6 +39,10 @@ REASONS: Reasons = {rules.P1A: ("has {promised}", "it has promised ballot {promi
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     state = scene.state
     assert isinstance(state, SynodState), f"{scene.spec.name} is a synod with the state of another kind."
+    middle = canvas.part(0, (canvas.height - MOST_ROWS) // 2, canvas.width, MOST_ROWS)
+    if not scene.shows("table") and fits(scene, middle.width, middle.height - 1):
+        draw_graph(middle, scene, graph_of_cards(scene, state))
+        return
     views, refusals = state.views, refusals_of(scene, (), REASONS)
     promised = {name: REASONS[rules.P1A][0].format(promised=view.promised) for name, view in views.items()}
     refusals = {name: each for name, each in refusals.items() if each.brief == promised.get(name)}

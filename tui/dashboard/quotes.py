@@ -1,0 +1,33 @@
+"""The messages of a lesson's scene: those that its caption speaks of carry their content in words."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from tui.dashboard.picture import Staging, Viewpoint
+from tui.frame.scene import Flight
+from tui.live.live import LiveRun
+from tui.systems.display import is_answer
+
+
+def quoted(
+    flights: Callable[[], list[Flight]], view: Viewpoint, staging: Staging, run: LiveRun, service: str
+) -> list[Flight]:
+    """The service's `flights`, and the held messages that are spoken of. Answers are quoted once no request is."""
+    display, moving = run.log.displays[service], flights()
+    held = [
+        Flight(each.source, each.target, display.kind(each.message), 0.5, number=each.number, message=each.message)
+        for each in run.session.world.held
+        if each.service == service
+    ]
+    spoken = [
+        each._replace(quote=quote)
+        for each in (*moving, *held)
+        if each.message is not None and (quote := display.quote(each.message, staging.messages))
+    ]
+    spoken = [each for each in spoken if not is_answer(each.message)] or spoken
+    numbers = {each.number for each in spoken}
+    others = [each for each in moving if each.number not in numbers]
+    if "messages" in view.hidden and run.following is None:  # Only a sign that moves explains itself.
+        others = [] if run.standing else [each._replace(words="") for each in others]
+    return [*spoken, *others]

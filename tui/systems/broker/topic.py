@@ -1,0 +1,183 @@
+"""A topic without its brokers, for a lesson: the producer, a row of records for each partition, and who reads it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from algorithms.broker.groups.group import REBALANCING
+from playground.io.escaping import visible
+from playground.systems.broker.state.service import BrokerState
+from playground.systems.broker.story.events import BrokerLog
+from tui.drawing.canvas import Canvas
+from tui.drawing.paper import clip
+from tui.drawing.theme import ink, mix
+from tui.frame.scene import Scene
+from tui.systems.broker.partitions import Partition
+from tui.systems.broker.readers import NOBODY, Group, clients_of, groups_of
+from tui.tiles.member import draw_dim_chip
+from tui.tiles.traffic import carried, draw_carrier
+
+WIDEST = 100
+LABEL = 11
+"""The column of a partition's name. The producer and its wires stand before it."""
+RECORDS = LABEL + 4
+WIRE, READERS = 9, 19
+"""Columns after the records."""
+BELOW = 3
+"""Rows below the partitions, for the consumers without one and for the coordinator."""
+NEWS = 1_000_000
+"""For so long after a hand-over, a partition's former reader is named; microseconds."""
+
+
+def topic_fits(canvas: Canvas, partitions: Sequence[Partition]) -> bool:
+    """Whether there is one topic, with room for a few records of each partition."""
+    is_one_topic = len({each.key.topic for each in partitions}) == 1
+    return is_one_topic and canvas.width >= RECORDS + 12 + WIRE + READERS and canvas.height > len(partitions) + BELOW
+
+
+class TopicPicture:
+    """Records count as read if the first group has read them. The readers of other groups are only named."""
+
+    def __init__(self, canvas: Canvas, scene: Scene, state: BrokerState, partitions: Sequence[Partition]) -> None:
+        self._scene = scene
+        self._state = state
+        self._partitions = partitions
+        self._group, *self._others = sorted(groups_of(scene, state), key=lambda each: not each.name) or [NOBODY]
+        below = BELOW if scene.shows("sessions") else 1
+        pitch = min(4, (canvas.height - 1 - below) // len(partitions))
+        first = 2 if canvas.height > 1 + pitch * len(partitions) + below else 1
+        self._rows = range(first, first + pitch * len(partitions), pitch)
+        height = self._rows.stop + below
+        self._canvas = canvas.part((canvas.width - WIDEST) // 2, (canvas.height - height) // 2, WIDEST, height)
+        self._readers = self._canvas.width - READERS
+        """The column of the readers."""
+
+    def draw(self) -> None:
+        canvas = self._canvas
+        canvas.fitted(LABEL, 0, f'topic "{visible(self._partitions[0].key.topic)}"')
+        if self._group.name and self._scene.shows("statistics"):
+            canvas.fitted(self._readers, 0, f'group "{self._group.name}"')
+        self._draw_producer()
+        for y, partition in zip(self._rows, self._partitions, strict=True):
+            lane = canvas.part(0, y, canvas.width, self._rows.step)
+            lane.text(LABEL, 0, f"p{partition.key.partition}", partition.color(lane), bold=True)
+            used = self._draw_records(lane.part(RECORDS, 0, self._readers - WIRE - RECORDS, lane.height), partition)
+            self._draw_readers(lane, partition, RECORDS + used + 1)
+        self._draw_unassigned()
+        if self._scene.shows("sessions"):
+            self._draw_coordinator(canvas.part(0, canvas.height - 1, canvas.width, 1))
+
+    def _draw_producer(self) -> None:
+        canvas, rows = self._canvas, self._rows
+        producers = [name for name, view in clients_of(self._scene).items() if view.produced_records]
+        if not producers:
+            return
+        x, middle = LABEL - 4, (rows[0] + rows[-1]) // 2
+        for y in range(rows[0], rows[-1] + 1):
+            if y in rows:
+                corner = "─" if len(rows) == 1 else {rows[0]: "╭", rows[-1]: "╰"}.get(y, "├")
+                canvas.text(x, y, f"{corner}─{canvas.look.glyphs.pointer}", canvas.colors.faint)
+            else:
+                canvas.text(x, y, "┤" if y == middle else "│", canvas.colors.faint)
+        canvas.text(0, middle, "─" * x, canvas.colors.faint)
+        for y, name in enumerate(producers, middle):
+            draw_dim_chip(canvas, 0, y, clip(name, x - 2))
+
+    def _draw_records(self, room: Canvas, partition: Partition) -> int:
+        """The newest records by their offsets, and below them how many are unread. Returns the columns used."""
+        colors, group = room.colors, self._group
+        start, end = self._state.ends.get(partition.key, (0, 0))
+        position = max(start, group.positions.get(partition.key, start))
+        digits = max(2, len(str(end)))
+        offsets = range(max(start, end - room.width // (digits + 1)), end)
+        read = ink(colors.dim, mix(room.ground, colors.text, 0.14))
+        unread = ink(colors.ink, colors.gold, bold=True, underline=room.look.monochrome)
+        for place, offset in enumerate(offsets):
+            room.put(1 + place * (digits + 1), 0, f"{offset:>{digits}}", read if offset < position else unread)
+        used = 1 + len(offsets) * (digits + 1) if offsets else room.text(1, 0, "empty", colors.faint)
+        x = 1
+        committed = group.committed.get(partition.key)
+        if committed is not None and self._scene.shows("commit"):
+            if offsets.start <= committed <= end:
+                room.sign((committed - offsets.start) * (digits + 1), 0, "┃", colors.mint, "the committed offset")
+            x = room.text(x, 1, f"committed {committed}", colors.mint) + 2
+        if position < end:
+            words = f"{end - position:,} unread"
+            room.text(max(x, used - 1 - len(words)), 1, words, colors.gold)
+        return used
+
+    def _draw_readers(self, lane: Canvas, partition: Partition, start: int) -> None:
+        """Their wire begins in the column `start`."""
+        colors, x = lane.colors, self._readers
+        readers = [name for group in (self._group, *self._others) if (name := _reader(group, partition))]
+        if not readers:
+            lane.text(x, 0, "nobody reads it" if self._group.name else "")
+            return
+        wire = "─" * (x - start - 2) + lane.look.glyphs.pointer
+        if not lane.is_up(readers[0]) or lane.is_paused(readers[0]):
+            wire, color = "╌" * len(wire), colors.vermilion
+            remark = "paused" if lane.is_up(readers[0]) else "down"
+        elif former := self._former_reader(partition, readers[0]):
+            remark, color = f"was {former}'s", colors.gold
+        else:
+            remark, color = "", colors.faint
+        lane.text(start, 0, wire, color)
+        for name in readers:
+            x = draw_dim_chip(lane, x, 0, name) + 1
+        lane.fitted(x, 0, remark, color)
+
+    def _former_reader(self, partition: Partition, reader: str) -> str:
+        """The consumer from which `reader` has just got the partition; empty if there is none.
+
+        The tile's hand-overs compare with the start of an episode, and a lesson may be one long episode.
+        """
+        log = self._scene.log
+        gained = log.gained if isinstance(log, BrokerLog) and not self._others else {}
+        owners = [name for name, key in gained if key == partition.key]
+        if len(owners) < 2 or owners[-1] != reader:
+            return ""
+        return owners[-2] if self._scene.world.now - gained[reader, partition.key] < NEWS else ""
+
+    def _draw_unassigned(self) -> None:
+        """The consumers that no lane leads to."""
+        canvas, group = self._canvas, self._group
+        members = [each.name for each in group.readers]
+        busy = [_reader(group, each) for each in self._partitions]
+        views = clients_of(self._scene)
+        consumers = [name for name, view in views.items() if view.consumer_state and view.group == group.name]
+        idle = [name for name in consumers if name in members and name not in busy]
+        outside = [name for name in consumers if name not in members]
+        y = self._rows[-1] + min(2, self._rows.step)
+        for names, words in ((idle, "waiting" if group.is_rebalancing else "idle"), (outside, "not a member")):
+            if names:
+                x = min(self._readers, canvas.width - len(words) - sum(len(name) + 3 for name in names))
+                for name in names:
+                    x = draw_dim_chip(canvas, x, y, name) + 1
+                canvas.text(x, y, words)
+                y += 1
+
+    def _draw_coordinator(self, row: Canvas) -> None:
+        """With the message between it and a consumer that is spoken of."""
+        scene, known = self._scene, self._group.state
+        if known is None:
+            return
+        left = row.text(row.chip(0, 0, known.coordinator) + 1, 0, "coordinator") + 1
+        for flight in scene.flights():
+            label = carried(scene, flight)
+            if label is not None and known.coordinator in (flight.source, flight.target):
+                is_answer = flight.source == known.coordinator
+                wire = row.part(left, 0, self._readers - 1 - left, 1)
+                wire.text(0, 0, "─" * wire.width, row.colors.gold)
+                label = clip(label, wire.width - 3)
+                draw_carrier(wire, (wire.width - len(label) - 3) // 2, 0, label, "→" if is_answer else "←", flight)
+                draw_dim_chip(row, self._readers, 0, flight.target if is_answer else flight.source)
+                return
+
+
+def _reader(group: Group, partition: Partition) -> str:
+    """Who reads the partition, or has just been given it. A lesson often stops before the news has arrived."""
+    if reader := group.reader_of(partition.key):
+        return reader.name
+    if group.state is None or group.state.group.state in REBALANCING:
+        return ""
+    return next((each.client for each in group.state.group.members.values() if partition.key in each.assignment), "")

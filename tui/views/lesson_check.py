@@ -1,0 +1,91 @@
+"""The part of `learn --check` that looks at the pictures: it draws each scene at 80x24, without a terminal."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import closing
+
+from textual.geometry import Region
+
+from playground.io.escaping import brief
+from playground.teaching.lessons import Stage
+from playground.teaching.lessons.check import Flaw
+from playground.teaching.lessons.mentions import mentions_in
+from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.sheet import moment_of
+from playground.teaching.lessons.slides import Slide, slides_of
+from tui.dashboard.board import Board, paint_part
+from tui.dashboard.layout import most_tiles
+from tui.dashboard.picture import Viewpoint
+from tui.dashboard.spotlight import places_of
+from tui.drawing.style import Look
+from tui.live.lesson import LessonRun, Taught
+from tui.live.pace import Pace
+from tui.views.lesson_layout import TUTOR, band_rows, for_slide, rows_of
+from tui.views.lesson_stage import choose_pane, hide_details, staging_of
+
+WIDTH, HEIGHT = 80, 23
+"""The smallest screen, without its footer."""
+
+
+def advice_on_pictures(sitting: Sitting) -> list[Flaw]:
+    """Play the lesson once, and note each caption that does not fit, or that names something which is not drawn."""
+    taught = Taught(sitting)
+    advice: list[Flaw] = []
+    while taught.player.stage is not Stage.OVER:
+        with closing(LessonRun(taught, Pace(1.0))) as run:
+            advice += _on_cluster(run)
+    return advice
+
+
+def _on_cluster(run: LessonRun) -> Iterator[Flaw]:
+    """Play until the lesson ends, or starts another cluster."""
+    player = run.taught.player
+    while player.stage is not Stage.OVER and player.scene is run.scene:
+        if not player.is_shown:
+            yield from (Flaw(player.page.line, sentence, []) for sentence in _on_page(run))
+        if player.is_stuck:
+            player.give_up()
+        else:
+            player.advance()
+        player.run_on()
+
+
+def _on_page(run: LessonRun) -> Iterator[str]:
+    player = run.taught.player
+    shown = run if player.page.focus.moment is None else run.as_of(moment_of(player))
+    view, slides = _viewpoint(run), slides_of(player)
+    band = band_rows(player.lesson, WIDTH, HEIGHT)
+    for before, slide in zip([None, *slides], slides, strict=False):
+        if slide.kind == "block":
+            continue
+        hide_details(view, player, slide)
+        view.staging = staging_of(player, slide, later=0)
+        placed = for_slide(WIDTH, HEIGHT, view, band, slide, before)
+        caption = brief(" ".join((slide.subject or slide.text[0].text).split()))
+        if slide.kind != "goal" and (rows := rows_of(slide.text, WIDTH)) > band:
+            yield f'"{caption}" does not fit below the picture at 80x24: it needs {rows} rows, and has {band}'
+        if missing := _not_drawn(shown, view, slide, placed):
+            yield f'"{caption}" names {", ".join(missing)}, which the picture does not show at 80x24'
+
+
+def _viewpoint(run: LessonRun) -> Viewpoint:
+    """What a reader looks at who has selected nothing."""
+    player, logs = run.taught.player, run.log.services
+    focus = player.page.focus
+    asked = (ask.service for ask in reversed(run.session.answers.requests.values()))
+    service = focus.service or next(asked, None) or next(iter(logs))
+    tiles = tuple(dict.fromkeys((service, *logs)))[: most_tiles(WIDTH, HEIGHT)]
+    node = player.scene.node(focus.node) if focus.node is not None else ""
+    chosen = {name: log.asked for name, log in logs.items()} | ({service: focus.key} if focus.key else {})
+    view = Viewpoint(tiles, node=node or run.session.spec.nodes[0], service=service, chosen=chosen, is_lesson=True)
+    choose_pane(view, player)
+    return view
+
+
+def _not_drawn(run: LessonRun, view: Viewpoint, slide: Slide, placed: dict[str, Region]) -> list[str]:
+    picture = Board().take(run, view)
+    parts = [paint_part(name, picture, region.size, Look()) for name, region in placed.items() if name != TUTOR]
+    items = [target.value for part in parts for target in part.marks.targets]
+    names = mentions_in(slide.subject, run.session).names
+    return [name for name in names if name not in items and not any(places_of(part, name) for part in parts)]

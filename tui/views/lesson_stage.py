@@ -1,0 +1,68 @@
+"""Sets the viewpoint for a lesson's page and for each of its slides. The screen and `learn --check` share this."""
+
+from __future__ import annotations
+
+import re
+
+from algorithms.placement.hashing import HASHES, hash_named
+from playground.status.details import SPOILERS
+from playground.teaching.lessons import LessonPlayer, Stage
+from playground.teaching.lessons.mentions import mentions_in
+from playground.teaching.lessons.sheet import diagram_of
+from playground.teaching.lessons.slides import Slide, slide_counts
+from tui.dashboard import layout
+from tui.dashboard.picture import Staging, Viewpoint
+from tui.views.guidance import TILES
+
+EVENT_LOG = re.compile(r"\bevent\s+log\b|事件日志")
+"""A caption that speaks of the event log has it in sight."""
+
+
+def choose_pane(view: Viewpoint, player: LessonPlayer) -> None:
+    """The panes `tile`, `map`, `service` and `time` all mean the service's picture."""
+    pane = player.page.focus.pane
+    view.zoom = {"overview": "", "diagram": layout.DIAGRAM}.get(pane, layout.TILE)
+    view.focus = layout.NODE if pane == "inspect" else TILES
+    view.line, view.is_full = None, False
+    view.diagram = diagram_of(player) if pane == "diagram" else None
+
+
+def hide_details(view: Viewpoint, player: LessonPlayer, slide: Slide) -> None:
+    """Leave out what the page hides, and what would answer its question."""
+    is_open = player.asked is not None or bool(player.bets or player.lesson.answered_by(player.number))
+    view.hides_plans = is_open and player.stage is not Stage.OVER
+    is_of_page_before = slide.kind == "verdict" and player.stage is not Stage.OVER
+    number = player.number - 1 if is_of_page_before else player.number
+    view.hidden = player.lesson.hidden_on(number)
+    view.hidden |= SPOILERS if view.hides_plans else frozenset()
+    focus = player.lesson.pages[number].focus
+    if is_of_page_before and player.lesson.pages[number].task is not None:  # Its run has put the sketch away.
+        focus = player.page.focus
+    view.modulo = focus.modulo if player.stage in (Stage.READING, Stage.ASKING) else ()
+    view.modulo_keys = {key: _hash(key, player) for key in focus.modulo_keys}
+
+
+def _hash(key: str, player: LessonPlayer) -> int:
+    """By the function of the lesson's ring, if it has one."""
+    names = (getattr(service.settings, "hash", "") for service in player.scene.setup.spec.services)
+    return hash_named(next((name for name in names if name in HASHES), HASHES[0])).of(key)
+
+
+def staging_of(player: LessonPlayer, slide: Slide, later: int) -> Staging:
+    """For a slide that has so many `later` ones on its page."""
+    lesson, focus, say = player.lesson, player.page.focus, player.say
+    counts = slide_counts(lesson)
+    place = sum(counts) if player.stage is Stage.OVER else sum(counts[: player.number + 1]) - later
+    named = mentions_in(slide.subject, player.scene.session)
+    return Staging(
+        title=lesson.cover.title,
+        page=say("on-page", player.number + 1),
+        progress=say("progress", place, sum(counts)),
+        share=place / sum(counts),
+        has_clock=slide.kind == "score" or (slide.kind == "goal" and player.stage in (Stage.TRYING, Stage.RUNNING)),
+        has_events=bool(focus.events or focus.pane == "events" or EVENT_LOG.search(slide.subject)),
+        has_outcome="captions" not in lesson.hidden_on(player.number),
+        names=named.names,
+        messages=named.messages,
+        case=slide.case,
+    )
