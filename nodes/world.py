@@ -193,6 +193,7 @@ class World(Traffic):
     def _run(self, limit: int, count: int, heed_woken: bool = False) -> None:
         """The main loop. Most items are packets, so their usual delivery is written out here to save a call."""
         heap, timers, woken, nodes, recent = self.agenda.heap, self.agenda.timers, self.woken, self.nodes, self._recent
+        transport = self.transport
         for _ in range(count):
             earlier = heap if heap and (not timers or heap[0] < timers[0]) else timers
             if not earlier or earlier[0][0] > limit:
@@ -202,10 +203,10 @@ class World(Traffic):
             self.now, _, item = entry
             if type(item) is Arrival:
                 node, service = nodes[item.target], item.service
-                if item.socket:
-                    assert self.transport is not None
-                    self._deliver(node, self.transport.receive(item))
-                elif service in node.machines and not node.held and node.busy_until <= self.now:
+                is_ready = service in node.machines and not node.held and node.busy_until <= self.now
+                if transport is not None and item.socket and not (is_ready and transport.read_at_once(item)):
+                    self._deliver(node, transport.receive(item))
+                elif is_ready:
                     self._turn(node, service, Received(item.source, item.message))
                 else:
                     self._arrive(node, item)

@@ -164,7 +164,9 @@ class PooledDriver(DriverPolicies):
                 self._stop_using(request.server)
 
     def _orphan_count(self, server: str) -> int:
-        return len(self._connections[server].orphans)
+        """A refusal can name a new member, and be retried before there is a connection to it."""
+        connection = self._connections.get(server)
+        return len(connection.orphans) if connection else 0
 
     # ------------------------------------------------------------ changes of members
 

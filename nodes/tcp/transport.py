@@ -150,6 +150,18 @@ class Transport:
 
     # ------------------------------------------------------------ receiving
 
+    def read_at_once(self, packet: Arrival) -> bool:
+        """`receive` and `read` in one, for a process that is ready. Returns False if the packet needs more."""
+        socket = self._sockets.get(packet.socket)
+        if socket is None or socket.recovery or socket.other.recovery or socket.early or socket.is_closed:
+            return False
+        if socket.is_muted or socket.muting or type(packet.message) is Disconnected:
+            return False
+        if not 0 < packet.sequence == socket.read == socket.expected:
+            return False
+        socket.read = socket.expected = packet.sequence + 1
+        return True
+
     def receive(self, packet: Arrival) -> Sequence[Arrival]:
         """A packet reaches the operating system. Returns the messages that its process can read now."""
         socket = self._sockets.get(packet.socket)
@@ -158,10 +170,6 @@ class Transport:
         if socket is None or socket.is_closed:
             self._turn_away(packet, socket)
             return ()
-        is_calm = socket.recovery is None and socket.other.recovery is None and not socket.early
-        if is_calm and packet.sequence == socket.expected:
-            socket.expected += 1
-            return (packet,)
         is_in_order = packet.sequence == socket.expected and not socket.early
         readable = socket.put_in_order(packet)
         if socket.other.recovery is not None:
@@ -169,7 +177,8 @@ class Transport:
             is_first = socket.acknowledges_at in (None, self._world.now + DELAYED_ACK)
             may_wait = is_in_order and is_first and socket.is_in_dialogue
             self._plan_acknowledgement(socket, DELAYED_ACK if may_wait else 0)
-        self._take_acknowledgement(socket, socket.other.acknowledgement())  # Every packet carries one.
+        if socket.recovery is not None:
+            self._take_acknowledgement(socket, socket.other.acknowledgement())  # Every packet carries one.
         socket.received_at = self._world.now
         return readable
 

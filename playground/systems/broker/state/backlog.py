@@ -46,6 +46,8 @@ class _Reader:
         return self.marks[-1][0] - self.position if self.marks else 0
 
     def follow_log(self, replica: Replica, now: int) -> None:
+        if not self.marks and self.position == replica.log.end_offset:  # Most partitions have nothing new.
+            return
         while self.marks and self.marks[-1][0] > replica.log.end_offset:  # A new leader lacks these records.
             self.marks.pop()
         self.position = max(min(self.position, replica.log.end_offset), replica.log.start_offset)
@@ -81,7 +83,7 @@ class GroupBacklog:
 
     def observe(self, turn: Turn) -> None:
         """Records become readable just before they are acknowledged, and are read in polls. Both end with an answer."""
-        if turn.at < self._next_sample and not any(type(effect) is Answer for effect in turn.effects):
+        if turn.at < self._next_sample and Answer not in map(type, turn.effects):
             return
         self._next_sample = turn.at + SAMPLE
         consumers = {name: client for name, client in self._clients() if client.consumer.group}
@@ -94,10 +96,11 @@ class GroupBacklog:
             for read in client.consumer.consumed_view():
                 if reader := self._readers.get((client.consumer.group, read.partition)):
                     reader.position = max(reader.position, read.position)
-        lags: Counter[str] = Counter()
+        lags = dict.fromkeys(self._peaks, 0)
         for key, reader in self._readers.items():
-            self._end_waits(key, reader, turn.at)
-            lags[key[0]] += reader.lag
+            if reader.marks:
+                self._end_waits(key, reader, turn.at)
+                lags[key[0]] += reader.lag
         self._peaks = {group: max(peak, lags[group]) for group, peak in self._peaks.items()}
         if turn.at >= self._next_look:
             self._look(turn.at)
