@@ -81,7 +81,7 @@ class BrokerMachine(WallClock):
     """One broker. `nodes` are the cluster's first ones; the first few of them vote on the metadata."""
 
     hands_over = True
-    state_type = State
+    state_type: type[State] = State
 
     def __init__(self, name: str, nodes: tuple[str, ...], settings: BrokerSettings) -> None:
         self.state = self.state_type(name, nodes, settings, complete)

@@ -20,17 +20,17 @@ LATEST_PHASE = 3_600 * SECOND
 def with_connections(factory: Factory, has_tcp: bool, seed: str) -> Factory:
     """The factory that takes the place of a plain broker's or client's."""
     assert isinstance(factory, partial), "It is what `server` or `client` has made."
-    name, _, settings = arguments = factory.args
+    name, nodes, settings = factory.args
     is_broker = factory.func is BrokerMachine
     if is_broker and has_tcp:
-        return partial(TcpBroker, *arguments, _phases(seed, name))
+        return partial(TcpBroker, name, nodes, settings, _phases(seed, name))
     if is_broker:
-        return partial(BrokerWithoutTcp, *arguments)
+        return partial(BrokerWithoutTcp, name, nodes, settings)
     if has_tcp:
         # A rebalance starts the timers of all members together, so they share their phases.
         phases = _phases(seed, settings.group_id or name)
-        return partial(JavaClient if settings.keep_connections else TcpClient, *arguments, phases)
-    return partial(ClientWithoutTcp, *arguments) if settings.keep_connections else factory
+        return partial(JavaClient if settings.keep_connections else TcpClient, name, nodes, settings, phases)
+    return partial(ClientWithoutTcp, name, nodes, settings) if settings.keep_connections else factory
 
 
 def _phases(seed: str, owner: str) -> Phases:

@@ -98,8 +98,10 @@ class Facts:
         return machine.replication if self.service == "redis_server" else machine.state
 
     def is_out_of_space(self, name):
-        file = self.world.node(name).disk.files.get(self.service)
-        return bool(file and file.blocked)
+        node = self.world.node(name)
+        file = node.disk.files.get(self.service)
+        has_halted = node.up and node.disk.full and self.service not in node.machines and self.world.transport
+        return bool(has_halted or (file and file.blocked))
 
     def runs(self, name):
         if self.service == "broker" and name and self.is_out_of_space(name):

@@ -7,7 +7,7 @@ A record that is delivered again after a rebalance has been read already. Times 
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.commands import Polled
@@ -65,6 +65,8 @@ class GroupBacklog:
         """By group and topic: whether it begins with the oldest record."""
         self._members: dict[str, dict[str, None]] = {}
         """By group: the clients that have been in it."""
+        self._groupless: set[str] = set()
+        """The clients that were in no group at the last reading, and have had no turn since."""
         self._readers: dict[tuple[str, TopicPartition], _Reader] = {}
         self._repeating: set[str] = set()
         """The members whose last poll had mostly records that their group had read already."""
@@ -83,18 +85,20 @@ class GroupBacklog:
 
     def observe(self, turn: Turn) -> None:
         """Records become readable just before they are acknowledged, and are read in polls. Both end with an answer."""
+        self._groupless.discard(turn.node)
         if turn.at < self._next_sample and Answer not in map(type, turn.effects):
             return
         self._next_sample = turn.at + SAMPLE
-        consumers = {name: client for name, client in self._clients() if client.consumer.group}
+        consumers = self._consumers()
         for name, client in consumers.items():
             self._subscribe(name, client)
         self._follow_logs(turn.at)
         if turn.node in consumers:
             self._note_repeats(turn, consumers[turn.node].consumer.group)
         for client in consumers.values():
+            group = client.consumer.group
             for read in client.consumer.consumed_view():
-                if reader := self._readers.get((client.consumer.group, read.partition)):
+                if reader := self._readers.get((group, read.partition)):
                     reader.position = max(reader.position, read.position)
         lags = dict.fromkeys(self._peaks, 0)
         for key, reader in self._readers.items():
@@ -116,10 +120,15 @@ class GroupBacklog:
                 else:
                     self._repeating.discard(turn.node)
 
-    def _clients(self) -> Iterator[tuple[str, BrokerClient]]:
-        for name in self._servers.clients:
-            if client := client_of(self._servers.world, name, self._servers.service):
-                yield name, client
+    def _consumers(self) -> dict[str, BrokerClient]:
+        consumers = {}
+        for name in [name for name in self._servers.clients if name not in self._groupless]:
+            client = client_of(self._servers.world, name, self._servers.service)
+            if client and client.consumer.group:
+                consumers[name] = client
+            else:
+                self._groupless.add(name)
+        return consumers
 
     def _subscribe(self, name: str, client: BrokerClient) -> None:
         group = client.consumer.group
@@ -134,7 +143,7 @@ class GroupBacklog:
         for key in [key for key, reader in self._readers.items() if image.is_deleted(key[1].topic, reader.topic_id)]:
             del self._readers[key]
         for (group, topic), is_from_start in self._topics.items():
-            for partition in (record.partition for record in image.of_topic(topic)):
+            for partition in [record.partition for record in image.of_topic(topic)]:
                 replica = leading_replica(self._servers.world, self._servers.service, partition, image)
                 if replica is None:
                     continue
@@ -144,7 +153,7 @@ class GroupBacklog:
                 self._readers[group, partition].follow_log(replica, now)
 
     def _end_waits(self, key: tuple[str, TopicPartition], reader: _Reader, now: int) -> None:
-        if not reader.marks or reader.marks[0][0] > reader.position:
+        if reader.marks[0][0] > reader.position:
             return
         wait = self._wait(key, reader, now, False)
         if wait.group not in self._longest or wait.length > self._longest[wait.group].length:
@@ -190,7 +199,7 @@ class GroupBacklog:
     def _why_unread(self, state: BrokerState, group: str, partition: TopicPartition) -> str:
         """What keeps the group from a partition that has a leader."""
         servers = state.servers
-        members = {name: client for name, client in self._clients() if client.consumer.group == group}
+        members = {name: client for name, client in self._consumers().items() if client.consumer.group == group}
         running = [name for name in members if servers.runs(name)]
         absent = [name for name in self._members[group] if not servers.runs(name)]
         if not running:
