@@ -46,7 +46,7 @@ class TcpBroker(BrokerMachine):
             self._phases.align(effects, now, ("metadata heartbeat",))
         if state.heartbeat is not None:
             state.flush_heartbeat()
-        if now < 0:
+        if now < self._phases.until:
             self._phases.align(effects, now)
             wait = self._phases.wait(PREFERRED_LEADERS, state.settings.leader_imbalance_check_interval, now)
             state.active.rebalance_at = state.now + wait

@@ -26,7 +26,7 @@ class TcpClient(BrokerClient):
     def _step(self) -> None:
         super()._step()
         now = self.session.clock - self.wall_offset
-        if now < 0:
+        if now < self._phases.until:
             self._phases.align(self.session.effects, now)
 
 

@@ -13,9 +13,10 @@ PERIODIC = (
 
 
 class Phases:
-    """For each periodic task, one instant at which it is due (us). Machines keep to them until time 0."""
+    """For each periodic task, one instant at which it is due (us). Machines keep to them `until` they have started."""
 
-    def __init__(self, instants: dict[str, int]) -> None:
+    def __init__(self, instants: dict[str, int], until: int) -> None:
+        self.until = until
         self._instants = instants
 
     def wait(self, task: str, period: int, now: int) -> int:

@@ -13,26 +13,30 @@ from algorithms.broker.without_tcp import BrokerWithoutTcp
 from algorithms.units import SECOND
 from nodes.node import Factory
 from nodes.random_streams import RandomStream
+from playground.session.production import head_start_for
+from playground.session.spec import Spec
 
 LATEST_PHASE = 3_600 * SECOND
 
 
-def with_connections(factory: Factory, has_tcp: bool, seed: str) -> Factory:
+def with_connections(factory: Factory, spec: Spec, seed: str) -> Factory:
     """The factory that takes the place of a plain broker's or client's."""
     assert isinstance(factory, partial), "It is what `server` or `client` has made."
     name, nodes, settings = factory.args
     is_broker = factory.func is BrokerMachine
-    if is_broker and has_tcp:
-        return partial(TcpBroker, name, nodes, settings, _phases(seed, name))
+    if is_broker and spec.has_tcp:
+        return partial(TcpBroker, name, nodes, settings, _phases(spec, seed, name))
     if is_broker:
         return partial(BrokerWithoutTcp, name, nodes, settings)
-    if has_tcp:
+    if spec.has_tcp:
         # A rebalance starts the timers of all members together, so they share their phases.
-        phases = _phases(seed, settings.group_id or name)
+        phases = _phases(spec, seed, settings.group_id or name)
         return partial(JavaClient if settings.keep_connections else TcpClient, name, nodes, settings, phases)
     return partial(ClientWithoutTcp, name, nodes, settings) if settings.keep_connections else factory
 
 
-def _phases(seed: str, owner: str) -> Phases:
+def _phases(spec: Spec, seed: str, owner: str) -> Phases:
     rng = RandomStream(seed, "phases", owner)
-    return Phases({task: rng.below(LATEST_PHASE) for task in PERIODIC})
+    boot = -spec.head_start
+    start_takes = head_start_for(spec) if spec.production else 0
+    return Phases({task: boot + rng.below(LATEST_PHASE) for task in PERIODIC}, until=boot + start_takes)

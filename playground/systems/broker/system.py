@@ -106,7 +106,7 @@ class BrokerMachines(Machines):
             return factory
         from playground.systems.broker.connected import with_connections
 
-        return with_connections(factory, spec.has_tcp, seed)
+        return with_connections(factory, spec, seed)
 
     def own_zones(self, settings: BrokerSettings, nodes: tuple[str, ...]) -> tuple[str, ...]:
         return settings.racks
