@@ -23,7 +23,8 @@ from typing import Any
 
 from figures import Figure
 from real_systems import prediction, store, tables
-from real_systems.comparison import KNOWN_DIFFERENCES, SEEDS, pairs_of
+from real_systems.cluster import Stuck
+from real_systems.comparison import SEEDS, pairs_of
 from real_systems.drawing import draw
 from real_systems.experiment import FOLDER, Experiment, experiments_in, read_experiment
 from real_systems.measuring import SYSTEMS, Places, enter_namespace, measure, start_time_of
@@ -80,7 +81,7 @@ def compare(experiments: list[Experiment], measured: dict[str, Any], chosen: arg
         write_block("--draw --write" if chosen.draw else "--write", text)
     if done[0].file.parent != FOLDER:
         return True
-    surprises = sum(not pair.agrees and (pair.experiment, pair.figure) not in KNOWN_DIFFERENCES for pair in pairs)
+    surprises = sum(pair.is_surprise for pair in pairs)
     return Figure("figures that differ from the real systems' without a known reason", surprises, at_most=0).record()
 
 
@@ -157,5 +158,5 @@ def main() -> int:
 if __name__ == "__main__":
     try:
         raise SystemExit(main())
-    except (BadInput, FileNotFoundError) as error:
+    except (BadInput, FileNotFoundError, Stuck) as error:
         raise SystemExit(str(error)) from None

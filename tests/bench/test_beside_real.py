@@ -11,7 +11,7 @@ sys.path.append(str(Path(__file__).parent))  # The benchmarks are scripts, which
 
 from real_systems import figures, measuring, network, prediction, running, store
 from real_systems.cluster import Stuck
-from real_systems.comparison import KNOWN_DIFFERENCES, REPORTED, SEEDS, Pair, pairs_of
+from real_systems.comparison import REPORTED, SEEDS, Pair, pairs_of
 from real_systems.drawing import FAULTS, draw
 from real_systems.experiment import experiments_in, read_experiment
 from real_systems.figures import Event, Timeline
@@ -28,8 +28,8 @@ EXPERIMENTS = {experiment.name: experiment for experiment in experiments_in()}
 NAMES = [*EXPERIMENTS]
 START_TIMES = {"etcd": 0.1, "kafka": 1, "cassandra": 6}
 LEAST_RUNS = 5
-QUICK = ("etcd-majority-returns",)
-VARYING = ("cassandra-replica-returns", "kafka-consumer-leaves-eager")
+QUICK = ("etcd-leader-killed",)
+VARYING = ("cassandra-replica-returns", "etcd-majority-returns", "kafka-consumer-leaves-eager")
 """These vary so much between runs that one seed does not stand for the median."""
 
 
@@ -54,9 +54,7 @@ def test_the_simulation_agrees_with_the_real_system(name, seeds):
     simulated = simulate(EXPERIMENTS[name], seeds)
     assert set(simulated["verdict"]) == {"pass"}
     pairs = pairs_of(EXPERIMENTS[name], simulated, store.read()[name]["figures"])
-    differing = {pair.figure: pair for pair in pairs if not pair.agrees}
-    known = {figure for experiment, figure in KNOWN_DIFFERENCES if experiment == name}
-    assert differing.keys() <= known, differing
+    assert not [pair for pair in pairs if pair.is_surprise]
 
 
 @pytest.mark.parametrize(

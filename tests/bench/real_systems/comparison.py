@@ -46,11 +46,17 @@ KNOWN_DIFFERENCES = {
     ("cassandra-one-killed-quorum", "errors_before_dead"),
     ("cassandra-two-killed-one", "errors_before_dead"),
     ("cassandra-two-killed-quorum", "errors_before_dead"),
-    ("kafka-consumer-leaves-cooperative", "unread_for"),
     ("kafka-leader-back-after-1s", "outage_of_the_others"),
     ("kafka-rolling-restart", "outage"),
 }
 """The experiments and figures that do not agree. The manual gives the reasons."""
+BY_PHASE = {
+    ("kafka-consumer-killed-cooperative", "read_twice"),
+    ("kafka-consumer-killed-eager", "read_twice"),
+    ("kafka-consumer-leaves-cooperative", "unread_for"),
+    ("kafka-consumer-leaves-eager", "unread_for"),
+}
+"""These depend on where between two commits or heartbeats the fault comes, so medians of five can differ by chance."""
 
 
 class Pair(NamedTuple):
@@ -70,6 +76,16 @@ class Pair(NamedTuple):
     @property
     def agrees(self) -> bool:
         return self._predicts(self.simulated, typical(self.real))
+
+    @property
+    def is_surprise(self) -> bool:
+        """Whether it differs without a known reason. The score counts a difference either way."""
+        key = (self.experiment, self.figure)
+        if self.agrees or key in KNOWN_DIFFERENCES:
+            return False
+        if key in BY_PHASE:
+            return not any(min(self.real) <= value <= max(self.real) for value in self.simulated)
+        return True
 
     @property
     def is_trivial(self) -> bool:
