@@ -13,7 +13,11 @@ from tui.systems.display import is_answer
 def quoted(
     flights: Callable[[], list[Flight]], view: Viewpoint, staging: Staging, run: LiveRun, service: str
 ) -> list[Flight]:
-    """The service's `flights`, and the held messages that are spoken of. Answers are quoted once no request is."""
+    """The service's `flights`, and the held messages that are spoken of.
+
+    Answers are quoted once no request is, and only in a lesson that hides all other messages. Elsewhere, one that
+    happens to be under way is seldom the one that is meant.
+    """
     display, moving = run.log.displays[service], flights()
     held = [
         Flight(each.source, each.target, display.kind(each.message), 0.5, number=each.number, message=each.message)
@@ -25,7 +29,9 @@ def quoted(
         for each in (*moving, *held)
         if each.message is not None and (quote := display.quote(each.message, staging.messages))
     ]
-    spoken = [each for each in spoken if not is_answer(each.message)] or spoken
+    requests = [each for each in spoken if not is_answer(each.message)]
+    if requests or "messages" not in view.hidden:
+        spoken = requests
     numbers = {each.number for each in spoken}
     others = [each for each in moving if each.number not in numbers]
     if "messages" in view.hidden and run.following is None:  # Only a sign that moves explains itself.

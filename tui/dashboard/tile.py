@@ -15,6 +15,8 @@ from tui.drawing.paper import clip
 from tui.input.remedies import remedy_for
 from tui.tiles.case_table import draw_case
 
+LARGEST_SCENE = 140, 34
+"""Columns and rows. A larger picture would stand far from its caption."""
 AIRY = 16
 """A picture without a frame keeps a row's distance from the header if it has so many rows."""
 
@@ -31,7 +33,9 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
         return
     margin = 1 if canvas.width < 34 else 2
     if staging is not None and len(picture.run.log.services) == 1:  # The lesson says what this is.
-        inner = canvas.part(margin, int(canvas.height >= AIRY), canvas.width - 2 * margin, canvas.height)
+        width = min(LARGEST_SCENE[0], canvas.width - 2 * margin)
+        top = max(int(canvas.height >= AIRY), (canvas.height - LARGEST_SCENE[1]) // 2)
+        inner = canvas.part((canvas.width - width) // 2, top, width, LARGEST_SCENE[1])
     else:
         _frame(canvas, picture, service)
         inner = canvas.part(margin, 1, canvas.width - 2 * margin, canvas.height - 2)

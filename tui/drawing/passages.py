@@ -100,11 +100,16 @@ def _with_button(passage: Passage, lines: Sequence[Strip]) -> Sequence[Strip]:
 
 
 def _side_by_side(items: Sequence[Sequence[Strip]], width: int) -> list[Strip]:
-    """All in one row if they fit, and else below each other."""
+    """All in one row if they fit, or else in pairs, or else below each other."""
     lines = [line for each in items for line in each]
-    if len(lines) > len(items) or sum(line.cell_length + GUTTER for line in lines) - GUTTER > width:
+    if len(lines) > len(items):
         return lines
-    return [Strip.join(line.adjust_cell_length(line.cell_length + GUTTER) for line in lines)]
+    for count in (len(lines), 2):
+        widths = [max((line.cell_length for line in lines[at::count]), default=0) + GUTTER for at in range(count)]
+        if sum(widths) - GUTTER <= width:
+            rows = (lines[first : first + count] for first in range(0, len(lines), count))
+            return [Strip.join(map(Strip.adjust_cell_length, row, widths)) for row in rows]
+    return lines
 
 
 @lru_cache(maxsize=256)

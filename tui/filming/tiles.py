@@ -14,6 +14,7 @@ from rich.style import Style
 
 from nodes.observation import Observer, Watch
 from playground.session.recording import Recording
+from playground.status.details import Detail
 from tui.dashboard import layout
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.narrative import lines_of
@@ -56,13 +57,20 @@ class _Reel:
 class TileCamera:
     """Move `session` on only through `run_until`. About `most` tiles are painted from `since` on, never many more."""
 
-    def __init__(self, recording: Recording, since: int, most: int, observers: Iterable[Observer | Watch]) -> None:
+    def __init__(
+        self,
+        recording: Recording,
+        since: int,
+        most: int,
+        observers: Iterable[Observer | Watch],
+        hidden: frozenset[Detail] = frozenset(),
+    ) -> None:
         self._run = Replay(recording.spec, recording.seed, observers)
         self._run.stop_checking()
         self.session = self._run.session
         self._since, self._span, self._most = since, max(1, recording.until - since), most
         services = self._run.watched
-        self._view, self._board = Viewpoint(services), Board()
+        self._view, self._board = Viewpoint(services, hidden=hidden), Board()
         size = (48, 21) if len(services) < 3 else (40, 21)
         self._tiles = [_Reel(layout.tile_id(place), size, name) for place, name in enumerate(services)]
         self._strips = [_Reel(layout.MACHINES, each) for each in STRIPS]

@@ -62,7 +62,7 @@ def staging_of(player: LessonPlayer, slide: Slide, later: int) -> Staging:
         has_clock=slide.kind == "score" or (slide.kind == "goal" and player.stage in (Stage.TRYING, Stage.RUNNING)),
         has_events=bool(focus.events or focus.pane == "events" or EVENT_LOG.search(slide.subject)),
         has_outcome="captions" not in lesson.hidden_on(player.number),
-        names=named.names,
+        names=() if slide.case else named.names,
         messages=named.messages,
         case=slide.case,
     )

@@ -24,6 +24,7 @@ from playground.session.events.log import merged
 from playground.session.events.run_log import RunLog, together, violations
 from playground.session.events.sentences import is_routine, repeats, sentence
 from playground.session.recording import Recording
+from playground.status.details import Detail
 
 SAMPLES = 600
 """How often at most the figures of a service are noted, apart from changes of a role."""
@@ -70,7 +71,7 @@ def _gaps(times: Iterable[int]) -> list[int]:
 class _Camera:
     """Plays a recording and notes what happens from `since` on."""
 
-    def __init__(self, recording: Recording, since: int, most_tiles: int) -> None:
+    def __init__(self, recording: Recording, since: int, most_tiles: int, hidden: frozenset[Detail]) -> None:
         from tui.filming.tiles import TileCamera  # The screen's painters are loaded only when a page is made.
 
         self.recording, self.since = recording, since
@@ -86,7 +87,7 @@ class _Camera:
         self._changed: dict[str, list[str]] = {}
         """The services that had a turn since their last sample, with the nodes that have just explained a decision."""
         self._is_disturbed = True
-        self.tiles = TileCamera(recording, since, most_tiles, (self.log, Watch(self._observe, tap=self._tap)))
+        self.tiles = TileCamera(recording, since, most_tiles, (self.log, Watch(self._observe, tap=self._tap)), hidden)
         self.session = self.tiles.session
         self.log.commands = self.session.interventions
 
@@ -186,11 +187,15 @@ def _trouble(link: Link) -> str:
 
 
 def film(
-    recording: Recording, checks: Iterable[CheckResult] = (), since: int = 0, most_tiles: int = MOST_TILES
+    recording: Recording,
+    checks: Iterable[CheckResult] = (),
+    since: int = 0,
+    most_tiles: int = MOST_TILES,
+    hidden: frozenset[Detail] = frozenset(),
 ) -> dict[str, Any]:
     """The run from the instant `since` on as JSON, with an event for each violation that the `checks` found."""
     since, until = min(since, recording.until), recording.until
-    camera = _Camera(recording, since, most_tiles)
+    camera = _Camera(recording, since, most_tiles, hidden)
     camera.play()
     lines = merged(each for each in camera.log.lines if not is_routine(each))
     events = [each for each in together(lines, violations(checks, until)) if each.at >= since]

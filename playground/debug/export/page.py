@@ -24,6 +24,7 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.session.origin import Origin
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording, StoredRun
+from playground.status.details import Detail
 
 PAGE = "debug/export/page.html"
 STYLE, SCRIPT = "debug/export/player.css", "debug/export/player.js"
@@ -70,12 +71,12 @@ def _origin(name: str, stored: StoredRun) -> tuple[str, str]:
     return text, visible_json(data)
 
 
-def embed(recording: Recording, title: str = "", since: int = 0) -> str:
+def embed(recording: Recording, title: str = "", since: int = 0, hidden: frozenset[Detail] = frozenset()) -> str:
     """A `<div>` that plays a recording from the instant `since` (us) on, without a verdict.
 
-    A page can have any number of them, and needs `assets()` once.
+    A page can have any number of them, and needs `assets()` once. Its tiles leave out the `hidden` details.
     """
-    return _player(title, [film(recording, since=since, most_tiles=MOST_TILES_OF_A_CLIP)])
+    return _player(title, [film(recording, since=since, most_tiles=MOST_TILES_OF_A_CLIP, hidden=hidden)])
 
 
 def assets() -> str:

@@ -16,6 +16,7 @@ from markdown_it import MarkdownIt
 from playground.debug.causes.diagram import as_svg
 from playground.debug.export.page import SCRIPT, embed
 from playground.io.pages import render, source
+from playground.status.details import SPOILERS, Detail
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.check import guarded
 from playground.teaching.lessons.glossary import terms_in, terms_of
@@ -70,7 +71,7 @@ def _counters(lesson: Lesson) -> dict[tuple[int, str], str]:
                 caption = say("web-counter", counter.text) if counter.text else say("web-other")
                 run = Demonstration(counter.lines)
                 commands = _steps(run, steps_of(run, counter.setup.spec, lesson.language), say)
-                clip = _folded(caption, commands + _clip(scene, began))
+                clip = _folded(caption, commands + _clip(scene, began, lesson.hidden_on(index)))
                 for at, asked in lesson.answered_by(index).items():
                     found = {(at, answer): clip for answer in truths(asked, scene)} | found
     return found
@@ -82,6 +83,10 @@ class _Author:
     def __init__(self, player: LessonPlayer, counters: dict[tuple[int, str], str]) -> None:
         self.player, self.say, self.counters = player, player.say, counters
 
+    @property
+    def _hidden(self) -> frozenset[Detail]:
+        return self.player.lesson.hidden_on(self.player.number)
+
     def sections(self) -> Iterator[str]:
         """A section that asks something hides all later ones until it is answered."""
         player = self.player
@@ -89,6 +94,7 @@ class _Author:
             yield _html([Passage("muted", player.lesson.notice)])
         while player.stage is not Stage.OVER:
             page, scene, began = player.page, player.scene, player.scene.now
+            hidden = self._hidden
             parts = [*self._text()]
             if isinstance(page.task, Demonstration) or isinstance(page.question, Predict):
                 run = player.lesson.next_run(player.number)[1]
@@ -101,21 +107,21 @@ class _Author:
             yield f"<section>{''.join(parts)}</section>"
             steps = _html(told(advance_and_walk(player), self.say))
             player.run_on()
-            clip = _clip(scene, began, page.focus.service) if isinstance(page.task, Demonstration) else ""
+            clip = _clip(scene, began, hidden, page.focus.service) if isinstance(page.task, Demonstration) else ""
             verdicts = "".join(each for bet in player.decided for each in self._verdicts(bet))
             yield f"<section>{verdicts}{steps}{clip}</section>"
 
     def _text(self) -> Iterator[str]:
         player, page = self.player, self.player.page
         if page.preparation:
-            yield _clip(player.scene, player.scene.began, page.focus.service)
+            yield _clip(player.scene, player.scene.began, self._hidden, page.focus.service)
         yield MARKDOWN.render(page.text)
         if terms := terms_in(page.text, terms_of(player.scene.setup.spec)):
             meanings = (Passage("plain", meaning, f"{term}:") for term, meaning in terms.items())
             yield _folded(f"? {', '.join(terms)}", _html(meanings), "terms")
         yield _html(readings(player))
         if page.focus.moment is not None:
-            yield _clip(player.scene, moment_of(player), page.focus.service, "Home")
+            yield _clip(player.scene, moment_of(player), self._hidden, page.focus.service, "Home")
         if page.focus.pane == "diagram":
             yield f"<figure>{as_svg(diagram_of(player))}</figure>"
 
@@ -154,7 +160,7 @@ class _Author:
             yield _folded(say("hint", number, len(goal.hints)), _html([Passage("plain", hint)]))
         player.give_up()
         player.run_on()
-        shown = _html([solution(goal)]) + _clip(player.scene, began) + _html(checklist(goal, player))
+        shown = _html([solution(goal)]) + _clip(player.scene, began, self._hidden) + _html(checklist(goal, player))
         yield _folded(say("solution"), shown + "".join(self._wrong_solutions(goal))) + "</aside>"
 
     def _wrong_solutions(self, goal: Goal) -> Iterator[str]:
@@ -175,17 +181,18 @@ def _steps(run: Demonstration, steps: list[Passage], say: Phrases) -> str:
     return f"<ol>{items}</ol>{_folded(say('key-commands'), commands, 'terms')}"
 
 
-def _clip(scene: Scene, since: int, service: str = "", rest: str = "End") -> str:
+def _clip(scene: Scene, since: int, hidden: frozenset[Detail], service: str = "", rest: str = "End") -> str:
     """What has happened in a scene since that instant; nothing if no time has passed.
 
     It shows `service`, or that of the last request. Until it is played it is where the player's key `rest` leads.
+    It keeps the tile's sentences even if those are `hidden`, since no caption stands below it.
     """
     if scene.now <= since:
         return ""
     names = [each.name for each in scene.setup.spec.services]
     asked = (ask.service for ask in reversed(scene.session.answers.requests.values()))
     number = names.index(service or next(asked, None) or names[0])
-    player = embed(scene.session.recording(), since=since)
+    player = embed(scene.session.recording(), since=since, hidden=hidden - SPOILERS)
     return f'<div class="clip" data-service="{number}" data-rest="{rest}">{player}</div>'
 
 

@@ -11,6 +11,7 @@ from playground.systems.broker.story.events import BrokerLog
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
+from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
 from tui.systems.broker.partitions import Partition
 from tui.systems.broker.readers import NOBODY, Group, clients_of, groups_of
@@ -21,8 +22,9 @@ WIDEST = 100
 LABEL = 11
 """The column of a partition's name. The producer and its wires stand before it."""
 RECORDS = LABEL + 4
-WIRE, READERS = 9, 19
-"""Columns after the records."""
+NARROWEST, ROOMY = 40, 60
+AFTER_RECORDS, AFTER_FEW_RECORDS = (9, 19), (3, 9)
+"""Columns of the wire and of the readers, in a picture that is roomy and in one that is not."""
 BELOW = 3
 """Rows below the partitions, for the consumers without one and for the coordinator."""
 NEWS = 1_000_000
@@ -32,7 +34,7 @@ NEWS = 1_000_000
 def topic_fits(canvas: Canvas, partitions: Sequence[Partition]) -> bool:
     """Whether there is one topic, with room for a few records of each partition."""
     is_one_topic = len({each.key.topic for each in partitions}) == 1
-    return is_one_topic and canvas.width >= RECORDS + 12 + WIRE + READERS and canvas.height > len(partitions) + BELOW
+    return is_one_topic and canvas.width >= NARROWEST and canvas.height > len(partitions) + BELOW
 
 
 class TopicPicture:
@@ -49,19 +51,22 @@ class TopicPicture:
         self._rows = range(first, first + pitch * len(partitions), pitch)
         height = self._rows.stop + below
         self._canvas = canvas.part((canvas.width - WIDEST) // 2, (canvas.height - height) // 2, WIDEST, height)
-        self._readers = self._canvas.width - READERS
+        self._wire, readers = AFTER_RECORDS if canvas.width >= ROOMY else AFTER_FEW_RECORDS
+        self._readers = self._canvas.width - readers
         """The column of the readers."""
 
     def draw(self) -> None:
         canvas = self._canvas
         canvas.fitted(LABEL, 0, f'topic "{visible(self._partitions[0].key.topic)}"')
         if self._group.name and self._scene.shows("statistics"):
-            canvas.fitted(self._readers, 0, f'group "{self._group.name}"')
+            name = self._group.name
+            canvas.text(self._readers, 0, first_fit((f'group "{name}"', name), canvas.width - self._readers))
         self._draw_producer()
         for y, partition in zip(self._rows, self._partitions, strict=True):
             lane = canvas.part(0, y, canvas.width, self._rows.step)
             lane.text(LABEL, 0, f"p{partition.key.partition}", partition.color(lane), bold=True)
-            used = self._draw_records(lane.part(RECORDS, 0, self._readers - WIRE - RECORDS, lane.height), partition)
+            room = lane.part(RECORDS, 0, self._readers - self._wire - RECORDS, lane.height)
+            used = self._draw_records(room, partition)
             self._draw_readers(lane, partition, RECORDS + used + 1)
         self._draw_unassigned()
         if self._scene.shows("sessions"):
@@ -102,7 +107,7 @@ class TopicPicture:
                 room.sign((committed - offsets.start) * (digits + 1), 0, "┃", colors.mint, "the committed offset")
             x = room.text(x, 1, f"committed {committed}", colors.mint) + 2
         if position < end:
-            words = f"{end - position:,} unread"
+            words = first_fit((f"{end - position:,} unread",), room.width - x)
             room.text(max(x, used - 1 - len(words)), 1, words, colors.gold)
         return used
 
@@ -111,7 +116,7 @@ class TopicPicture:
         colors, x = lane.colors, self._readers
         readers = [name for group in (self._group, *self._others) if (name := _reader(group, partition))]
         if not readers:
-            lane.text(x, 0, "nobody reads it" if self._group.name else "")
+            lane.text(x, 0, "nobody" if self._group.name else "")
             return
         wire = "─" * (x - start - 2) + lane.look.glyphs.pointer
         if not lane.is_up(readers[0]) or lane.is_paused(readers[0]):
@@ -124,7 +129,7 @@ class TopicPicture:
         lane.text(start, 0, wire, color)
         for name in readers:
             x = draw_dim_chip(lane, x, 0, name) + 1
-        lane.fitted(x, 0, remark, color)
+        lane.text(x, 0, first_fit((remark,), lane.width - x), color)
 
     def _former_reader(self, partition: Partition, reader: str) -> str:
         """The consumer from which `reader` has just got the partition; empty if there is none.
@@ -166,6 +171,8 @@ class TopicPicture:
             label = carried(scene, flight)
             if label is not None and known.coordinator in (flight.source, flight.target):
                 is_answer = flight.source == known.coordinator
+                if len(label) + 4 > self._readers - left:  # The message matters more than the word.
+                    left = len(known.coordinator) + 3
                 wire = row.part(left, 0, self._readers - 1 - left, 1)
                 wire.text(0, 0, "─" * wire.width, row.colors.gold)
                 label = clip(label, wire.width - 3)
