@@ -21,10 +21,6 @@ from algorithms.machine import (
 )
 
 
-class ConnectionReset(Record, frozen=True):
-    """From the operating system of a server whose process has ended, to each client that was connected to it."""
-
-
 class Client(ABC):
     """A machine that passes commands on to servers and reports how each one ended."""
 

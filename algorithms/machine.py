@@ -436,19 +436,6 @@ class HasConnections(Protocol):
         """The packets that end them. This is the last call of a life."""
 
 
-Refusal = Callable[[Record], Record | None]
-"""Gives the answer to a packet for a closed port, if there is one. It must be picklable."""
-
-
-@runtime_checkable
-class Listens(HasConnections, Protocol):
-    """Such a machine for which the operating system also refuses new connections, until it runs again. Its connections
-    also end when only its service is stopped."""
-
-    def refusal_after_exit(self) -> Refusal | None:
-        """How packets for it are answered from now on."""
-
-
 # ---------------------------------------------------------------- dispatch
 
 S = TypeVar("S")

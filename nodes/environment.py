@@ -23,7 +23,6 @@ from algorithms.machine import (
     Failed,
     HasConnections,
     Invoke,
-    Listens,
     Machine,
     Note,
     Ok,
@@ -34,6 +33,7 @@ from algorithms.machine import (
     Trim,
     Unknown,
 )
+from algorithms.without_tcp import Listens
 from nodes.agenda import Agenda, Arrival, Exit, Item, Question, Synced, TimerDue, is_between
 from nodes.disk import File
 from nodes.draws import Draws
@@ -374,6 +374,7 @@ class Environment:
             self._close_connections(node, service, machine)
 
     def _close_connections(self, node: Node, service: str, machine: Machine) -> None:
+        """For a machine that imitates its connections, as the keeper's does, and any without TCP."""
         if isinstance(machine, Listens) and (refusal := machine.refusal_after_exit()):
             node.refusals[service] = refusal
         if isinstance(machine, HasConnections):

@@ -11,8 +11,9 @@ from typing import final
 
 import msgspec
 
-from algorithms.machine import Answer, Machine, Record, Refusal, Send
+from algorithms.machine import Answer, Machine, Record, Send
 from algorithms.units import LONG_AGO
+from algorithms.without_tcp import Refusal
 from nodes.agenda import Item, TimerDue
 from nodes.clock import Clock
 from nodes.disk import Disk

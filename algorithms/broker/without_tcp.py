@@ -18,7 +18,8 @@ from algorithms.broker.messages import (
     Response,
 )
 from algorithms.broker.state import State
-from algorithms.machine import Record, Refusal, Send
+from algorithms.machine import Record, Send
+from algorithms.without_tcp import Refusal
 
 REMEMBERED = 100
 """How many requests of a connection the broker recognises if they arrive again. Open ones are kept longest."""

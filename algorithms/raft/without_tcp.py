@@ -5,11 +5,11 @@ Those are the first edition of `production`, and other clusters with one of etcd
 
 from __future__ import annotations
 
-from algorithms.client import ConnectionReset
 from algorithms.machine import Saved, Send, handlers
 from algorithms.raft.etcd import EtcdServer, ForwardingMachine, meet, take_request
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.messages import ClientRequest, Connect, Connected
+from algorithms.without_tcp import ConnectionReset
 
 
 def connect_by_request(state: EtcdServer, source: str, message: ClientRequest) -> None:

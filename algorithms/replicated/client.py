@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import cast, get_args
 
 from algorithms import kv
-from algorithms.client import Client, ConnectionReset
+from algorithms.client import Client
 from algorithms.connections import Disconnected
 from algorithms.lives import Life, next_life
 from algorithms.machine import (
@@ -31,6 +31,7 @@ from algorithms.replicated.client_request import ClientSession, Identity, Reques
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.client_view import Asking, LogClientView
 from algorithms.replicated.messages import ClientResponse, Connected
+from algorithms.without_tcp import ConnectionReset
 
 __all__ = ["LogClient", "LogClientSettings", "LogClientView"]
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from algorithms.client import ConnectionReset
 from algorithms.machine import Record, Send, SetTimer
 from algorithms.replicated.client_request import Request
 from algorithms.replicated.messages import Connect
 from algorithms.replicated.round_robin import FIRST_PAUSE, JITTER, RECONNECT, GrpcClient
+from algorithms.without_tcp import ConnectionReset
 
 
 class RoundRobinClient(GrpcClient):

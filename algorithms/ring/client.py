@@ -9,7 +9,7 @@ exactly that, its own earlier writes included. Values that it has not seen stay 
 
 from __future__ import annotations
 
-from algorithms.client import Client, ConnectionReset
+from algorithms.client import Client
 from algorithms.connections import Disconnected
 from algorithms.hindsight import TurnedAway
 from algorithms.lives import Life, next_life
@@ -58,6 +58,7 @@ from algorithms.ring.messages import (
 from algorithms.ring.preload import preloaded
 from algorithms.ring.versions import Chunk, Dot, Manifest, Value, VectorClock, Version, add, live_values, union
 from algorithms.ring.view import Asking, RingClientView
+from algorithms.without_tcp import ConnectionReset
 
 __all__ = ["RingClient", "RingClientSettings", "RingClientView"]
 

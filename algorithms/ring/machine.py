@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import assert_never
 
-from algorithms.client import ConnectionReset
 from algorithms.listing import ListKeys, listed
 from algorithms.lives import Life, next_life
 from algorithms.machine import (
@@ -48,6 +47,7 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, first_ring
 from algorithms.ring.view import HintsFor, HotKey, Neighbour, Progress, RingView
+from algorithms.without_tcp import ConnectionReset
 
 
 class RingMachine:

@@ -5,7 +5,6 @@ Recordings with `production_edition=1` depend on it.
 
 from __future__ import annotations
 
-from algorithms.client import ConnectionReset
 from algorithms.machine import Record, Saved, Send
 from algorithms.ring.client import Request
 from algorithms.ring.client_settings import RingClientSettings
@@ -13,6 +12,7 @@ from algorithms.ring.driver import DriverPolicies
 from algorithms.ring.messages import ClientPing
 from algorithms.ring.settings import RingSettings
 from algorithms.units import SECOND
+from algorithms.without_tcp import ConnectionReset
 
 LONGEST_SILENCE = 35 * SECOND
 """The driver closes a connection after so long without an answer: advanced.heartbeat's interval and timeout."""

@@ -7,13 +7,13 @@ from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.errors import Error
 from algorithms.broker.messages.data import MetadataResponse, PartitionMetadata, TopicMetadata
 from algorithms.broker.topics import TopicPartition
-from algorithms.client import ConnectionReset
 from algorithms.machine import Received, SetTimer, TimerFired
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import Connected
 from algorithms.replicated.without_tcp import RoundRobinClient
 from algorithms.ring.messages import ClientAck
 from algorithms.units import SECOND
+from algorithms.without_tcp import ConnectionReset
 
 ATTEMPTS = 4
 

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, get_args
 
-from algorithms.client import ConnectionReset
 from algorithms.connections import Disconnected
 from algorithms.machine import Append, Record, Save, Saved, Trim
 from algorithms.raft.machine import RaftMachine
@@ -26,6 +25,7 @@ from algorithms.replicated.client import LogClient
 from algorithms.replicated.messages import Connect, Connected, GoAway
 from algorithms.replicated.round_robin import GrpcClient
 from algorithms.replicated.without_tcp import RoundRobinClient
+from algorithms.without_tcp import ConnectionReset
 from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder

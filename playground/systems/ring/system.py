@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any, get_args
 
 from msgspec.structs import replace
 
-from algorithms.client import ConnectionReset
 from algorithms.connections import Disconnected
 from algorithms.machine import Save
 from algorithms.ring.client import RingClient
@@ -22,6 +21,7 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.storage import PREFIX
 from algorithms.ring.table import Ring, first_ring, placement, zone_of
 from algorithms.ring.without_tcp import Driver
+from algorithms.without_tcp import ConnectionReset
 from algorithms.zoning import Zoning
 from nodes.node import Factory
 from nodes.world import World

@@ -8,7 +8,6 @@ from helpers.raft.client_talk import ask, outcome, reply, targets
 from helpers.raft.server_talk import THREE, append_entries, fire, get, hear, put, saved, sends
 
 from algorithms import kv
-from algorithms.client import ConnectionReset
 from algorithms.machine import Failed, Received, Send, SetTimer, Started, Unknown
 from algorithms.raft.messages import AppendEntries, Configuration, Entry, RequestVoteResponse
 from algorithms.raft.settings import RaftSettings
@@ -17,6 +16,7 @@ from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ClientRequest, ClientResponse, Connect, Connected
 from algorithms.replicated.without_tcp import RoundRobinClient
 from algorithms.units import MS, SECOND
+from algorithms.without_tcp import ConnectionReset
 
 ETCD = {
     "heartbeat_interval": 100 * MS,

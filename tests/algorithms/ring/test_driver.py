@@ -5,7 +5,6 @@ from __future__ import annotations
 from helpers.ring.client_talk import GET, PUT, SERVERS, ask, fire, has_ended, outcome, reply, targets
 from helpers.ring.server_talk import NODES, timers
 
-from algorithms.client import ConnectionReset
 from algorithms.machine import Failed, Received, Started, TimerFired, Unknown
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import AddNode
@@ -14,6 +13,7 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import first_ring, placement
 from algorithms.ring.without_tcp import Driver
 from algorithms.units import MS, SECOND
+from algorithms.without_tcp import ConnectionReset
 
 UNAVAILABLE = "UnavailableException: 2 replicas required, 1 alive"
 

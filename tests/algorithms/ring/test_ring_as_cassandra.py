@@ -20,13 +20,13 @@ from helpers.ring.quorum_talk import (
 )
 from helpers.ring.server_talk import fired, live_until, sent, timers, told
 
-from algorithms.client import ConnectionReset
 from algorithms.machine import Send
 from algorithms.ring.hints import Hint
 from algorithms.ring.messages import ClientPing, Fetch, Ping, Status, Store
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import first_ring, placement
 from algorithms.units import MS
+from algorithms.without_tcp import ConnectionReset
 
 
 def strict(**settings):

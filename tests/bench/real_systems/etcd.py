@@ -27,7 +27,7 @@ class Etcd(Cluster):
     SERVER_TIMEOUTS: ClassVar = {SHORTEST: "election-timeout", "raft.heartbeat_interval": "heartbeat-interval"}
     CLIENT_TIMEOUTS: ClassVar = {"raft.client.request_timeout": "deadline"}
     STARTED = "serving peer traffic"
-    PERIOD = 0.1
+    PERIOD = 2.0  # Its streams have a heartbeat every 1.7 s, and its leader checks the quorum every second.
     IS_REUSED = False
 
     @classmethod
@@ -36,7 +36,7 @@ class Etcd(Cluster):
         settings = experiment.settings
         if settings.get("workload.raft.get") != 0:
             raise SystemExit(f"{experiment.name} must set workload.raft.get=0, since the real client only writes.")
-        if milliseconds(settings.get(LONGEST, "2s")) != 2 * milliseconds(settings.get(SHORTEST, "1s")):
+        if LONGEST in settings and milliseconds(settings[LONGEST]) != 2 * milliseconds(settings.get(SHORTEST, "1s")):
             raise SystemExit(f"{experiment.name}: in etcd, {LONGEST} is twice {SHORTEST}.")
 
     @staticmethod

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from algorithms.client import ConnectionReset
 from algorithms.connections import Disconnected
 from algorithms.machine import Record
 from algorithms.raft.messages import (
@@ -16,6 +15,7 @@ from algorithms.raft.messages import (
 )
 from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
 from algorithms.replicated.messages import Connect, Connected, GoAway
+from algorithms.without_tcp import ConnectionReset
 from tui.drawing.glyphs import Kind
 from tui.systems import replicated
 from tui.systems.display import Label

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from algorithms.client import ConnectionReset
 from algorithms.connections import Disconnected
 from algorithms.machine import Record, counted
 from algorithms.ring.messages import (
@@ -40,6 +39,7 @@ from algorithms.ring.messages import (
     WhoIsDead,
     WriteRequest,
 )
+from algorithms.without_tcp import ConnectionReset
 from tui.drawing.glyphs import Kind
 from tui.systems.display import Label
 from tui.systems.ring.words import command_words

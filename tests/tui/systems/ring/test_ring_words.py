@@ -5,7 +5,6 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from algorithms.client import ConnectionReset
 from algorithms.connections import Disconnected
 from algorithms.machine import Record
 from algorithms.placement.ring import Member
@@ -31,6 +30,7 @@ from algorithms.ring.messages import (
 )
 from algorithms.ring.table import Ring, Span
 from algorithms.ring.versions import Chunk, Dot, Manifest, VectorClock, Version, Versions
+from algorithms.without_tcp import ConnectionReset
 from tui.drawing.glyphs import Kind
 from tui.drawing.words import size_words
 from tui.systems.ring.display import DISPLAY
