@@ -294,7 +294,7 @@ class Environment:
         if isinstance(fate, str):
             self._crash(node, fate)
             return False
-        if node.disk.full and getattr(node.machines[service], "halts_on_full_disk", False):
+        if node.disk.full and node.must_halt(service):
             self.agenda.push(self.now, Exit(node.name, service, node.life))
             return False
         if fate:

@@ -84,6 +84,10 @@ class Node:
             return {}
         return {other: self._network.link(self.name, other) for other in self._network.links_from if other != self.name}
 
+    def must_halt(self, service: str) -> bool:
+        """Whether the disk is full, and the service's machine ends at a write that fails."""
+        return self.disk.full and getattr(self.machines.get(service), "halts_on_full_disk", False)
+
     def clear(self) -> None:
         """Drop everything that belongs to a life."""
         self.up = False

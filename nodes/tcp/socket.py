@@ -71,6 +71,13 @@ class Socket:
     def round_trip(self) -> int:
         return self.link.one_way + self.other.link.one_way
 
+    @property
+    def has_timed_out(self) -> bool:
+        """Whether its oldest packet, or its request to connect, is unanswered beyond a timeout."""
+        if not self.is_connected:
+            return self.attempts > 0
+        return self.recovery is not None and self.recovery.timeouts > 0
+
     def expect_losses(self) -> Recovery:
         """Keep account of what is sent from now on."""
         if self.recovery is None:

@@ -66,6 +66,16 @@ class Transport:
         for socket in self._sockets.values():
             yield from socket.held_up()
 
+    def is_backing_off(self, service: str) -> bool:
+        """Whether a connection waits for its timer, although its links and both its processes are there."""
+        return any(
+            socket.has_timed_out
+            for socket in self._in_use.values()
+            if socket.service == service
+            and not (socket.link.undelivered or socket.other.link.undelivered)
+            and service in self._world.nodes[socket.link.target].machines
+        )
+
     # ------------------------------------------------------------ sending
 
     def send(self, node: Node, service: str, effect: Send) -> bool:

@@ -14,6 +14,7 @@ from playground.status.state import WHOLE, ServiceState
 NEARLY_ALL = 0.75
 """A shard belongs to an outage if it was down for this share of its time."""
 MANY_FAULTS = 3
+BACKING_OFF = "the links work again, but TCP has yet to retransmit: it doubles its wait after each loss"
 
 
 class Symptom(NamedTuple):
@@ -123,7 +124,10 @@ class Diagnosis:
         if missing:  # The others could serve, so that alone is not the cause.
             cause = f"{together(missing)}, and clients have yet to turn to another server"
             return Symptom(state.timeline.decided_by(cause, state.client_timeout), is_clients_turn=True)
-        return Symptom(servers.broken_link(servers.names))
+        if broken := servers.broken_link(servers.names):
+            return Symptom(broken)
+        transport = state.world.transport
+        return Symptom(BACKING_OFF if transport and transport.is_backing_off(servers.service) else "")
 
     def _with_retries(self, cause: str, needed: Sequence[str]) -> str:
         """Once a queue is longer than the clients wait, each request in it comes again, and the queue feeds itself."""

@@ -10,7 +10,10 @@ from algorithms.units import MS, SECOND
 from playground.debug.causes.absence import stalled_by
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_message
+from playground.figures.diagnosis import BACKING_OFF
 from playground.runs.commands.untested import untested
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import script_scenario
 from playground.session import recording
 from playground.session.default_cluster import named_cluster
 from playground.session.production import longest_reaction
@@ -44,6 +47,12 @@ def test_a_late_message_is_blamed_on_the_cut_even_if_that_took_only_acknowledgem
     assert {of_message(graph, each).reasons[0].point.command for each in late} == {cut}
     assert not any(each.loss for each in sent)
     assert stalled_by(graph, sent[-2], sent[-2].receiver.at) is None
+
+
+def test_a_report_says_why_an_outage_outlasts_the_cut():
+    source = 'use production\nset services=["raft"]\nset nodes=3\nisolate app1 app2 for 4s\nwait 4s'
+    (outage,) = Run(script_scenario(source, "test", "test")).play().result().figures["raft"].outages
+    assert [phase.cause for phase in outage.phases][1:] == [BACKING_OFF]
 
 
 def test_the_end_of_a_connection_is_caused_by_the_kill():

@@ -155,6 +155,9 @@ class Monitor:
         if type(seen) is Injected and self._world.is_exiting:
             if type(seen.fault) is Kill:
                 self.tell(Line(seen.at, "", f"{seen.fault.node} has shut down.", (seen.fault.node,), actor="node"))
+        elif type(seen) is Injected and type(seen.fault) is StopService and self._is_halt(seen.fault):
+            text = f"The {seen.fault.service} on {seen.fault.node} has halted: its disk is full."
+            self.tell(Line(seen.at, "", text, (seen.fault.node,), Health.DOWN, actor="node"))
         elif type(seen) is Injected and isinstance(seen.fault, LinkFault) and not self._world.firing:
             self._links.setdefault(seen.fault, is_void(seen.fault, self._world))
         elif type(seen) is Injected and (isinstance(seen.fault, LinkFault) or not is_void(seen.fault, self._world)):
@@ -169,6 +172,9 @@ class Monitor:
             is_cut = any(link.blocked for link in self._world.network.links())
             text = f"Added the node {seen.node}{', with links to all' * is_cut}."
             self.tell(Line(seen.at, "", text, (seen.node,), kind=LineKind.MACHINE_ADDED))
+
+    def _is_halt(self, fault: StopService) -> bool:
+        return self._world.node(fault.node).must_halt(fault.service)
 
     def _is_action(self, fault: Fault) -> bool:
         """Whether a command changes anything. A needless `heal` must leave the figures on the screen."""
