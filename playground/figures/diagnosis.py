@@ -14,7 +14,7 @@ from playground.status.state import WHOLE, ServiceState
 NEARLY_ALL = 0.75
 """A shard belongs to an outage if it was down for this share of its time."""
 MANY_FAULTS = 3
-BACKING_OFF = "the links work again, but TCP has yet to retransmit: it doubles its wait after each loss"
+BACKING_OFF = "the links work again, but TCP has yet to retransmit (it doubles its wait after each loss)"
 
 
 class Symptom(NamedTuple):
@@ -35,6 +35,8 @@ class Symptom(NamedTuple):
     """Whether the servers are ready, and the clients still wait for one that is missing."""
     phases: tuple[Phase, ...] = ()
     """For the main symptom of a stretch: its causes in order, if it had several."""
+    is_aftermath: bool = False
+    """Whether it only follows from a fault that has ended. That fault stays the main cause."""
 
 
 class Diagnosis:
@@ -127,7 +129,9 @@ class Diagnosis:
         if broken := servers.broken_link(servers.names):
             return Symptom(broken)
         transport = state.world.transport
-        return Symptom(BACKING_OFF if transport and transport.is_backing_off(servers.service) else "")
+        if transport and transport.is_backing_off(servers.service):
+            return Symptom(BACKING_OFF, is_aftermath=True)
+        return Symptom("")
 
     def _with_retries(self, cause: str, needed: Sequence[str]) -> str:
         """Once a queue is longer than the clients wait, each request in it comes again, and the queue feeds itself."""
@@ -184,7 +188,7 @@ class Symptoms:
         fitting = {symptom: count for symptom, count in self._counts.items() if symptom.is_down or not self.is_down}
         causes: Counter[str] = Counter()
         for symptom, count in fitting.items():
-            causes[symptom.cause] += count
+            causes[symptom.cause] += 0 if symptom.is_aftermath else count
         main = max(fitting, key=lambda one: (bool(one.cause), causes[one.cause], fitting[one]), default=Symptom(""))
         if main.cause:
             first = next(iter(self._faults))

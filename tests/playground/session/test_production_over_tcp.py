@@ -51,8 +51,8 @@ def test_a_late_message_is_blamed_on_the_cut_even_if_that_took_only_acknowledgem
 
 def test_a_report_says_why_an_outage_outlasts_the_cut():
     source = 'use production\nset services=["raft"]\nset nodes=3\nisolate app1 app2 for 4s\nwait 4s'
-    (outage,) = Run(script_scenario(source, "test", "test")).play().result().figures["raft"].outages
-    assert [phase.cause for phase in outage.phases][1:] == [BACKING_OFF]
+    outage = Run(script_scenario(source, "test", "test")).play().result().figures["raft"].outage
+    assert [phase.cause for phase in outage.phases] == [outage.cause, BACKING_OFF]
 
 
 def test_the_end_of_a_connection_is_caused_by_the_kill():
