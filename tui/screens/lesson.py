@@ -90,9 +90,7 @@ class LessonScreen(MainScreen):
 
     async def action_perform(self, action: str) -> None:
         """The key that a scene waits for starts the scene's run, whichever node is selected."""
-        if action == self.lesson.wanted_action:
-            self.lesson.act()
-        else:
+        if not self.lesson.takes(action):
             await super().action_perform(action)
 
     action_at_once = action_perform

@@ -51,7 +51,7 @@ class LessonControl:
         self.view = LessonView(controls, board, self.player, self._turned, self._closing_words)
         self._named = {key.action: key.shown for key in (*LESSON_KEYS, *controls.keys)}
         self.line = TypingLine(compact=True, id="answer-line", select_on_focus=False)
-        """Takes the keys of an answer. It has no height: the sheet shows its text, below the question."""
+        """Takes the keys of an answer. It has no height: the caption shows its text, below the question."""
         self.line.cursor_blink = False
         self._doubt = ""
         """The question that the last key has raised, and that the same key confirms."""
@@ -231,9 +231,17 @@ class LessonControl:
         else:
             self._move(lambda: self._go_on("onward"))
 
-    def act(self) -> None:
-        """The reader has pressed the key that the slide waits for. The page's run begins with that key's command."""
-        self._move(self.run.go_on)
+    def takes(self, action: str) -> bool:
+        """Start the page's run if the slide waits for this action. Returns whether the dashboard must not get it.
+
+        The caption still asks for the key during the run, so a second press does nothing.
+        """
+        if action == self.wanted_action:
+            self._move(self.run.go_on)
+            return True
+        key = PRESSABLE.get(self.player.page.focus.press)
+        is_repeated = key is not None and action == key.action and self.player.stage is Stage.RUNNING
+        return is_repeated and action != "grow"  # That key also hurries a run.
 
     @property
     def _is_running(self) -> bool:
