@@ -266,6 +266,16 @@ async def test_another_cluster_and_the_next_lesson_get_their_own_panes() -> None
         assert reader.sees.startswith("The next.")
 
 
+def test_a_run_has_nothing_due_once_a_goal_has_got_a_fresh_cluster() -> None:
+    taught = Taught(written(ELECT + AIM.replace("hint Second.", "faults 1")))
+    with closing(LessonRun(taught, Pace(1.0))) as run:
+        run.do("kill n5")
+        taught.player.advance()
+        taught.player.run_on()
+        assert taught.player.wants_at is not None
+        assert taught.due() is None
+
+
 def test_a_long_run_quickens_and_ends_within_ten_seconds_of_frames() -> None:
     run = LessonRun(Taught(written("```run\nwait 20s\n```\nEnd.\n")), Pace(0.02, hurry=1.0))
     try:

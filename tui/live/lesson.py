@@ -62,6 +62,8 @@ class Taught:
     def __init__(self, sitting: Sitting) -> None:
         self.sitting = sitting
         self.player = LessonPlayer(sitting.lesson, sitting.attempt, self._open)
+        self.on_screen = self.player.scene
+        """The cluster of the latest live run. The player may have gone on to another."""
         self._released = 0
         """The visit of a page in which the reader has started time."""
         self.walk: PageWalk | None = None
@@ -81,7 +83,8 @@ class Taught:
         self._released = self.player.visits if time_passes else 0
 
     def due(self) -> int | None:
-        return self.player.wants_at
+        """An instant of the next cluster may lie in this one's past, where it would be due for ever."""
+        return self.player.wants_at if self.player.scene is self.on_screen else None
 
     def play(self) -> None:
         self.player.catch_up()
@@ -109,6 +112,7 @@ class LessonRun(LiveRun):
 
     def __init__(self, taught: Taught, pace: Pace) -> None:
         self.taught, self.scene = taught, taught.player.scene
+        taught.on_screen = self.scene
         for checker in taught.watchers:
             self.scene.session.world.remove_observer(checker.observe)  # A live run attaches them itself.
         super().__init__(self.scene.session, taught.log, pace, watchers=taught.watchers, monitor=taught.monitor)
