@@ -50,7 +50,7 @@ class EtcdServer(RaftServer):
         self.known_leader: str | None = None
         """`leader` after the last turn."""
         self.clients: dict[str, None] = {}
-        """Those that are connected."""
+        """The clients that are connected."""
         self.voters = Connected(configuration.voters)
         """The latest committed voters, as clients are told them."""
         self.peers: dict[str, None] = {}

@@ -66,14 +66,14 @@ class Streams:
     def __init__(self, state: State) -> None:
         self._state = state
         self._writing: dict[Stream, None] = {}
-        """Those that peers have opened."""
+        """The streams that peers have opened."""
         self._heard_at: dict[Stream, int] = {}
-        """Those that this member has opened: when it did, or when it last read from them."""
+        """The streams that this member has opened: when it did, or when it last read from them."""
         self._dialled_at: dict[Stream, int] = {}
         self._failed: dict[Stream, None] = {}
-        """Those that wait to be opened again."""
+        """The streams that wait to be opened again."""
         self.active: dict[Stream, None] = {}
-        """Those that it has opened and that have answered, the oldest first."""
+        """The streams that it has opened and that have answered, the oldest first."""
 
     def start(self) -> None:
         """Set the timers. Real members have started at different times, so the first heartbeat comes at any time."""

@@ -42,7 +42,7 @@ class GrpcClient(LogClient):
         self._pauses: dict[str, int] = {}
         """By server without a connection: the pause before the next attempt."""
         self._connecting: dict[str, None] = {}
-        """Those of them for which an attempt is under way."""
+        """The servers for which an attempt is under way."""
         self._draining: dict[str, None] = {}
         """The servers whose connections are to be closed after their last request."""
         self._voters_index = -1

@@ -9,7 +9,7 @@ side are. Four modules repair what a request leaves behind: `handoff` delivers h
 To follow a change of members, read `epochs`, `agreement` and `range_transfer`. `swim` finds out which nodes are alive,
 and `eviction` removes those that stay dead.
 
-In the cluster `production`, the server is `cassandra` with its `connections`, and the client `driver` with its `pool`.
+In the production cluster, the server is `cassandra` with its `connections`, and the client `driver` with its `pool`.
 
 `state` has everything that a server knows, and `versions` what it knows of a key.
 

@@ -6,20 +6,19 @@ acknowledgements are agenda items that no observer sees. While nothing can get l
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from collections.abc import Collection, Mapping, Sequence
+from typing import NamedTuple, Protocol
 
 from algorithms.connections import Cause, Channel, ChannelOf, Disconnected
 from algorithms.machine import Send
 from algorithms.units import MS, SECOND
-from nodes.agenda import Acknowledgement, AcknowledgementDue, Arrival, Handshake, SocketDue, SocketItem, Unmuted
+from nodes.agenda import Acknowledgement, AcknowledgementDue, Agenda, Arrival, Handshake, SocketDue, SocketItem, Unmuted
+from nodes.draws import Draws
 from nodes.faults import NO_CONNECTION, SENT_AGAIN
+from nodes.network import Link, Network
 from nodes.node import Node
 from nodes.tcp.recovery import Recovery
 from nodes.tcp.socket import Address, Socket
-
-if TYPE_CHECKING:
-    from nodes.environment import Environment
 
 SYN_WAITS = (1, 1, 1, 1, 1, 2, 4, 8, 16, 32, 64)
 """Seconds after each request to connect: `tcp_syn_linear_timeouts` is 4, and `tcp_syn_retries` 6."""
@@ -29,8 +28,24 @@ ORPHAN_RETRIES = 8
 """The same for a socket that its process has closed: about 100 s."""
 DELAYED_ACK = 40 * MS
 """`TCP_DELACK_MIN`."""
-OUT_OF_ORDER = -1
+NO_SEQUENCE = -1
 """The sequence of a reset, which waits for no other packet and is never repeated."""
+
+
+class Surroundings(Protocol):
+    """What TCP needs of the `Environment`."""
+
+    now: int
+    agenda: Agenda
+    network: Network
+    nodes: dict[str, Node]
+    draws: Draws | None
+
+    def packet_of(self, source: str, service: str, effect: Send, socket: int = 0, sequence: int = 0) -> Arrival: ...
+
+    def put_on_link(self, link: Link, leaves: int, packets: Sequence[Arrival]) -> None: ...
+
+    def lose(self, packet: Arrival, reason: str) -> None: ...
 
 
 class Service(NamedTuple):
@@ -46,7 +61,7 @@ class Transport:
 
     def __init__(
         self,
-        world: Environment,
+        world: Surroundings,
         services: Mapping[str, Service],
         clients: Collection[str] = (),
         gateways: Collection[str] = (),
@@ -57,14 +72,9 @@ class Transport:
         self._gateways = dict.fromkeys(gateways)
         self._count = 0
         self._sockets: dict[int, Socket] = {}
-        """By number: those that an operating system knows. The two ends' numbers differ in the last bit."""
+        """By number: the sockets that an operating system knows. The two ends' numbers differ in the last bit."""
         self._in_use: dict[Address, Socket] = {}
-        """Those into which the processes write."""
-
-    def held_up(self) -> Iterator[Arrival]:
-        """The messages that are neither on a link nor lost, because they wait in a socket."""
-        for socket in self._sockets.values():
-            yield from socket.held_up()
+        """The sockets into which the processes write."""
 
     def is_backing_off(self, service: str) -> bool:
         """Whether a connection waits for its timer, although its links and both its processes are there."""
@@ -146,7 +156,7 @@ class Transport:
     def miss(self, packet: Arrival, reason: str) -> None:
         """A packet has not reached its socket. Its sender will find that out, if it is still there."""
         socket = self._sockets.get(packet.socket ^ 1)
-        if packet.sequence == OUT_OF_ORDER or (socket is not None and socket.other.has(packet)):
+        if packet.sequence == NO_SEQUENCE or (socket is not None and socket.other.has(packet)):
             return
         if socket is None or socket.has_ended:
             self._world.lose(packet, reason)
@@ -175,7 +185,7 @@ class Transport:
     def receive(self, packet: Arrival) -> Sequence[Arrival]:
         """A packet reaches the operating system. Returns the messages that its process can read now."""
         socket = self._sockets.get(packet.socket)
-        if packet.sequence == OUT_OF_ORDER:
+        if packet.sequence == NO_SEQUENCE:
             return self._break(socket, packet) if socket else ()
         if socket is None or socket.is_closed:
             self._turn_away(packet, socket)
@@ -366,7 +376,7 @@ class Transport:
     def _notice(self, socket: Socket, cause: Cause) -> Arrival:
         """The packet that tells a socket of its end."""
         effect = Send(socket.link.source, socket.ending(cause))
-        return self._world.packet_of(socket.link.target, socket.service, effect, socket.number, OUT_OF_ORDER)
+        return self._world.packet_of(socket.link.target, socket.service, effect, socket.number, NO_SEQUENCE)
 
     def _break(self, socket: Socket, notice: Arrival) -> Sequence[Arrival]:
         """End a connection at once. Returns the notice, if a process has yet to read it."""
