@@ -35,13 +35,13 @@ from algorithms.ring.messages import (
     Ack,
     ChangeRequest,
     ClientPing,
-    Connect,
-    Connected,
     GossipShutdown,
     NodeUp,
     Ping,
     PingRequest,
     ReadRequest,
+    Reconnect,
+    Reconnected,
     Status,
     Store,
     WriteRequest,
@@ -285,11 +285,11 @@ def node_up(state: CassandraState, source: str, message: NodeUp) -> None:
         state.send_at_once(client, message)
 
 
-def connect(state: CassandraState, source: str, message: Connect) -> None:
-    state.send_at_once(source, Connected(message.channel))
+def connect(state: CassandraState, source: str, message: Reconnect) -> None:
+    state.send_at_once(source, Reconnected(message.channel))
 
 
-def connected(state: CassandraState, source: str, message: Connected) -> None:
+def connected(state: CassandraState, source: str, message: Reconnected) -> None:
     state.outbound.connected(source, message.channel)
 
 

@@ -10,14 +10,14 @@ from algorithms.machine import Effect, Record, Send
 from algorithms.ring.messages import (
     Ack,
     ClientAck,
-    Connect,
-    Connected,
     Fetch,
     Fetched,
     GossipShutdown,
     NodeUp,
     Ping,
     PingRequest,
+    Reconnect,
+    Reconnected,
     RingResponse,
     Store,
     Stored,
@@ -56,9 +56,9 @@ def channel_of(message: Record, is_between_servers: bool) -> Channel:
     """See `ChannelOf`."""
     if not is_between_servers:
         return TO_CLIENTS.get(type(message), NATIVE)
-    if type(message) is Connect:
+    if type(message) is Reconnect:
         return BY_NAME[message.channel]
-    if type(message) is Connected:
+    if type(message) is Reconnected:
         return Channel(message.channel, is_reply=True)
     return QUEUED.get(type(message), RANGES)
 
@@ -79,7 +79,7 @@ class Outbound:
                 waiting = self.broken.get((effect.target, channel.name))
                 if waiting is not None:
                     if not waiting:
-                        passed.append(Send(effect.target, Connect(channel.name), at_once=True))
+                        passed.append(Send(effect.target, Reconnect(channel.name), at_once=True))
                     waiting.append((self._state.now + self._lifetime(effect.message), effect))
                     self._drop_expired(waiting)
                     continue
@@ -108,7 +108,7 @@ class Outbound:
 
     def retry(self, peer: str, channel: str) -> None:
         """The pause after a failed attempt is over."""
-        self._state.send_at_once(peer, Connect(channel))
+        self._state.send_at_once(peer, Reconnect(channel))
 
     def connected(self, peer: str, channel: str) -> None:
         """Send the messages that have not expired."""

@@ -360,14 +360,14 @@ class DeadNodes(Record, frozen=True):
 # ---------------------------------------------------------------- Cassandra on TCP
 
 
-class Connect(Record, frozen=True):
+class Reconnect(Record, frozen=True):
     """The first message of a connection between servers that replaces a broken one."""
 
     channel: str
 
 
-class Connected(Record, frozen=True):
-    """The answer to `Connect`."""
+class Reconnected(Record, frozen=True):
+    """The answer to `Reconnect`."""
 
     channel: str
 
@@ -412,5 +412,5 @@ Message = (
     | DeadNodes
 )
 """What every server can receive."""
-CassandraMessage = Connect | Connected | GossipShutdown | NodeUp
+CassandraMessage = Reconnect | Reconnected | GossipShutdown | NodeUp
 """What only a server on TCP can receive."""

@@ -12,8 +12,6 @@ from algorithms.ring.messages import (
     ClientAck,
     ClientPing,
     Compare,
-    Connect,
-    Connected,
     DeadNodes,
     Differ,
     Fetch,
@@ -30,6 +28,8 @@ from algorithms.ring.messages import (
     Promise,
     RangesHeld,
     ReadRequest,
+    Reconnect,
+    Reconnected,
     RingIs,
     RingResponse,
     StillKept,
@@ -53,12 +53,12 @@ KINDS: dict[type[Record], Kind] = {
     WhoIsDead: Kind.TABLE, DeadNodes: Kind.TABLE,
     Prepare: Kind.PROPOSAL, Accept: Kind.PROPOSAL, Promise: Kind.AGREEMENT, Accepted: Kind.AGREEMENT,
     Ping: Kind.PING, PingRequest: Kind.PING, Ack: Kind.PING, ClientPing: Kind.PING, ClientAck: Kind.PING,
-    Connect: Kind.PING, Connected: Kind.PING, GossipShutdown: Kind.PING, NodeUp: Kind.PING,
+    Reconnect: Kind.PING, Reconnected: Kind.PING, GossipShutdown: Kind.PING, NodeUp: Kind.PING,
     ConnectionReset: Kind.REFUSAL, Disconnected: Kind.REFUSAL,
 }  # fmt: skip
 
 
-PROBES = (Ping, PingRequest, Ack, ClientPing, ClientAck, Connect)
+PROBES = (Ping, PingRequest, Ack, ClientPing, ClientAck, Reconnect)
 """Periodic messages."""
 
 
@@ -126,9 +126,9 @@ def _failure_words(message: Record) -> str:
             return f"ping {target} for me"
         case Ack(node=node):
             return f"{node} lives"
-        case Connect(channel=channel):
+        case Reconnect(channel=channel):
             return f"connect ({channel})"
-        case Connected(channel=channel):
+        case Reconnected(channel=channel):
             return f"connected ({channel})"
         case Disconnected(cause=cause):
             return f"connection {cause}"

@@ -70,7 +70,7 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
         (*STALL, *produce("a", "2"), "consume orders/0 on c4", 200), "lemmas: read with read_uncommitted",
     ),
     "a new controller starts no sessions": (
-        "controller.active:_activate", "in state.image.brokers.items()", "in ()",
+        "controller.active:_activate", "state.lifecycle.inherited_sessions(state)", "()",
         ("kill n3", "restart n1 n2", 900), "lemmas: has no session for n3",
     ),
     "a silent broker is not fenced": (
