@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import re
 from functools import cache
+from itertools import groupby
 from pathlib import Path
 from typing import Any
 
@@ -46,8 +47,13 @@ class LaterFields:
             return
         self._kinds[tag, "type", *keys] = kind, tuple(first)
         # With the first key, since a frequent message may have the same tag, and would be decoded for nothing.
-        tags = dict.fromkeys(re.escape(encode(name) + encode(key)) for name, _, key, *_ in self._kinds)
-        self._tags = re.escape(encode("type")) + b"(?:%b)" % b"|".join(tags)
+        tags = sorted({encode(name) + encode(key) for name, _, key, *_ in self._kinds})
+        # `re` tries alternatives one by one. Grouped by the byte with their length, they take less than half the time.
+        groups = (
+            re.escape(length) + b"(?:%b)" % b"|".join(re.escape(each[1:]) for each in alike)
+            for length, alike in groupby(tags, key=lambda each: each[:1])
+        )
+        self._tags = re.escape(encode("type")) + b"(?:%b)" % b"|".join(groups)
 
     def occur_in(self, encoded: bytes | bytearray) -> bool:
         """Whether some record in here may have a later field. Most runs have none, and this is all that they pay."""

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import lru_cache
 from hashlib import blake2b, md5
 from struct import Struct
 from typing import Final
@@ -75,6 +76,7 @@ def murmur3_words(text: str) -> tuple[int, ...]:
     return murmur3_x64_128(text.encode())
 
 
+@lru_cache(maxsize=1_024)  # This hash is computed in Python, and each request needs its key's several times.
 def murmur3_64(text: str) -> int:
     """The first half of MurmurHash3_x64_128, which Cassandra calls a token."""
     return murmur3_words(text)[0]

@@ -104,26 +104,27 @@ class Transport:
                 return False
             if not channel.is_reply:
                 socket = self._open(service, name, target, channel)
+        world = self._world
         if socket is None or socket.has_ended:
-            self._report_loss(self._world.packet_of(name, service, effect))
+            self._report_loss(world.packet_of(name, service, effect))
             return True
         if channel.mutes:
             socket.other.muting[socket.sent] = True
-        self._write(socket, effect, self._world.now + node.service_time)
+        packet = world.packet_of(name, service, effect, socket.other.number, socket.sent)
+        is_calm = socket.recovery is None and socket.is_connected and socket.link.plain and socket.other.link.plain
+        if is_calm and world.draws is None:
+            socket.sent += 1
+            world.agenda.push(socket.link.passes(service, world.now + node.service_time), packet)
+        else:
+            self._queue(socket, packet)
         if socket.is_muted:
             self._read_on(socket)
         return True
 
-    def _write(self, socket: Socket, effect: Send, leaves: int) -> None:
-        world, link = self._world, socket.link
-        packet = world.packet_of(link.source, socket.service, effect, socket.other.number, socket.sent)
+    def _queue(self, socket: Socket, packet: Arrival) -> None:
         socket.sent += 1
-        is_calm = socket.recovery is None and socket.is_connected and link.plain and socket.other.link.plain
-        if is_calm and world.draws is None:
-            world.agenda.push(link.passes(socket.service, leaves), packet)
-        else:
-            socket.unsent.append(packet)
-            self._flush(socket)
+        socket.unsent.append(packet)
+        self._flush(socket)
 
     def _flush(self, socket: Socket) -> None:
         """Send what may leave now, and set the timer."""
@@ -370,8 +371,8 @@ class Transport:
             self._forget(socket)
             return
         self._let_go(socket)
-        socket.expect_losses()  # The socket lives until its last packet is acknowledged.
-        self._write(socket, effect, self._world.now)
+        last = self._world.packet_of(socket.link.source, socket.service, effect, socket.other.number, socket.sent)
+        self._queue(socket, last)  # The socket lives until that is acknowledged.
 
     def _notice(self, socket: Socket, cause: Cause) -> Arrival:
         """The packet that tells a socket of its end."""
