@@ -119,8 +119,12 @@ class Outcomes:
         decision = self.decision
         tried = {"tried": self.evidence.facts(), "causes": causes, "known": dict(self.known)}
         tried["figures"] = self._spread.facts()
-        tried["by_design"] = [asdict(self._by_design[key]) for key in sorted(self._by_design)]
+        tried["by_design"] = [_plain(self._by_design[key]) for key in sorted(self._by_design)]
         return {**tried, "empty": decision.reason, **decision.facts()}
 
     def _by_frequency(self) -> list[tuple[str, Group]]:
         return sorted(self.groups.items(), key=lambda pair: (-pair[1].runs, pair[1].first.seed))
+
+
+def _plain(finding: DesignFinding) -> dict[str, Any]:
+    return asdict(finding) | {"suspects": [asdict(suspect) for suspect in finding.suspects]}

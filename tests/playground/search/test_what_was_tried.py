@@ -227,3 +227,11 @@ def test_a_search_goes_past_one_bug_to_the_next(capsys, monkeypatch):
     assert (code, "has failed: AssertionError" in report, "has failed: KeyError" in report) == (1, True, False)
     code, report = tested("--known", "KeyError", "--known", "line 8")
     assert (code, report.count("known, and counted as passed")) == (0, 2)
+
+
+@pytest.mark.slow
+def test_the_json_lists_all_weaknesses_that_could_have_done_the_harm():
+    script = 'set services=["ring"]\nwait 1s\nkill n1 n2 n3\nremove node n1 --force\nwait 1500ms\n'
+    _, scenario = swept("forced.chaos", script, "--seeds", "1")
+    (finding,) = scenario["by_design"]
+    assert "ring.sloppy_quorum=false" in [suspect["prevention"] for suspect in finding["suspects"]]
