@@ -116,6 +116,8 @@ class _Author:
         if page.preparation:
             yield _clip(player.scene, player.scene.began, self._hidden, page.focus.service)
         yield MARKDOWN.render(page.text)
+        if page.focus.press:
+            yield _html([Passage("muted", self.say("web-press"))])
         if terms := terms_in(page.text, terms_of(player.scene.setup.spec)):
             meanings = (Passage("plain", meaning, f"{term}:") for term, meaning in terms.items())
             yield _folded(f"? {', '.join(terms)}", _html(meanings), "terms")
