@@ -99,6 +99,7 @@ class Following:
 
     __slots__ = (
         "broker_epoch",
+        "has_caught_up",
         "last_caught_up",
         "last_fetch",
         "last_fetch_end_offset",
@@ -111,6 +112,8 @@ class Following:
         self.log_start_offset = self.log_end_offset = -1
         """-1: it has not fetched in this leader epoch yet."""
         self.last_caught_up = last_caught_up
+        self.has_caught_up = False
+        """Whether a fetch has shown that. Until then, `last_caught_up` is only a time of grace."""
         self.last_fetch = NEVER
         self.last_fetch_end_offset = 0
         """The leader's own end at the follower's last fetch."""
@@ -130,6 +133,7 @@ class Following:
         elif offset >= self.last_fetch_end_offset:
             caught_up = self.last_fetch
         self.last_caught_up = max(self.last_caught_up, caught_up)
+        self.has_caught_up |= caught_up != NEVER
         self.log_end_offset = offset
         self.last_fetch, self.last_fetch_end_offset = now, log_end_offset
         return caught_up

@@ -110,6 +110,8 @@ class State(Explaining):
 
     replaces_fetches = True
     """Whether a follower whose partitions have changed fetches anew, without waiting for the fetch under way."""
+    awaits_rejoining = False
+    """Whether the high watermark also waits for a follower that is expected back in the ISR, as Kafka's does."""
 
     def __init__(
         self,

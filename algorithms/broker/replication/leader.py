@@ -71,7 +71,7 @@ def advance_high_watermark(state: State, replica: Replica) -> None:
     is_strict = state.settings.strict_min_isr or state.settings.eligible_leader_replicas_enable
     if is_strict and not state.enough_in_sync(replica):
         return
-    for name in leading.maximal_isr():
+    for name in (*leading.maximal_isr(), *_rejoining(state, leading)):
         following = leading.followers.get(name)
         if following is not None and following.log_end_offset < slowest:
             slowest = following.log_end_offset
@@ -79,6 +79,26 @@ def advance_high_watermark(state: State, replica: Replica) -> None:
         replica.high_watermark = slowest
         state.touched[replica.partition] = None
         _complete_delayed(state, replica, leading)
+
+
+def _rejoining(state: State, leading: Leading) -> list[str]:
+    """The followers outside the ISR that have caught up lately, and may join it (shouldWaitForReplicaToJoinIsr).
+
+    Kafka waits for them, so that the high watermark cannot run away from a follower. The price: a broker that is
+    unfenced after a cut holds up all writes until its fetches get through again, or `replica_lag_time_max` is over.
+    """
+    if not state.awaits_rejoining or len(leading.in_sync_replicas) > len(leading.followers):
+        return []
+    lately = state.now - state.settings.replica_lag_time_max
+    return [
+        name
+        for name, following in leading.followers.items()
+        if name not in leading.in_sync_replicas
+        and following.has_caught_up
+        and following.last_caught_up >= lately
+        and state.image.is_active(name)
+        and following.broker_epoch in (-1, state.image.brokers[name].broker_epoch)
+    ]
 
 
 def _complete_delayed(state: State, replica: Replica, leading: Leading) -> None:
@@ -147,6 +167,8 @@ def follower_fetched(state: State, request: FetchRequest, asked: FetchPartition)
     elif _may_join(state, replica, leading, request.replica, caught_up):
         state.explain(rules.EXPAND_ISR, follower=request.replica, partition=replica.partition)
         _propose(state, [(replica, (*leading.in_sync_replicas, request.replica))], request.broker_epoch)
+    if state.awaits_rejoining and request.replica not in leading.in_sync_replicas:
+        advance_high_watermark(state, replica)
 
 
 def _may_join(state: State, replica: Replica, leading: Leading, name: str, caught_up: int) -> bool:

@@ -22,6 +22,7 @@ from algorithms.raft.machine import RaftMachine
 
 class TcpState(State):
     replaces_fetches = False
+    awaits_rejoining = True
     quorum: KRaft
 
     def __init__(self, *arguments: Any) -> None:

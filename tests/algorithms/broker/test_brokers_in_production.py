@@ -215,6 +215,21 @@ def test_a_new_controller_comes_after_the_fetch_timeout_and_fences_the_old_one_a
     assert cluster.time_until(lambda: cluster.image.brokers[old].is_fenced) == pytest.approx(SESSION, abs=50 * MS)
 
 
+def test_an_unfenced_broker_holds_up_writes_before_it_is_back_in_sync():
+    cluster = Cluster()
+    (controller,) = lookup.controllers(cluster.world, "broker")
+    other = next(each for each in cluster.image.of_topic("orders") if each.leader not in (controller, cluster.victim))
+    cluster.session.do(f"isolate {cluster.victim}")
+    cut_at = cluster.world.now
+    cluster.time_until(lambda: cluster.image.brokers[cluster.victim].is_fenced)
+    assert cluster.time_to_produce(other.partition) < SECOND
+    cluster.session.do(f"heal {cluster.victim} -- {controller}")
+    cluster.time_until(lambda: cluster.image.is_active(cluster.victim))
+    cluster.wait(SECOND)
+    cluster.time_to_produce(other.partition)
+    assert cluster.world.now - cut_at == pytest.approx(SERVERS.replica_lag_time_max, abs=SECOND)
+
+
 def test_a_broker_halts_on_a_full_disk_and_its_machine_stays_up():
     cluster = Cluster()
     cluster.session.do(f"disk {cluster.victim} full")
