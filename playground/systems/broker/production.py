@@ -130,6 +130,10 @@ PRODUCTION = Production(
     settings=SERVERS,
     client=CLIENTS,
     channel_of=channel_of,
+    differences={
+        "lose": "under heavy packet loss, real Kafka can stall twice as long",
+        "shut down": "in a rolling restart, real Kafka can stall a second or two longer",
+    },
     own_clients={
         f"c{number}": {"group_id": GROUP, "subscribe": (TOPIC,) if number <= CONSUMERS else ()}
         for number in range(1, CONSUMERS + SPARE_CONSUMERS + 1)

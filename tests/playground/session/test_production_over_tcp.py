@@ -106,7 +106,14 @@ def test_faults_that_were_never_compared_share_one_remark():
     assert found == ['"disk full" and "skew" were never compared with the real systems']
 
 
+def test_a_known_difference_is_told_only_if_its_system_runs():
+    (remark,) = remarks(etcd(), "pause n2", "resume n2", "lose n1 -> n2 30%")
+    assert "real etcd" in remark
+    assert "Kafka" not in remark
+    assert "real Kafka" in remarks(named_cluster("production", "the test"), "lose n1 -> n2 30%")[0]
+
+
 def test_only_production_gets_that_remark_and_not_for_what_was_compared():
     assert not remarks(Spec(), "disk n2 full")
-    assert not remarks(etcd(), "kill n1", "pause n2", "resume n2", "cut n1 -> n2", "heal", "calm")
+    assert not remarks(etcd(), "kill n1", "restart n1", "cut n1 -> n2", "heal", "calm")
     assert remarks(etcd("production_edition=1"), "cut n1 -> n2")
