@@ -66,7 +66,9 @@ PRODUCTION = Production(
         "request_timeout": Default(7 * SECOND, "ReqTimeout", "the server's limit; the client has none of its own"),
     },
     channel_of=channel_of,
-    differences={"pause": "after a pause of over 5 s, real etcd can fail more requests"},
+    differences=dict.fromkeys(
+        ("pause", "cut", "isolate", "partition"), "after a long pause or cut, real etcd can fail more requests"
+    ),
     derived=implied_by_election_timeout,
 )
 

@@ -115,5 +115,5 @@ def test_a_known_difference_is_told_only_if_its_system_runs():
 
 def test_only_production_gets_that_remark_and_not_for_what_was_compared():
     assert not remarks(Spec(), "disk n2 full")
-    assert not remarks(etcd(), "kill n1", "restart n1", "cut n1 -> n2", "heal", "calm")
-    assert remarks(etcd("production_edition=1"), "cut n1 -> n2")
+    assert not remarks(etcd(), "kill n1", "restart n1", "lose n1 -> n2 5%", "heal", "calm")
+    assert remarks(etcd("production_edition=1"), "lose n1 -> n2 5%")
