@@ -73,7 +73,9 @@ def test_a_forged_record_of_a_released_edition_is_still_found_out(graded):
 
 @pytest.mark.slow
 def test_nobody_is_accused_if_the_text_of_the_edition_is_not_known(graded, tmp_path):
-    (tmp_path / "ours.md").write_bytes(library.Course().path(PREVOTE["lesson"]).read_bytes())
+    text = library.Course().path(PREVOTE["lesson"]).read_text("utf-8")
+    successor = text.replace("+++\n", f'+++\nreplaces = ["{PREVOTE["edition"]}"]\n', 1)
+    (tmp_path / "ours.md").write_text(successor, "utf-8")
     for releases in (PREVOTE["releases"], [msgspec.to_builtins(this_release())]):
         result = graded(PREVOTE | {"lesson": "ours", "releases": releases}, str(tmp_path / "ours.md"))
         assert (result.verified, result.points, result.claimed, result.code) == (None, 3, 6, 3)
