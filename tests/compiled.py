@@ -57,6 +57,8 @@ class Module:
         self._types = ["# mypy: ignore-errors"]
         self._defined: set[str] = set()
         """Names other than values, so far."""
+        self._values = set(VALUES)
+        """With the module's own so far, since a subclass of a value is one too."""
         for statement in ast.parse(source).body:
             self._prepare(statement)
         self._lines[self._lines.index(HEADER)] += (
@@ -72,7 +74,8 @@ class Module:
         match statement:
             case ast.Import() | ast.ImportFrom():
                 self._types.append(ast.unparse(statement))
-            case ast.ClassDef(bases=[ast.Name(base)]) if base in VALUES:
+            case ast.ClassDef(name, bases=[ast.Name(base)]) if base in self._values:
+                self._values.add(name)
                 self._keep_in_python(statement)
             case ast.Assign([ast.Name(name)]) if name in BOXED:
                 self._lines[statement.lineno - 1] = f"{name} = tuple[Any, ...]"
