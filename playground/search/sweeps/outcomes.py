@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from msgspec.structs import asdict, replace
+from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.checks.decision import Decision, decide
@@ -17,6 +17,7 @@ from playground.io.escaping import visible
 from playground.runs.playing.evidence import refuse_gap
 from playground.runs.playing.weaknesses import DesignFinding
 from playground.runs.reports.figure_table import Spread, sweep_rows, table_lines
+from playground.runs.reports.json_report import plain
 from playground.search.causes import new_causes
 from playground.search.sweeps.batch import SeedResult
 
@@ -119,12 +120,8 @@ class Outcomes:
         decision = self.decision
         tried = {"tried": self.evidence.facts(), "causes": causes, "known": dict(self.known)}
         tried["figures"] = self._spread.facts()
-        tried["by_design"] = [_plain(self._by_design[key]) for key in sorted(self._by_design)]
+        tried["by_design"] = [plain(self._by_design[key]) for key in sorted(self._by_design)]
         return {**tried, "empty": decision.reason, **decision.facts()}
 
     def _by_frequency(self) -> list[tuple[str, Group]]:
         return sorted(self.groups.items(), key=lambda pair: (-pair[1].runs, pair[1].first.seed))
-
-
-def _plain(finding: DesignFinding) -> dict[str, Any]:
-    return asdict(finding) | {"suspects": [asdict(suspect) for suspect in finding.suspects]}
