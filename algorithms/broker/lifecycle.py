@@ -26,12 +26,14 @@ from algorithms.zoning import zone_in
 
 
 def boot(state: State, saved: Saved) -> None:
-    """Restore the logs, join the metadata quorum, and register."""
+    """Restore the logs, join the metadata quorum, and register if this node is a broker."""
     state.incarnation = next_life(saved, state.clock)
     state.client_id = f"{state.name}.{state.incarnation}"
     state.effects.append(Save("life", Life(state.incarnation)))
     restore(state, saved)
     state.effects += state.quorum.start(saved, state.now)
+    if not state.is_broker:
+        return
     settings = state.settings
     state.timer("checkpoint", settings.replica_high_watermark_checkpoint_interval)
     state.timer("isr", settings.replica_lag_time_max // 2)
@@ -95,7 +97,9 @@ def shut_down(state: State, source: str, request: ShutDownRequest) -> None:
 
 def begin_shutdown(state: State) -> None:
     """Ask the controller, with the heartbeats from now on, to move this broker's leaderships away."""
-    if not state.is_shutting_down:
+    if not state.is_broker:
+        _stop(state)  # It leads no partition.
+    elif not state.is_shutting_down:
         state.is_shutting_down = True
         state.explain(rules.SHUTDOWN_BEGINS)
         if state.broker_epoch >= 0:

@@ -63,7 +63,7 @@ def metadata_quorum(name: str, nodes: tuple[str, ...], settings: BrokerSettings,
 
 
 def first_configuration(nodes: tuple[str, ...], settings: BrokerSettings) -> Configuration:
-    voters, learners = nodes[: settings.controllers], nodes[settings.controllers :]
+    voters, learners = settings.voters(nodes), nodes[settings.controllers :]
     return Configuration(tuple(sorted(voters)), (), tuple(sorted(learners)))
 
 

@@ -170,3 +170,13 @@ class BrokerSettings(Record, frozen=True):
     """Over TCP, how long a broker waits for the controller's decision before it closes the connection."""
     controller_quorum_request_timeout: Microseconds = 200_000
     """Over TCP, how long a node of the metadata quorum waits for another before it closes the connection."""
+    separate_controllers: bool = False
+    """The `controllers` are no brokers, and hold no replicas (`process.roles=controller`). `nodes` counts both."""
+
+    def voters(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
+        """The controllers among the cluster's first `nodes`."""
+        return nodes[: self.controllers]
+
+    def brokers(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
+        """The brokers among the cluster's first `nodes`. Every node that is added later is a broker too."""
+        return nodes[self.controllers :] if self.separate_controllers else nodes

@@ -123,6 +123,8 @@ class State(Explaining):
         self.name = name
         self.nodes = nodes
         self.settings = settings
+        self.is_broker = name not in nodes or name in settings.brokers(nodes)
+        """If not, it is only a controller: it never registers, so no partition is placed on it."""
         self._complete = complete
         self.image = Image()
         self.quorum = metadata_quorum(name, nodes, settings, self.image)
@@ -135,7 +137,7 @@ class State(Explaining):
         self.client_id = ""
         self.broker_epoch = -1
         """-1: not registered in this life yet."""
-        self.is_fenced = True
+        self.is_fenced = self.is_broker
         """As the controller last said."""
         self.was_unfenced = False
         self.is_shutting_down = False
@@ -191,6 +193,11 @@ class State(Explaining):
         """Whether the applied metadata include this life; until then they describe the previous one."""
         known = self.image.brokers.get(self.name)
         return known is not None and known.broker_epoch == self.broker_epoch
+
+    @property
+    def is_listening(self) -> bool:
+        """Whether clients can connect. A broker's port opens when it is first unfenced (BrokerServer.startup)."""
+        return (self.was_unfenced or not self.is_broker) and not self.is_shut_down
 
     def leading(self, partition: TopicPartition) -> Replica | None:
         """The replica, if this broker leads it."""
@@ -290,5 +297,5 @@ class State(Explaining):
 
     def _any_voter(self) -> str:
         self._turn += 1
-        voters = self.nodes[: self.settings.controllers]
+        voters = self.settings.voters(self.nodes)
         return voters[self._turn % len(voters)]

@@ -80,8 +80,8 @@ class BrokerWithoutTcp(BrokerMachine):
 
 
 def accept(state: StateWithoutTcp, source: str, request: ApiVersionsRequest) -> None:
-    """Open a connection. A broker listens from when it is first unfenced (BrokerServer.startup) until it stops."""
-    if not state.was_unfenced or state.is_shut_down:
+    """Open a connection, or refuse it."""
+    if not state.is_listening:
         state.send(source, ConnectionReset(request.client_id, 0))
         return
     known = state.connections.get(source)

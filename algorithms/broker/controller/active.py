@@ -151,23 +151,31 @@ def _hand_over(state: State) -> None:
 
     It finishes its draft first. Without such a voter it stays the controller.
     """
-    leading, known = state.raft.leading, state.image.brokers
+    leading = state.raft.leading
     if leading is None or leading.transfer is not None or state.active.deciding:
         return
-    able = [
-        name
-        for name, progress in leading.peers
-        if name in state.raft.configuration.voters and name in known and known[name].is_active and progress.is_reachable
-    ]
-    if able:
+    if able := _successors(state):
         successor = max(able, key=lambda name: leading.progress[name].match_index)
         state.explain(rules.HAND_OVER, successor=successor)
         state.effects += hand_over(state.quorum, successor, state.now)
 
 
+def _successors(state: State) -> list[str]:
+    """The voters that could take over from this leader of the quorum. One that is a broker too must be active."""
+    leading, voters = state.raft.leading, state.raft.configuration.voters
+    if leading is None:
+        return []
+    reached = [name for name, progress in leading.peers if name in voters and progress.is_reachable]
+    return [name for name in reached if state.settings.separate_controllers or state.image.is_active(name)]
+
+
 def end_when_relieved(state: State) -> None:
-    """Agree to end the process once the broker has stopped, and the controller's role is with another voter."""
-    if state.is_shut_down and state.raft.leading is None:
+    """Agree to end the process once the broker has stopped, and the controller's role is with another voter.
+
+    A separate controller that has no successor waits for none (KafkaRaftClient.maybeCompleteShutdown).
+    """
+    is_needed = state.raft.leading is not None if state.is_broker else bool(_successors(state))
+    if state.is_shut_down and not is_needed:
         state.effects += [Answer(request_id, Ok()) for request_id in state.terminating]
         state.terminating = []
 

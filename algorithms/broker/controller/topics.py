@@ -84,9 +84,10 @@ def create_initial(draft: Draft, waiting: Sequence[Record], has_waited: bool) ->
     """Create the `initial_topics` if their time has come: all brokers are up, so that each gets its share, or the rest
     seem to be down, or one of the `waiting` requests is for another topic."""
     settings, up = draft.settings, len(draft.image.active_brokers())
-    factor = min(settings.default_replication_factor, len(draft.nodes))
+    expected = len(settings.brokers(draft.nodes))
+    factor = min(settings.default_replication_factor, expected)
     is_pressed = any(isinstance(each, CreateTopicsRequest) for each in waiting)
-    if up >= len(draft.nodes) or (has_waited and up >= factor) or (is_pressed and up):
+    if up >= expected or (has_waited and up >= factor) or (is_pressed and up):
         for topic in settings.initial_topics:
             create(draft, CreateTopicsRequest("", 0, topic, 0, min(factor, up)))
 

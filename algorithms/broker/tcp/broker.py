@@ -77,10 +77,10 @@ class TcpBroker(BrokerMachine):
 
 
 def _accept(state: TcpState, source: str, request: ApiVersionsRequest) -> None:
-    """The controller's port is always open. The broker's opens when it is first unfenced (BrokerServer.startup)."""
+    """The controller's port is always open, unlike the one for clients."""
     channel = request.channel
     if channel not in (QUORUM, HEARTBEAT):
-        if not state.was_unfenced or state.is_shut_down:
+        if not state.is_listening:
             state.effects.append(close(source, channel, source))
             return
         state.accepted[source, channel] = None

@@ -31,7 +31,7 @@ T = TypeVar("T")
 
 
 def brokers(world: World, service: str) -> dict[str, State]:
-    """The state of each broker that is up, in the order of the world's nodes."""
+    """The state of each broker and separate controller that is up, in the order of the world's nodes."""
     nodes = world.nodes.items()
     return {name: it.state for name, node in nodes if isinstance(it := node.machines.get(service), BrokerMachine)}
 

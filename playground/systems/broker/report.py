@@ -358,7 +358,7 @@ def section_of(world: World, service: str, ledger: BrokerLedger) -> Section | No
     image = lookup.newest_image(world, service)
     if image is None:
         return None
-    states = lookup.brokers(world, service)
+    states = {name: state for name, state in lookup.brokers(world, service).items() if state.is_broker}
     now = BrokerState(Timeline.of(world, service))
     active = now.leaders
     facts = BrokerFacts(

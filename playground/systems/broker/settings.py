@@ -10,7 +10,7 @@ from algorithms.broker.controller.topics import MOST_PARTITIONS
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL, is_topic_name
 from algorithms.broker.transactions.transaction import LAST_EPOCH
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from algorithms.units import MS, SECOND
 from playground.io.escaping import brief
 from playground.io.ranges import COUNT, NODES, SOME, TIME_OR_NONE, Range, Ranges
@@ -102,10 +102,23 @@ def _check_brokers(table: Table, settings: BrokerSettings, nodes: tuple[str, ...
     if settings.group_consumer_heartbeat_interval >= settings.group_consumer_session_timeout:
         sentence = "members must send heartbeats more often than their group_consumer_session_timeout"
         raise table.wrong("group_consumer_heartbeat_interval", sentence)
+    if settings.separate_controllers:
+        _check_separate_controllers(table, settings, table.texts("members", ()) or nodes)
     for key in FACTORS:
         if key in table.values and getattr(settings, key) > len(nodes):
             raise table.wrong(key, f"{getattr(settings, key)} replicas cannot be on {len(nodes)} nodes")
     _check_fetching(table, settings)
+
+
+def _check_separate_controllers(table: Table, settings: BrokerSettings, nodes: tuple[str, ...]) -> None:
+    """Whoever takes `nodes` for the number of brokers must not get fewer replicas without a word."""
+    brokers = len(settings.brokers(nodes))
+    stated = (getattr(settings, key) for key in FACTORS if key in table.values)
+    replicas = max((settings.default_replication_factor, *stated))
+    if brokers < replicas:
+        controllers = counted(settings.controllers, "separate controller")
+        needed = f"{controllers} and {counted(replicas, 'replica')} need nodes={settings.controllers + replicas}"
+        raise table.wrong("separate_controllers", f"{needed}, not {len(nodes)}: nodes counts controllers and brokers")
 
 
 def _check_fetching(table: Table, settings: BrokerSettings) -> None:

@@ -100,6 +100,9 @@ class BrokerMachines(Machines):
     def client(self, name: str, nodes: tuple[str, ...], settings: BrokerClientSettings) -> Factory:
         return partial(BrokerClient, name, nodes, settings)
 
+    def contacts(self, nodes: tuple[str, ...], settings: BrokerSettings) -> tuple[str, ...]:
+        return settings.brokers(nodes) if settings.separate_controllers else ()
+
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
         """Choose the machines that have connections, if the cluster has any. The first screen does not load them."""
         if not spec.has_tcp and not any(each.keep_connections for each in client_settings(service)):

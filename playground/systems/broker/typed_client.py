@@ -141,7 +141,7 @@ class BrokerClient(ServiceClient):
             image = lookup.newest_image(world, self.service)
             if image is None:
                 return False
-            running = lookup.brokers(world, self.service)
+            running = [name for name, state in lookup.brokers(world, self.service).items() if state.is_broker]
             return bool(image.topics) or all(each in image.active_brokers() for each in running)
 
         if world.now < LONGEST_START:

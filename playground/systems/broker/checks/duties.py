@@ -52,7 +52,7 @@ def timers(state: State) -> Iterator[str]:
     """The timers that the periodic tasks and the waiting requests need."""
     if state.active.epoch:
         yield "controller"
-    if state.is_shut_down:
+    if state.is_shut_down or not state.is_broker:
         return
     yield from ("checkpoint", "isr", "retention")
     if state.broker_epoch >= 0:

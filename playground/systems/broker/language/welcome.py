@@ -130,7 +130,7 @@ def farewell(world: World, service: str, node: str, removed: Collection[str]) ->
 def _as_controller(world: World, service: str, node: str, removed: Collection[str]) -> str:
     """The voters of the metadata quorum are fixed, as with Kafka's controller.quorum.voters."""
     state = next(iter(lookup.brokers(world, service).values()))
-    voters = state.nodes[: state.settings.controllers]
+    voters = state.settings.voters(state.nodes)
     if node not in voters:
         return ""
     gone = [name for name in voters if name in removed]
