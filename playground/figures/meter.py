@@ -24,6 +24,7 @@ from playground.figures.latencies import Latencies, Percentile
 from playground.figures.outages import Outages
 from playground.figures.record import GroupFigures, ServiceFigures
 from playground.figures.requests import DEADLINE, End, Kind, OpenRequest, Request
+from playground.figures.stoppages import Stoppages
 from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import LONG_UNREAD, Unread, time_behind
@@ -85,6 +86,7 @@ class ServiceMeter:
         self._is_disturbed = False
         """Whether a fault has come since the last look."""
         self._downtimes = Downtimes()
+        self._stoppages = Stoppages(timeline)
         self._measure_from(0)
 
     def _measure_from(self, since: int) -> None:
@@ -117,13 +119,16 @@ class ServiceMeter:
         if self._is_starting:
             self._follow_start(seen)
         if type(seen) is not Turn:
-            self._is_disturbed |= type(seen) is Injected or type(seen) is Crashed
+            if type(seen) is Injected or type(seen) is Crashed:
+                self._is_disturbed = True
+                self._stoppages.disturb(seen.at)
             return self._disturb(seen)
         if seen.at >= self._next_look:
             self._look(seen.at)
         if self.backlog is not None:
             self.backlog.observe(seen)
         if type(seen.event) is Asked:
+            self._stoppages.disturb(seen.at)
             self._begin(seen, seen.event.request_id, seen.event.command, is_asked=True)
         ended = []
         for effect in seen.effects:
@@ -152,6 +157,7 @@ class ServiceMeter:
         return self._timeline.state().status.health is Health.OK
 
     def _look(self, now: int) -> None:
+        self._stoppages.look(now)
         troubled = [outages for outages in (self.outages, *self.client_outages.values()) if outages.wants_look(now)]
         # Under overload, answers keep coming and each one is late, so no stretch without a success grows long.
         oldest = next(iter(self.open.values()), None)
@@ -397,6 +403,8 @@ class ServiceMeter:
             peak_lag=max((group.peak_lag for group in groups.values()), default=None),
             groups=groups,
             served_in_time=100 * self._in_time / decided if decided else None,
+            stayed_down=self._stoppages.present(now),
+            came_back=tuple(self._stoppages.ended),
         )
         is_lower_bound = {
             "longest_outage": counts.outage and counts.outage.is_open,

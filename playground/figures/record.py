@@ -7,6 +7,7 @@ from msgspec import field
 from algorithms.machine import Record
 from playground.status.backlog import Misread, Unread
 from playground.status.phases import Phase
+from playground.status.stoppage import Stoppage
 
 
 class Outage(Record, frozen=True):
@@ -118,6 +119,10 @@ class ServiceFigures(Record, frozen=True):
     """Both kinds by group, with their causes."""
     hindered_for: int = 0
     """About how long requests were slow while some `hindrance` was in force."""
+    stayed_down: tuple[Stoppage, ...] = ()
+    """What the servers could not do at the last step, whether or not a client asked for it."""
+    came_back: tuple[Stoppage, ...] = ()
+    """What they could not do earlier, for lack of a majority or of replicas."""
 
     @property
     def unread(self) -> Unread | None:

@@ -11,6 +11,7 @@ from algorithms.units import SECOND
 from playground.figures.record import Outage, ServiceFigures
 from playground.io.escaping import brief, visible
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
+from playground.status.stoppage import Stoppage, Work
 from playground.status.words import lasting
 
 AT_LEAST = "≥ "
@@ -105,6 +106,16 @@ def extent_of(outage: Outage, noun: str) -> str:
 def what_is_down(outage: Outage, noun: str) -> str:
     """`4 of 6 partitions down`, `writes down`, or just `down`."""
     return f"{extent_of(outage, noun).removesuffix(' only')} down".lstrip()
+
+
+def what_stopped(stoppage: Stoppage, noun: str) -> str:
+    """`writes`, `writes to 4 of 6 partitions`, or `commits of the group "billing"`. `noun` is that of a shard."""
+    if stoppage.group:
+        return f'{stoppage.work} of the group "{visible(stoppage.group)}"'
+    if not stoppage.shards:
+        return str(stoppage.work)
+    shards = f"{len(stoppage.shards):,} of {counted(stoppage.shard_count, noun)}"
+    return f"{stoppage.work} {'from' if stoppage.work is Work.READS else 'to'} {shards}"
 
 
 # ---------------------------------------------------------------- sentences

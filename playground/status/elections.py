@@ -12,6 +12,7 @@ from playground.status.faults import absences, hindrances, overloads, so, togeth
 from playground.status.patience import VERY_LONG
 from playground.status.servers import Servers
 from playground.status.state import WHOLE, Leader, ServiceState
+from playground.status.stoppage import Lack, Stoppage, Work
 from playground.status.values import HEADLINE, Health, Offer, Status
 from playground.status.words import are_needed, lasting, they
 
@@ -228,6 +229,13 @@ class ElectionState(ServiceState):
         else:
             cause = so(self._faults_of_voters, f"{old} no longer leads, and no other is elected yet")
         return {WHOLE: self.timeline.decided_by(cause, self.election_timeout)}
+
+    def stoppage_of(self, work: Work, cause: str) -> Stoppage:
+        if self.eligible and not self.lack_of_room:
+            return Stoppage(work, Lack.NOTHING, cause)
+        quorums = (count for own in self.everyone.values() for _, count in own.to_win)
+        needed = max(quorums, default=len(self.voters) // 2 + 1)
+        return Stoppage(work, Lack.MAJORITY, cause, replicas=len(self.voters), needed=needed)
 
     @property
     def _faults_of_voters(self) -> list[str]:

@@ -6,10 +6,13 @@ from collections.abc import Collection, Mapping
 from functools import cached_property
 from typing import Any, ClassVar, NamedTuple, Protocol
 
+from msgspec.structs import replace
+
 from algorithms.machine import Record
 from nodes.world import World
 from playground.status.seats import Seat
 from playground.status.servers import Servers
+from playground.status.stoppage import Lack, Stoppage, Work
 from playground.status.values import Health, Status
 
 WHOLE = ""
@@ -212,6 +215,24 @@ class ServiceState:
         A reason is a clause that stays the same for as long as it holds.
         """
         return {} if any(map(self.servers.runs, self.servers.names)) else {WHOLE: "no server is running"}
+
+    def stoppages(self) -> list[Stoppage]:
+        """The work that the servers cannot do now, whoever asks. By default, that of the `down_shards`."""
+        found = []
+        told: set[str] = set()
+        for work in (Work.WRITES, Work.READS):
+            if not (down := self.down_shards(work is Work.READS)):
+                continue
+            names = (self.shards or down) if WHOLE in down else down
+            if shards := tuple(name for name in names if name not in told):
+                stoppage = self.stoppage_of(work, down.get(WHOLE) or down[shards[0]])
+                found.append(replace(stoppage, shards=shards, shard_count=len(self.shards)))
+                told.update(shards)
+        return found
+
+    def stoppage_of(self, work: Work, cause: str) -> Stoppage:
+        """What the `down_shards` lack for their reads or their writes."""
+        return Stoppage(work, Lack.REPLICAS, cause)
 
     def servers_of(self, shard: str) -> list[str]:
         """The servers whose faults can make requests to this shard late. `WHOLE` stands for any shard."""

@@ -24,6 +24,7 @@ from nodes.world import World
 from playground.session.probe import Probe
 from playground.status.servers import SPLIT
 from playground.status.state import WHOLE, Heading, Member, Past, ServiceState
+from playground.status.stoppage import Lack, Stoppage, Work
 from playground.status.values import SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.blocked_move import BlockedMove, blocked_move, unfinished_gainers
@@ -151,6 +152,10 @@ class RingState(ServiceState):
         if not self.sides:
             return {WHOLE: "no node is running"}
         return down_ranges(self.servers, self.ring, self.sides, self.settings, is_read)
+
+    def stoppage_of(self, work: Work, cause: str) -> Stoppage:
+        needed = self.settings.r if work is Work.READS else self.settings.w
+        return Stoppage(work, Lack.REPLICAS, cause, replicas=self.settings.n, needed=needed)
 
     @property
     def client_timeout(self) -> str:

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from algorithms.broker.errors import Error
 from algorithms.broker.metadata import PartitionRecord
+from algorithms.broker.topics import INTERNAL
 from playground.status.faults import absences, hindrances, overloads, so, together
 from playground.status.state import WHOLE
 from playground.status.words import they
@@ -24,7 +25,7 @@ class Need(NamedTuple):
     partner: str
 
 
-class Lack(NamedTuple):
+class Shortage(NamedTuple):
     """What some partitions lack for as long as a fault lasts."""
 
     records: Sequence[PartitionRecord]
@@ -32,14 +33,13 @@ class Lack(NamedTuple):
     alone: str
     """The mechanism, if no other partition is down."""
     having: str
-    """What follows `orders/3 has`, if others are down for another reason."""
+    """What follows `orders/3 has`, if others are down for another reason, or if the topic is an internal one."""
 
 
 def down_partitions(state: PartitionState, is_read: bool) -> dict[str, str]:
     """The partitions that serve no reads, or no writes. They share one reason, since they make one outage."""
-    servers = state.servers
-    if not any(map(servers.runs, state.states)):
-        return {WHOLE: "no broker can write to its disk" if servers.full(state.states) else "no broker runs"}
+    if cause := why_no_broker(state):
+        return {WHOLE: cause}
     needs_all = not is_read and state.timeline.spec.client.acks == "all"
     stuck = state.blocked() if needs_all else state.leaderless()
     known = {record.partition for record in stuck}
@@ -47,11 +47,18 @@ def down_partitions(state: PartitionState, is_read: bool) -> dict[str, str]:
     if not stuck and not thin:
         return {}
     partitions = sorted(record.partition for record in (*stuck, *thin))
-    return dict.fromkeys(map(write_partition, partitions), _cause(state, stuck, thin))
+    return dict.fromkeys(map(write_partition, partitions), why_down(state, stuck, thin))
 
 
-def _cause(state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequence[PartitionRecord]) -> str:
-    """The gravest comes first. What lasts only until a timeout is told if there is nothing worse."""
+def why_no_broker(state: PartitionState) -> str:
+    """The cause if not a single broker works; otherwise empty."""
+    if any(map(state.servers.runs, state.states)):
+        return ""
+    return "no broker can write to its disk" if state.servers.full(state.states) else "no broker runs"
+
+
+def why_down(state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequence[PartitionRecord]) -> str:
+    """The gravest cause for these partitions. What lasts only until a timeout is told if there is nothing worse."""
     if stuck and not state.can_fail_over:
         faults = absences(state.servers, state.servers.missing(state.voters))
         return so(faults, "no controller has the majority to replace lost brokers")
@@ -59,7 +66,7 @@ def _cause(state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequen
     if not lacks:
         return _why_waiting(state, stuck)
     faults = _faults(state, [need for lack in lacks for need in lack.needs])
-    if len(lacks) == 1:
+    if len(lacks) == 1 and lacks[0].records[0].partition.topic not in INTERNAL:
         return so(faults, lacks[0].alone)
     clauses = []
     for lack in lacks:
@@ -68,21 +75,23 @@ def _cause(state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequen
     return so(faults, together(clauses))
 
 
-def _lacks(state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequence[PartitionRecord]) -> Iterator[Lack]:
+def _lacks(
+    state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequence[PartitionRecord]
+) -> Iterator[Shortage]:
     offline = [record for record in stuck if not record.leader]
     dead = [record for record in offline if not any(map(state.servers.runs, record.replicas))]
     needs = [Need(record.replicas, state.leader) for record in dead]
-    yield Lack(dead, needs, alone="no replica is left to lead", having="no replica left to lead")
+    yield Shortage(dead, needs, alone="no replica is left to lead", having="no replica left to lead")
 
     # Only a replica that has every committed record may lead, so the faults of the others do not matter.
     behind = [record for record in offline if record not in dead]
     needs = [Need((*each.in_sync_replicas, *each.eligible_leader_replicas), state.leader) for each in behind]
-    yield Lack(behind, needs, alone="no in-sync replica is left to lead", having="no in-sync replica left to lead")
+    yield Shortage(behind, needs, alone="no in-sync replica is left to lead", having="no in-sync replica left to lead")
 
     too_few = f"fewer than {max(map(state.needed, thin), default=0)} replicas"
     error = Error.NOT_ENOUGH_REPLICAS.name
     needs = [Need(state.out_of_sync([record]), record.leader) for record in thin]
-    yield Lack(thin, needs, alone=f"{too_few} are in sync ({error})", having=f"{too_few} in sync ({error})")
+    yield Shortage(thin, needs, alone=f"{too_few} are in sync ({error})", having=f"{too_few} in sync ({error})")
 
 
 def _faults(state: PartitionState, needs: Sequence[Need]) -> list[str]:
@@ -131,7 +140,7 @@ def _waits_for_shrinking(state: PartitionState, record: PartitionRecord) -> bool
 
 def _why_not_replaced(state: PartitionState, stuck: Sequence[PartitionRecord]) -> str:
     servers = state.servers
-    record = next(iter(state.leaderless()), stuck[0])
+    record = next((each for each in state.leaderless() if each in stuck), stuck[0])
     if record.leader in state.restarting:
         cause = f"{record.leader} has restarted, and no new leader is named yet"
         return state.timeline.decided_by(cause, "broker_session_timeout")

@@ -7,6 +7,7 @@ from collections.abc import Collection, Mapping
 from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.machine import Record, counted
 from playground.status.state import WHOLE, Past
+from playground.status.stoppage import Stoppage
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
 from playground.systems.broker.language.verbs import write_partition
@@ -14,6 +15,7 @@ from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.causes import down_partitions
 from playground.systems.broker.state.partitions import PartitionState
 from playground.systems.broker.state.shards import partitions_of
+from playground.systems.broker.state.stoppages import AllPartitions
 
 
 class BrokerState(PartitionState):
@@ -31,6 +33,9 @@ class BrokerState(PartitionState):
 
     def down_shards(self, is_read: bool) -> Mapping[str, str]:
         return down_partitions(self, is_read)
+
+    def stoppages(self) -> list[Stoppage]:
+        return AllPartitions(self.timeline).stoppages()
 
     def servers_of(self, shard: str) -> list[str]:
         """A write waits for the leader, and with acks=all for each in-sync replica."""

@@ -1,0 +1,55 @@
+"""Work that the servers of a service cannot do, whether or not a client asks for it."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+from algorithms.machine import Record
+
+
+class Work(StrEnum):
+    """What has stopped."""
+
+    WRITES = "writes"
+    READS = "reads"
+    """Only where writes go on."""
+    COMMITS = "commits"
+    """Of a consumer group's offsets. Such a group cannot rebalance either."""
+    TRANSACTIONS = "transactions"
+
+
+class Lack(StrEnum):
+    """What the servers would need to go on."""
+
+    NOTHING = ""
+    """They only wait for a timeout or an election."""
+    MAJORITY = "majority"
+    """Of those that elect the leader or the controller."""
+    LEADER = "leader"
+    """A replica that may lead the shard."""
+    REPLICAS = "replicas"
+    """As many as a request needs."""
+
+
+class Stoppage(Record, frozen=True):
+    """One kind of work that has stopped for one `cause`, which is a clause."""
+
+    work: Work
+    lack: Lack
+    cause: str
+    shards: tuple[str, ...] = ()
+    """The shards whose reads or writes have stopped. Figures name none if those are all."""
+    shard_count: int = 0
+    group: str = ""
+    """The consumer group whose commits have stopped."""
+    replicas: int = 0
+    """How many servers keep that data, or vote if a majority is lacking; 0 if that is not known."""
+    needed: int = 0
+    """How many of them the work needs."""
+    since: int = 0
+    """From when to when all of it was seen to be down (true us). The figures add these times."""
+    until: int = 0
+
+    @property
+    def length(self) -> int:
+        return self.until - self.since
