@@ -13,12 +13,10 @@ from playground.io.tables import types_of_fields
 from playground.session.language import write_duration
 from playground.session.plugin.production import Default
 from playground.session.plugin.registry import system_of
+from playground.session.plugin.spelling import CLIENT
 from playground.session.recording import cluster_table
 from playground.session.spec import ServiceSpec, Spec
 from playground.status.words import lasting
-
-CLIENT = "client."
-"""How the path of a client's setting begins, within its service."""
 
 
 def real_default(kind: str, path: str) -> Default | None:

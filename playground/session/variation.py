@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from itertools import takewhile
 from typing import Any
 
 from msgspec.structs import replace
@@ -21,8 +20,11 @@ from playground.session.plugin.catalogue import system_called
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
 from playground.session.production import derived_settings, head_start_for
+from playground.session.real_names import in_our_spelling, outline, why_no_setting
+from playground.session.real_names import key_of as key_of
 from playground.session.real_timings import timing_settings
 from playground.session.recording import changed, services_with, value_of
+from playground.session.setting_names import meanings_of
 from playground.session.spec import ServiceSpec, Spec
 from playground.session.spec_tables import read_names
 
@@ -40,7 +42,7 @@ def varied(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
     if (name := asked_by(settings).get(USE)) is not None:
         spec = named_cluster(str(name), where)
         settings = [setting for setting in settings if key_of(setting) != USE]
-    settings = [_in_our_spelling(spec, setting) for setting in settings]
+    settings = in_our_spelling(spec, settings, where)
     if spec.production:
         settings = [each for setting in settings for each in _for_every_workload(spec, setting, settings)]
     _refuse_other_systems(spec, settings, where)
@@ -50,6 +52,8 @@ def varied(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
         with suppress(BadInput):  # A suggestion must suit the services that will run.
             spec = changed(spec, [setting for setting in settings if key_of(setting) == "services"])
         for setting in settings:
+            if reason := why_no_setting(outline(spec, asked_by(settings)), key_of(setting)):
+                raise BadInput(f"{where}: {reason}") from None
             _refuse_several_values(spec, setting, where)
             _refuse_if_misplaced(spec, setting, where)
         raise
@@ -85,11 +89,6 @@ def remarks_on(spec: Spec, settings: Sequence[str]) -> Iterator[str]:
                 yield f"{key}: {remark}"
 
 
-def key_of(setting: str) -> str:
-    """What a setting such as `cluster.nodes = 3` sets: `nodes`."""
-    return setting.partition("=")[0].strip().removeprefix("cluster.")
-
-
 def asked_by(settings: Iterable[str]) -> dict[str, Any]:
     """The values of the settings by key, not yet validated. The last for a key counts."""
     return {key_of(setting): value_of(setting.partition("=")[2]) for setting in settings}
@@ -99,6 +98,10 @@ def is_setting(spec: Spec, name: str, value: str) -> bool:
     """Whether the cluster has a setting of this name. The value only helps to tell, and need not be valid."""
     from playground.session.settings_in_force import set_lines  # Few runs need it.
 
+    if not hasattr(spec, name) and (meanings := meanings_of(name, spec)):
+        if "." not in name:  # A word such as `n` or `retries` is also a likely key.
+            return any(each.real_name for each in meanings) and (spec.production or not name.isalpha())
+        return True
     with suppress(BadInput):
         return bool(varied(spec, [f"{name}={value}"]))
     if key_of(name) in ("zones", "zone_aware", "client_zones", "real_timings"):  # No line has them while they are off.
@@ -119,17 +122,6 @@ def _works(spec: Spec, setting: str) -> bool:
     with suppress(BadInput):
         return bool(changed(spec, [setting]))
     return False
-
-
-def _in_our_spelling(spec: Spec, setting: str) -> str:
-    """The setting with underscores, if its name has the dots or hyphens of a real system: `min.insync.replicas`."""
-    key, equals, value = setting.partition("=")
-    records = [record for service in spec.services for record in (service.settings, service.client)]
-    parts, tables = key.strip().split("."), {"cluster", "client", *(service.name for service in spec.services)}
-    path = list(takewhile(tables.__contains__, parts))
-    name = "_".join(parts[len(path) :]).replace("-", "_")
-    is_known = any(name in record.__struct_fields__ for record in records)
-    return f"{'.'.join((*path, name))}{equals}{value}" if is_known else setting
 
 
 def _refuse_if_misplaced(spec: Spec, setting: str, where: str) -> None:

@@ -11,6 +11,7 @@ from algorithms.machine import Record
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import DESIGNS
+from playground.session.setting_names import IMITATIONS, plain, real_names_of
 from playground.session.variation import key_of
 
 Design = tuple[str, ...]
@@ -74,9 +75,17 @@ def _refuse_too_many(alternatives: Sequence[Alternatives], where: str) -> None:
         raise BadInput(f"{where}: a comparison has {DESIGNS.most} designs at most, and these values make {count:,}")
 
 
+def _short_name(key: str) -> str:
+    """A key without its tables. The dots of a real name, such as `linger.ms`, are part of it."""
+    real = {plain(name) for kind in IMITATIONS for name in real_names_of(kind)}
+    parts = key.split(".")
+    endings = (".".join(parts[start:]) for start in range(len(parts)))
+    return next((ending for ending in endings if plain(ending) in real), parts[-1])
+
+
 def heading_of(design: Design) -> str:
     """A column's heading. `broker.client.acks=1` is `acks=1`, unless that would be ambiguous or a single letter."""
-    names = [key_of(setting).rpartition(".")[2] for setting in design]
+    names = [_short_name(key_of(setting)) for setting in design]
     short = (
         f"{name}={setting.partition('=')[2]}" if names.count(name) == 1 and len(name) > 1 else setting
         for name, setting in zip(names, design, strict=True)

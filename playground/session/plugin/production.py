@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from algorithms.connections import ChannelOf
+from playground.session.plugin.spelling import Spelling
 from playground.session.workload import WorkloadSpec
 
 if TYPE_CHECKING:
@@ -19,7 +20,7 @@ class Default(NamedTuple):
 
     value: Any
     real_name: str = ""
-    """What the real system calls the setting. Empty if its behaviour is fixed there."""
+    """What the real system calls the setting; users may too. Empty if its behaviour is fixed there."""
     remark: str = ""
     """For the manual: why the value is not the real system's default, or what it stands for."""
 
@@ -45,6 +46,8 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     """Gives the settings that the real system computes from those that a user changes, as `--set` takes them."""
     differences: Mapping[str, str] = {}
     """By kind of fault, as scripts call it: a clause for reports on how the real system is known to differ."""
+    spelling: Spelling = Spelling()
+    """How its operators write the settings."""
 
 
 def values_of(defaults: Mapping[str, Default]) -> dict[str, Any]:

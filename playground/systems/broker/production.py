@@ -1,6 +1,6 @@
 """The brokers in the cluster `production`: the defaults of Kafka 4.3 and of its Java clients.
 
-A setting is listed even if our own default is the same, when it decides an outcome: reports name it as Kafka does.
+A setting is listed even if our own default is the same, so that reports and users can name it as Kafka does.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ from algorithms.machine import Record
 from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
 from playground.systems.broker.settings import REAL_TIMINGS
+from playground.systems.broker.spelling import SPELLING
 from playground.systems.broker.workload import BrokerWorkload
 
 TOPIC, GROUP = "orders", "billing"
@@ -73,6 +74,14 @@ SERVERS = {
         segment_time="log.roll.ms",
         delete_retention_time="log.cleaner.delete.retention.ms",
         log_retention_check_interval="log.cleaner.backoff.ms",
+        retention_bytes="log.retention.bytes",
+        cleanup_policy="log.cleanup.policy",
+        max_message_bytes="message.max.bytes",
+        replica_fetch_max_bytes="replica.fetch.max.bytes",
+        replica_selector="replica.selector.class",
+        offsets_retention="offsets.retention.minutes",
+        transaction_topic_replication_factor="transaction.state.log.replication.factor",
+        transaction_version="transaction.version",
         retention_rolls_segment="",
     ),
     # Rules that Kafka has no setting for.
@@ -120,6 +129,10 @@ CLIENTS = {
         enable_auto_commit="enable.auto.commit",
         auto_commit_interval="auto.commit.interval.ms",
         isolation_level="isolation.level",
+        max_request_size="max.request.size",
+        fetch_min_bytes="fetch.min.bytes",
+        group_remote_assignor="group.remote.assignor",
+        client_rack="client.rack",
     ),
 }
 
@@ -130,6 +143,7 @@ PRODUCTION = Production(
     settings=SERVERS,
     client=CLIENTS,
     channel_of=channel_of,
+    spelling=SPELLING,
     differences={
         "lose": "under heavy packet loss, real Kafka can stall twice as long",
         "shut down": "in a rolling restart, real Kafka can stall a second or two longer",

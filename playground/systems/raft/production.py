@@ -19,6 +19,7 @@ from playground.session.plugin.production import Default, Production
 from playground.session.plugin.timings import RealTimings
 from playground.session.spec import ServiceSpec
 from playground.session.workload import KvWorkload
+from playground.systems.raft.spelling import SPELLING
 
 
 def implied_by_election_timeout(service: ServiceSpec, asked: Mapping[str, Any]) -> Iterator[str]:
@@ -66,6 +67,7 @@ PRODUCTION = Production(
         "request_timeout": Default(7 * SECOND, "ReqTimeout", "the server's limit; the client has none of its own"),
     },
     channel_of=channel_of,
+    spelling=SPELLING,
     differences=dict.fromkeys(
         ("pause", "cut", "isolate", "partition"), "after a long pause or cut, real etcd can fail more requests"
     ),

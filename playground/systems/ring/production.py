@@ -10,6 +10,7 @@ from algorithms.ring.connections import channel_of
 from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
 from playground.session.plugin.timings import RealTimings
+from playground.systems.ring.spelling import PERCENTILE_99, SPELLING
 from playground.systems.ring.workload import RingWorkload
 
 KEYS = 240
@@ -21,11 +22,11 @@ PRODUCTION = Production(
     workload=RingWorkload(keys=KEYS, skew=1.0, get=1, put=1, delete=0),
     settings={
         "n": Default(3, "replication_factor", "a keyspace must state it"),
-        "r": Default(2, "read consistency", "QUORUM; the driver's default is LOCAL_ONE"),
-        "w": Default(2, "write consistency", "QUORUM; the driver's default is LOCAL_ONE"),
+        "r": Default(2, "read_consistency", "QUORUM; the driver's default is LOCAL_ONE"),
+        "w": Default(2, "write_consistency", "QUORUM; the driver's default is LOCAL_ONE"),
         "virtual_nodes": Default(16, "num_tokens"),
         "hash": Default("murmur3", "partitioner"),
-        "rack_repeats": Default(True, "NetworkTopologyStrategy", "zones are racks of one datacenter"),
+        "rack_repeats": Default(True, "replication.class=NetworkTopologyStrategy", "zones are racks of one datacenter"),
         "conflicts": Default("last_write_wins"),
         "blind_writes": Default(True),
         "sloppy_quorum": Default(False, remark="hints do not count towards a quorum"),
@@ -41,7 +42,7 @@ PRODUCTION = Production(
         "operation_timeout": Default(2 * SECOND, "write_request_timeout"),
         "read_timeout": Default(5 * SECOND, "read_request_timeout"),
         "replica_timeout": Default(0, remark="a hint is kept when the write times out"),
-        "speculative_retry": Default(10 * MS, "speculative_retry=99p", "a fixed time in place of the percentile"),
+        "speculative_retry": Default(PERCENTILE_99, "speculative_retry=99p", "a fixed time in place of the percentile"),
         "transfer_rate": Default(24 * 2**20, "stream_throughput_outbound=24MiB/s"),
         "probe_interval": Default(SECOND, remark="the interval of gossip"),
         "probe_timeout": Default(500 * MS),
@@ -54,11 +55,12 @@ PRODUCTION = Production(
         "preloaded_keys": Default(KEYS, remark="so that a new node has something to fetch"),
     },
     client={
-        "retry_policy": Default("driver", "DefaultRetryPolicy"),
+        "retry_policy": Default("driver", "advanced.retry-policy.class=DefaultRetryPolicy"),
         "request_timeout": Default(2 * SECOND, "basic.request.timeout"),
         "avoid_down_nodes": Default(True),
     },
     channel_of=channel_of,
+    spelling=SPELLING,
 )
 
 _TIMES = (

@@ -8,7 +8,8 @@ from functools import cache
 from algorithms.machine import Record
 from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.plugin.registry import system_of
-from playground.session.settings_in_force import CLIENT, real_default, written_value
+from playground.session.plugin.spelling import CLIENT
+from playground.session.settings_in_force import real_default, written_value
 from playground.session.spec import Spec
 
 COLUMNS = ("setting", *(f"`{name}`" for name in CLUSTERS), "the real system")

@@ -135,7 +135,6 @@ def test_a_line_with_one_meaning_runs(line, steps):
 def test_a_setting_may_have_the_spelling_of_the_real_system():
     (_, _, broker) = read_script("set broker.min.insync.replicas=3\nkill n1", "t").spec.services
     assert broker.settings.min_insync_replicas == 3
-    assert refusal("set enable.idempotence=false\nkill n1").endswith("broker.client.enable_idempotence=false")
 
 
 @pytest.mark.slow

@@ -1,0 +1,173 @@
+"""Translates settings between the real systems' spelling and ours: `linger.ms=5` is `broker.client.linger=5ms`.
+
+Only what people write is translated. Specs and recordings have our names alone.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from typing import Any, NamedTuple
+
+from msgspec.structs import replace
+
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.io.ranges import CLIENTS
+from playground.io.tables import Table
+from playground.session.plugin.catalogue import BUILT_IN
+from playground.session.plugin.spelling import Changes
+from playground.session.real_values import read_ours, read_real, text_of, write_ours
+from playground.session.recording import cluster_table, value_of
+from playground.session.setting_names import Meaning, meanings_of, our_meaning, real_names_of, spelling_of, why_unknown
+from playground.session.spec import Spec, service_of
+from playground.session.spec_tables import TAKEN, read_names
+
+
+class Reading(NamedTuple):
+    """What one key and its value have been understood as."""
+
+    meaning: Meaning
+    fields: Mapping[str, Any]
+    """By path."""
+    is_translated: bool = True
+    """False if the reader of tables understands them as they are."""
+
+
+def key_of(setting: str) -> str:
+    """What a setting such as `cluster.nodes = 3` sets: `nodes`."""
+    return setting.partition("=")[0].strip().removeprefix("cluster.")
+
+
+def outline(spec: Spec, asked: Mapping[str, Any]) -> Spec:
+    """The cluster with the services and clients that are asked for, whose names keys may use. Mistakes are skipped."""
+    known = {service.name: service for service in spec.services}
+    listed = asked.get("services")
+    services = []
+    for name in map(str, listed) if isinstance(listed, list) else known:
+        kind = asked.get(f"{name}.kind", known[name].kind if name in known else name)
+        if name in known and known[name].kind == kind:
+            services.append(known[name])
+        elif kind in BUILT_IN:
+            services.append(replace(service_of(kind), name=name))
+    clients = spec.clients
+    with suppress(BadInput):
+        clients = read_names(Table(dict(asked), ""), "clients", "c", 0, CLIENTS) if "clients" in asked else clients
+    return replace(spec, services=tuple(services), clients=clients)
+
+
+def read_setting(spec: Spec, key: str, value: Any, in_service: bool = False) -> Reading | None:
+    """None for what is left to the reader of tables. Raises BadInput, without a place."""
+    ours = our_meaning(key, spec)
+    if ours:
+        with suppress(BadInput):  # It comes first: `broker.retention.bytes=0` has our meaning of 0.
+            return Reading(ours, {ours.path: read_ours(ours.service.kind, ours.path, value)}, ours.key != key)
+    elif key.partition(".")[0] in (*TAKEN, *Spec.__struct_fields__):
+        return None
+    meanings = meanings_of(key, spec, in_service or ours is not None)
+    if ours and ours.key == key:
+        return _real_word(meanings[0] if len(meanings) == 1 else ours, value)
+    if len(meanings) > 1:
+        lines = " or ".join(f"{_full_name(each)}={brief(text_of(value))}" for each in meanings)
+        raise BadInput(f'"{key}" has {len(meanings)} meanings here; write {lines}')
+    if (meaning := meanings[0] if meanings else ours) is None:
+        return None
+    try:
+        return Reading(meaning, read_real(meaning.service.kind, meaning.path, value, meaning.notation))
+    except BadInput as error:
+        raise BadInput(f'"{key}" {error}') from None
+
+
+def _real_word(meaning: Meaning, value: Any) -> Reading | None:
+    """Our own names take the real system's words, as in `ring.w=QUORUM`. They have no unit that goes without saying."""
+    with suppress(BadInput):
+        notation = meaning.notation._replace(only_words=True)
+        return Reading(meaning, read_real(meaning.service.kind, meaning.path, value, notation))
+    return None
+
+
+def _full_name(meaning: Meaning) -> str:
+    """With its service and table, so that it has no other meaning."""
+    return f"{meaning.key.rpartition('.')[0]}.{meaning.real_name}" if meaning.real_name else meaning.key
+
+
+def translated(spec: Spec, readings: Sequence[Reading], cluster: Mapping[str, Any]) -> dict[str, Any]:
+    """Our keys and values, with those that follow from them. They overrule the untranslated. Raises BadInput."""
+    found: dict[str, Any] = {}
+    for service in spec.services:
+        own = sorted((each for each in readings if each.meaning.service.name == service.name), key=_precedence)
+        fields = {(each.meaning.client, path): field for each in own for path, field in each.fields.items()}
+        wanted = {(each.meaning.client, path) for each in own if each.is_translated for path in each.fields}
+        if wanted and (completed := spelling_of(service.kind).completed):
+            values = {path: field for (client, path), field in fields.items() if not client}
+            real = {path for each in own if each.meaning.real_name for path in each.fields}
+            for path, field in completed(Changes(service, values, real, cluster)).items():
+                fields["", path] = field
+                wanted.add(("", path))
+        for client, path in sorted(wanted):
+            found[Meaning(service, path, client).key] = write_ours(service.kind, path, fields[client, path])
+    return found
+
+
+def _precedence(reading: Reading) -> int:
+    fallbacks = spelling_of(reading.meaning.service.kind).fallbacks
+    name = reading.meaning.real_name
+    return fallbacks.index(name) if name in fallbacks else len(fallbacks)
+
+
+def in_our_spelling(spec: Spec, settings: Sequence[str], where: str = "--set") -> list[str]:
+    """The settings as `changed` takes them. Those that are ours already, or unknown, stay. Raises BadInput."""
+    pairs = [(key_of(setting), value_of(setting.partition("=")[2])) for setting in settings]
+    cluster = cluster_table(spec) | dict(pairs)
+    spec = outline(spec, dict(pairs))
+    kept, readings = [], []
+    try:
+        for setting, (key, value) in zip(settings, pairs, strict=True):
+            reading = read_setting(spec, key, value) if "=" in setting else None
+            if reading:
+                readings.append(reading)
+            if not (reading and reading.is_translated):
+                kept.append(setting)
+        values = translated(spec, readings, cluster)
+    except BadInput as error:
+        raise BadInput(f"{where}: {error}") from None
+    return [*kept, *(f"{key}={json.dumps(value, ensure_ascii=False)}" for key, value in values.items())]
+
+
+def why_no_setting(spec: Spec, key: str) -> str:
+    """Why a key that seems to be a real system's is refused; empty for any other."""
+    if key.partition(".")[0] in (*TAKEN, *Spec.__struct_fields__) or our_meaning(key, spec) or meanings_of(key, spec):
+        return ""
+    return why_unknown(key, spec)
+
+
+def real_spelling(spec: Spec, setting: str) -> str:
+    """One of our settings as the real system's operators write it: `linger.ms=5` for `broker.client.linger=5ms`.
+
+    The result has the same effect on this cluster. If no real name has that, it is the setting as it was given.
+    """
+    reading = None
+    with suppress(BadInput):
+        reading = read_setting(spec, key_of(setting), value_of(setting.partition("=")[2]))
+    if reading is None or reading.is_translated:
+        return setting
+    ours = reading.meaning
+    wanted = {ours.key: write_ours(ours.service.kind, ours.path, reading.fields[ours.path])}
+    for key, text in _spellings(ours, reading.fields[ours.path]):
+        with suppress(BadInput):
+            other = read_setting(spec, key, value_of(text))
+            if other and translated(spec, [other], cluster_table(spec)) == wanted:
+                return f"{key}={text}"
+    return setting
+
+
+def _spellings(ours: Meaning, field: Any) -> Iterator[tuple[str, str]]:
+    """The keys and values that may stand for this one, the most usual first."""
+    kind = ours.service.kind
+    if name := next((name for name, path in real_names_of(kind).items() if path == ours.path), None):
+        real = ours._replace(real_name=name)
+        unit = real.notation.unit
+        usual = field // unit if unit else write_ours(kind, ours.path, field)
+        for key in (name, _full_name(real)):
+            yield from ((key, text) for text in (*real.notation.words, text_of(usual)))

@@ -1,0 +1,175 @@
+"""How Kafka's settings are written: for brokers and topics, and for the Java clients, librdkafka and kafka-python."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from algorithms.units import MS, SECOND
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.io.ranges import CENTURY, COUNT, WHOLE
+from playground.session.plugin.spelling import Changes, Notation, Spelling
+
+SYNONYMS = {
+    "log.retention.minutes": "retention_time",
+    "log.retention.hours": "retention_time",
+    "log.roll.hours": "segment_time",
+    "log.retention.check.interval.ms": "log_retention_check_interval",
+    "broker.request.timeout.ms": "replica_request_timeout",
+    # A topic's own names. They apply to every topic.
+    "partitions": "num_partitions",
+    "replication.factor": "default_replication_factor",
+    "replication-factor": "default_replication_factor",
+    "replication_factor": "default_replication_factor",
+    "cleanup.policy": "cleanup_policy",
+    "retention.ms": "retention_time",
+    "retention.bytes": "retention_bytes",
+    "segment.ms": "segment_time",
+    "segment.bytes": "segment_bytes",
+    "delete.retention.ms": "delete_retention_time",
+    "max.message.bytes": "max_message_bytes",
+    "flush.messages": "flush_messages",
+    # Each client has its own value of these.
+    "group.instance.id": "client.static_membership",
+    "transactional.id": "client.transactional_id",
+    # librdkafka.
+    "request.required.acks": "client.acks",
+    "message.send.max.retries": "client.retries",
+    "message.timeout.ms": "client.delivery_timeout",
+    "queue.buffering.max.ms": "client.linger",
+    "max.in.flight": "client.max_in_flight",
+    "fetch.wait.max.ms": "client.fetch_max_wait",
+    "topic.metadata.refresh.interval.ms": "client.metadata_max_age",
+    "auto.commit.enable": "client.enable_auto_commit",
+    # aiokafka.
+    "max_batch_size": "client.batch_size",
+}
+
+ASSIGNORS = {
+    "range": "range",
+    "roundrobin": "round_robin",
+    "sticky": "sticky",
+    "cooperativesticky": "cooperative_sticky",
+}
+
+
+def _assignor(text: str) -> str:
+    """Of a list, a group takes the first that all members have. It is cooperative only if all in the list are."""
+    classes = [each.rpartition(".")[2] for each in re.findall(r"[\w.-]+", text.lower())]
+    names = [re.sub(r"[-_]|(partition)?assignor$", "", each) for each in classes]
+    if not names or not all(name in ASSIGNORS for name in names):
+        known = "RangeAssignor, RoundRobinAssignor, StickyAssignor, CooperativeStickyAssignor"
+        raise BadInput(f'cannot be "{brief(text)}"; there are {known}')
+    first = ASSIGNORS[names[0]]
+    return "sticky" if first == "cooperative_sticky" and len(set(names)) > 1 else first
+
+
+def _voters(text: str) -> int:
+    if re.fullmatch(r"[0-9]{1,9}", text):
+        return int(text)
+    voters = text.strip("[]").split(",")
+    if not all(re.fullmatch(r"[0-9]+@\S+", voter.strip(' "')) for voter in voters):
+        raise BadInput(f'must be the number of voters, or a list like 1@a:9093,2@b:9093, not "{brief(text)}"')
+    return len(voters)
+
+
+def _cleanup_policy(text: str) -> str:
+    policies = sorted(set(re.findall(r"\w+", text.lower())))
+    if not policies or not {"compact", "delete"}.issuperset(policies):
+        raise BadInput(f'must be delete, compact or both, not "{brief(text)}"')
+    return ",".join(policies)
+
+
+def _not_zero(text: str) -> int:
+    """Kafka refuses the 0 by which we mean "never"."""
+    if not re.fullmatch(r"[1-9][0-9]{0,18}", text):
+        raise BadInput(f'must be a whole number of at least 1, not "{brief(text)}"')
+    return min(int(text), int(COUNT.most))
+
+
+NOTATIONS = {
+    # For Kafka -1 is no limit, and 0 the lowest one.
+    "retention_time": Notation({"-1": 0, "0": MS}),
+    "retention_bytes": Notation({"-1": 0, "0": 1}),
+    "flush_messages": Notation({str(WHOLE.most): 0}, read=_not_zero),
+    "cleanup_policy": Notation(read=_cleanup_policy),
+    "controller.quorum.voters": Notation(read=_voters),
+    "eligible.leader.replicas.version": Notation({"0": False, "1": True}, only_words=True),
+    "replica.selector.class": Notation(
+        {
+            "org.apache.kafka.common.replica.RackAwareReplicaSelector": "rack_aware",
+            "RackAwareReplicaSelector": "rack_aware",
+            "null": "leader",
+        },
+        only_words=True,
+    ),
+    "client.acks": Notation({"all": "all", "-1": "all"}),
+    "client.retries": Notation(dict.fromkeys((str(COUNT.most), "Integer.MAX_VALUE", "inf"), COUNT.most)),
+    "client.auto_offset_reset": Notation(
+        {
+            **dict.fromkeys(("earliest", "smallest", "beginning"), "earliest"),
+            **dict.fromkeys(("latest", "largest", "end"), "latest"),
+            **dict.fromkeys(("none", "error"), "none"),
+        }
+    ),
+    "client.partition_assignment_strategy": Notation(
+        {
+            "RangeAssignor": "range",
+            "RoundRobinAssignor": "round_robin",
+            "StickyAssignor": "sticky",
+            "CooperativeStickyAssignor": "cooperative_sticky",
+        },
+        read=_assignor,
+    ),
+    "group.instance.id": Notation({"NAME": True, "null": False, "None": False, "false": False}, read=bool),
+    "transactional.id": Notation({"null": "", "None": ""}),
+    "message.timeout.ms": Notation({"0": CENTURY}),
+    "topic.metadata.refresh.interval.ms": Notation({"-1": CENTURY}),
+}
+
+
+def completed(changes: Changes) -> dict[str, Any]:
+    """The timeouts that move with one that is given under Kafka's name, unless they are given too."""
+    found = {}
+    shortest, longest = "controller_election_timeout_shortest", "controller_election_timeout_longest"
+    if shortest in changes.real:
+        found[longest] = changes.before(longest) + changes.after(shortest) - changes.before(shortest)
+    wait = changes.after("replica_fetch_wait_max")
+    if "replica_fetch_wait_max" in changes.real and wait >= changes.before("replica_fetch_timeout"):
+        found["replica_fetch_timeout"] = wait + SECOND
+    attempt = changes.after("client.linger") + changes.after("client.request_timeout")
+    if changes.real and attempt > changes.before("client.delivery_timeout"):
+        found["client.delivery_timeout"] = attempt  # As in KafkaProducer.configureDeliveryTimeout.
+    return {path: time for path, time in found.items() if path not in changes.values and time != changes.before(path)}
+
+
+INSTEAD = {
+    "broker.rack": "for racks, write zones=3",
+    "broker.id node.id": 'to name the brokers, write nodes=["kafka-1", "kafka-2", "kafka-3"]',
+    "process.roles": "the first nodes are the controllers, and with separate_controllers=true they are no brokers",
+    "controller.quorum.bootstrap.servers": "write the number of controllers, as in controllers=3",
+    "zookeeper.*": "its brokers use KRaft, where broker.session.timeout.ms says when a broker counts as dead",
+    "transaction.state.log.min.isr": "min.insync.replicas applies to that topic too",
+    "controlled.shutdown.*": '"shut down n1" is a controlled shutdown, and "kill n1" is none',
+    "log.flush.interval.ms flush.ms": "it has log.flush.interval.messages",
+    "controller.quorum.election.*": "it has controller.quorum.fetch.timeout.ms",
+    "max.partition.fetch.bytes fetch.message.max.bytes": "it has fetch.max.bytes",
+    "group.id": "each consumer has its own group, as in broker.client.c1.group.id=billing",
+}
+
+UNMODELLED = """
+    ssl.* sasl.* security.* *listener* bootstrap.* socket.* connection.* connections.* max.connection* *.threads
+    *.class *.classes *.class.name *serializer compression.* metric* *quota* *.throttled.* remote.* *share.* *streams.*
+    delegation.* queued.* *.buffer.bytes *.purgatory.* client.id buffer.memory max.block.ms
+"""
+
+SPELLING = Spelling(
+    prefixes=("kafka", "kafka.cfg"),
+    synonyms=SYNONYMS,
+    notations=NOTATIONS,
+    fallbacks=("log.retention.hours", "log.retention.minutes", "log.roll.hours"),
+    unmodelled=UNMODELLED,
+    instead=INSTEAD,
+    completed=completed,
+)

@@ -1,0 +1,152 @@
+"""How Cassandra's settings are written: in `cassandra.yaml` before and since 4.1, in CQL, and for the Java driver."""
+
+from __future__ import annotations
+
+import math
+import re
+from typing import Any
+
+from algorithms.units import MS, SECOND
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.io.ranges import CENTURY
+from playground.session.plugin.spelling import Changes, Notation, Spelling
+
+PERCENTILE_99 = 10 * MS
+"""The time that stands for the 99th percentile of a replica's reads."""
+QUORUM, ALL = "QUORUM", "ALL"
+LEVELS = {
+    "ONE": 1, QUORUM: QUORUM, ALL: ALL, "TWO": 2, "THREE": 3,
+    "LOCAL_ONE": 1, "LOCAL_QUORUM": QUORUM, "EACH_QUORUM": QUORUM,
+}  # fmt: skip
+"""There is one datacenter. `completed` counts the replicas of the levels that depend on the replication factor."""
+BOTH_LEVELS = ("consistency", "consistency_level", "basic.request.consistency")
+RACK_AWARE = {"NetworkTopologyStrategy": True, "SimpleStrategy": False}
+RATES = {"B/s": 1, "KiB/s": 2**10, "MiB/s": 2**20}
+BYTES_OF_MEGABIT = 125_000
+
+
+def _replicas(text: str) -> int:
+    if not re.fullmatch(r"[0-9]{1,9}", text):
+        raise BadInput(f'cannot be "{brief(text)}" here; write a number of replicas, or one of {", ".join(LEVELS)}')
+    return int(text)
+
+
+def _replication(text: str) -> dict[str, Any]:
+    """A keyspace's option in CQL."""
+    options = dict(re.findall(r"""["']([\w-]+)["']\s*:\s*["']?([\w./]+)""", text))
+    strategy = options.pop("class", "").rpartition(".")[2]
+    if len(options) > 1:
+        raise BadInput("names several datacenters, and the playground models one; zones=3 gives it racks")
+    factor = "".join(options.values())
+    if strategy not in RACK_AWARE or not re.fullmatch(r"[0-9]{1,9}", factor):
+        raise BadInput("must be like {'class': 'NetworkTopologyStrategy', 'dc1': 3}")
+    return {"n": int(factor), "rack_repeats": RACK_AWARE[strategy]}
+
+
+def _suspicion_time(text: str) -> int:
+    """Gossip comes each second, so phi is reached after phi ln 10 seconds. The probes take the first of them."""
+    if not re.fullmatch(r"[0-9]{1,2}(\.[0-9]+)?", text) or not 5 <= float(text) <= 16:
+        raise BadInput(f'must be a number from 5 to 16, not "{brief(text)}"')
+    return (round(float(text) * math.log(10)) - 1) * SECOND
+
+
+def _speculative_retry(text: str) -> int:
+    if not (found := re.fullmatch(r"([0-9]{1,9}(\.[0-9]+)?) ?ms", text.lower())):
+        raise BadInput(f'cannot be "{brief(text)}" here; write a time like 10ms, or one of 99p, ALWAYS, NONE')
+    return round(float(found[1]) * MS)
+
+
+def _rate(text: str) -> int:
+    found = re.fullmatch(r"([0-9]{1,12}) ?(\S+)", text)
+    if not found or found[2] not in RATES:
+        raise BadInput(f'must be a rate like 24MiB/s, in one of {", ".join(RATES)}, not "{brief(text)}"')
+    return int(found[1]) * RATES[found[2]]
+
+
+def _megabits(text: str) -> int:
+    if not re.fullmatch(r"[0-9]{1,9}", text):
+        raise BadInput(f'must be a whole number, not "{brief(text)}"')
+    return int(text) * BYTES_OF_MEGABIT
+
+
+def _classes(package: str, values: dict[str, Any]) -> Notation:
+    """Java classes, with or without their package."""
+    return Notation(values | {f"{package}.{name}": value for name, value in values.items()}, only_words=True)
+
+
+NOTATIONS = {
+    **dict.fromkeys(("r", "w"), Notation(LEVELS, read=_replicas)),
+    **dict.fromkeys(
+        BOTH_LEVELS, Notation({word: {"r": level, "w": level} for word, level in LEVELS.items()}, only_words=True)
+    ),
+    "replication": Notation(read=_replication),
+    "replication.class": _classes("org.apache.cassandra.locator", RACK_AWARE),
+    "partitioner": _classes("org.apache.cassandra.dht", {"Murmur3Partitioner": "murmur3", "RandomPartitioner": "md5"}),
+    "read_repair": Notation({"BLOCKING": True, "NONE": False}, only_words=True),
+    "speculative_retry": Notation(
+        {
+            **dict.fromkeys(("99p", "99.0p", "99PERCENTILE", "99.0PERCENTILE"), PERCENTILE_99),
+            **dict.fromkeys(("NONE", "NEVER"), CENTURY),
+            "ALWAYS": 0,
+        },
+        read=_speculative_retry,
+    ),
+    "phi_convict_threshold": Notation(
+        {str(phi): _suspicion_time(str(phi)) for phi in range(5, 17)}, read=_suspicion_time
+    ),
+    "stream_throughput_outbound": Notation(read=_rate),
+    "stream_throughput_outbound_megabits_per_sec": Notation(read=_megabits),
+    "basic.request.timeout": Notation(unit=MS),
+    "advanced.retry-policy.class": Notation({"DefaultRetryPolicy": "driver"}, only_words=True),
+}
+
+
+def completed(changes: Changes) -> dict[str, Any]:
+    """The replicas that each consistency level needs. A QUORUM stays one when `replication_factor` changes."""
+    is_simple = "rack_repeats" in changes.real and not changes.after("rack_repeats")
+    if is_simple and changes.cluster.get("zones") and changes.cluster.get("zone_aware", True):
+        raise BadInput("SimpleStrategy ignores racks; to place replicas so, also set zone_aware=false")
+    replicas = {QUORUM: changes.after("n") // 2 + 1, ALL: changes.after("n")}
+    found = {}
+    for path in ("r", "w"):
+        was_quorum = changes.before(path) == changes.before("n") // 2 + 1
+        if path in changes.values:
+            found[path] = replicas.get(changes.values[path], changes.values[path])
+        elif "n" in changes.real and was_quorum and changes.before(path) != replicas[QUORUM]:
+            found[path] = replicas[QUORUM]
+    return found
+
+
+UNMODELLED = """
+    cluster_name concurrent_* memtable_*
+"""
+
+SPELLING = Spelling(
+    prefixes=("cassandra", "datastax-java-driver"),
+    synonyms={
+        "replication": "n",
+        "replication.replication_factor": "n",
+        **dict.fromkeys(BOTH_LEVELS, "w"),
+        "read_consistency_level": "r",
+        "write_consistency_level": "w",
+        # Before Cassandra 4.1.
+        "max_hint_window_in_ms": "hint_lifetime",
+        "hints_flush_period_in_ms": "hint_interval",
+        "write_request_timeout_in_ms": "operation_timeout",
+        "read_request_timeout_in_ms": "read_timeout",
+        "stream_throughput_outbound_megabits_per_sec": "transfer_rate",
+    },
+    notations=NOTATIONS,
+    unmodelled=UNMODELLED,
+    instead={
+        "endpoint_snitch rack dc": "it has one datacenter; for racks, write zones=3",
+        "request_timeout request_timeout_in_ms": (
+            "it has read_request_timeout, write_request_timeout and the driver's basic.request.timeout"
+        ),
+        "commitlog_sync*": "a replica syncs each write before it answers",
+        "*read_repair_chance": "Cassandra 4.0 removed it, and has read_repair=BLOCKING or NONE",
+        "initial_token": 'it takes percentages of the ring, as in ring.initial_tokens=["n1=0 50"]',
+    },
+    completed=completed,
+)
