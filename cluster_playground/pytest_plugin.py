@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import inspect
 import re
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING, Any, cast
 
 import pytest
 
 from cluster_playground.clashes import PACKAGES, clash
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Generator, Iterator
     from contextlib import AbstractContextManager
 
     from playground import Cluster
@@ -55,6 +55,7 @@ def _keep_asserts(hook: object) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
+    config.pluginmanager.register(_Runner())
     for each in MARKERS:
         config.addinivalue_line("markers", each)
     if config.option.chaos_seeds is not None and config.option.chaos_seeds < 1:
@@ -128,24 +129,38 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     metafunc.parametrize("chaos_seed", chosen, indirect=True, ids="seed{}".format)
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
-    """Run a simulated test, a property with a cluster, or an async test with one unless pytest-trio has wrapped it."""
-    __tracebackhide__ = True
-    if (marker := _simulated(pyfuncitem)) is not None:
-        if sentence := clash():
-            pytest.fail(sentence, pytrace=False)
-        from playground.testing.programs.marker import call as call_as_program
+@pytest.hookimpl(hookwrapper=True, tryfirst=True)
+def pytest_pycollect_makeitem() -> Generator[None, Any, None]:
+    """Take the tests with a cluster back from the plugins that claim async tests."""
+    outcome = yield
+    items = None if outcome.excinfo else outcome.get_result()
+    if isinstance(items, list) and items and all(map(_is_ours, items)) and not clash():
+        from playground.testing.other_plugins import for_trio
 
-        call_as_program(pyfuncitem, marker)
+        outcome.force_result(for_trio(items))
+
+
+class _Runner:
+    """A plugin of its own. pytest asks the one first that was registered last, so this comes before anyio."""
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_pyfunc_call(self, pyfuncitem: pytest.Function) -> bool | None:
+        """Run a simulated test, a property with a cluster, or an async test with one that pytest-trio has left."""
+        __tracebackhide__ = True
+        if (marker := _simulated(pyfuncitem)) is not None:
+            if sentence := clash():
+                pytest.fail(sentence, pytrace=False)
+            from playground.testing.programs.marker import call as call_as_program
+
+            call_as_program(pyfuncitem, marker)
+            return True
+        is_property = hasattr(pyfuncitem.obj, "hypothesis")
+        if not _is_ours(pyfuncitem) or not (is_property or inspect.iscoroutinefunction(pyfuncitem.obj)):
+            return None
+        from playground.testing.protocol import call
+
+        call(pyfuncitem)
         return True
-    is_property = hasattr(pyfuncitem.obj, "hypothesis")
-    if not _is_ours(pyfuncitem) or not (is_property or inspect.iscoroutinefunction(pyfuncitem.obj)):
-        return None
-    from playground.testing.protocol import call
-
-    call(pyfuncitem)
-    return True
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -19,6 +19,7 @@ from digests import DIGITS, TABLE
 from packaging.requirements import Requirement
 
 from playground.session.plugin.catalogue import BUILT_IN
+from playground.systems.program.failures import TESTED_TRIO
 
 ROOT = Path(__file__).parent.parent
 PACKAGES = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
@@ -330,11 +331,17 @@ def test_every_dependency_has_a_lower_bound_and_an_exact_pin_that_keeps_it() -> 
         assert requirement.specifier.contains(exact.version), f"{pin} is not within {requirement}"
 
 
-@pytest.mark.parametrize("name", ["fakeredis", "hypothesis", "lark", "textual", "textual-serve", "trio"])
+@pytest.mark.parametrize("name", ["fakeredis", "hypothesis", "lark", "textual", "textual-serve"])
 def test_a_library_whose_private_members_we_use_may_not_be_newer_than_the_tested_one(name: str) -> None:
     (library,) = (each for each in wanted() if each.name == name)
     (tested,) = pins()[name].specifier
     assert [each.version for each in library.specifier if each.operator in ("<=", "==")] == [tested.version]
+
+
+def test_trio_has_no_upper_bound_and_a_refusal_names_the_tested_one() -> None:
+    (trio,) = (each for each in wanted() if each.name == "trio")
+    assert [each.operator for each in trio.specifier] == [">="]
+    assert str(pins()["trio"]) in TESTED_TRIO
 
 
 def test_every_dependency_has_its_reason() -> None:

@@ -12,15 +12,18 @@ from random import Random
 
 import trio
 
+SCHEDULER = getattr(trio.lowlevel.start_guest_run, "__globals__", {})
+CAN_SEED_BATCHES = {"_r", "_ALLOW_DETERMINISTIC_SCHEDULING"} <= SCHEDULER.keys()
+"""Whether this version of Trio has the two names."""
+
 
 @contextmanager
 def seeded_batches(rng: Random) -> Iterator[None]:
     """Inside the block, `rng` decides the order of all batches. Under a Trio without these names nothing changes."""
-    scheduler = trio.lowlevel.start_guest_run.__globals__
     wanted = {"_r": rng, "_ALLOW_DETERMINISTIC_SCHEDULING": True}
-    before = {name: scheduler.get(name) for name in wanted}
-    scheduler.update(wanted)
+    before = {name: SCHEDULER.get(name) for name in wanted}
+    SCHEDULER.update(wanted)
     try:
         yield
     finally:
-        scheduler.update(before)
+        SCHEDULER.update(before)

@@ -26,7 +26,7 @@ from playground.io.output_file import replace
 from playground.search.shrinking.halving import stretches
 from playground.session.language import parse_step
 from playground.session.language.steps import At
-from playground.testing import properties
+from playground.testing import other_plugins, properties
 from playground.testing.markers import read_markers
 from playground.testing.trial import CheckedCluster, Schedule, Trial
 
@@ -67,6 +67,7 @@ def set_up(item: pytest.Function, seed: int | None) -> CheckedCluster:
 def _trial(item: pytest.Function, seed: int | None) -> Trial:
     if HAS_RUN not in item.stash and not inspect.iscoroutinefunction(properties.body_of(item)):
         raise BadInput(f'{item.originalname} uses the fixture `cluster`, so it must be a plain "async def"')
+    other_plugins.refuse_asyncio(item)
     settings: dict[str, Any] = {}
     for marker in reversed(list(item.iter_markers("cluster"))):
         settings |= dict(zip(("scenario",), marker.args, strict=False), **marker.kwargs)
@@ -90,6 +91,7 @@ def _without_seed(item: pytest.Function) -> str:
 
 def call(item: pytest.Function) -> None:
     __tracebackhide__ = True
+    other_plugins.refuse_second_trio(item)
     arguments = {name: item.funcargs[name] for name in inspect.signature(item.obj).parameters if name in item.funcargs}
     if not properties.is_property(item):
         item.stash[TRIAL].run(partial(item.obj, **arguments))
@@ -160,6 +162,9 @@ class LastFailure:
 def _explain(
     report: pytest.TestReport, item: pytest.Function, following: pytest.Item | None, trial: Trial | None
 ) -> None:
+    if report.when == "setup" and report.failed and trial is not None:
+        for advice in other_plugins.advice_on_setup(item):
+            _add_section(report, advice)
     if report.when == "call" and report.failed and trial is not None and trial.failure:
         _add_section(report, "\n".join(Inquest(item, following, trial).lines()))
         item.config.stash.setdefault(FAILED, {})[_without_seed(item)] = trial.scenario.seed
@@ -193,6 +198,9 @@ class Inquest:
         """The section of the report."""
         first, given = self._first, self._item.config.option.chaos_schedule
         chaos, swarm_draw = first.scenario.chaos, first.scenario.swarm_draw
+        if advice := list(other_plugins.advice_on_error(first.error)):
+            yield from advice
+            return
         yield f"seed {first.scenario.seed}{f', profile {chaos.profile}' if chaos else ''}"
         yield from (f"chosen at random: {each}" for each in (swarm_draw.lines() if swarm_draw else ()))
         yield f"repeat: {self._repeat}{f' --chaos-schedule {as_argument(given)}' if given else ''}"

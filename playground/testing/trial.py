@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 import traceback
+import warnings
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 
@@ -11,7 +12,7 @@ import trio
 from msgspec.structs import replace
 
 from nodes.host import SteppingClock
-from nodes.host.batches import seeded_batches
+from nodes.host.batches import CAN_SEED_BATCHES, seeded_batches
 from nodes.observation import Observer, Watch
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.graph import Graph
@@ -25,6 +26,7 @@ from playground.runs.steps.script import Script
 from playground.session.language import parse_step, write_duration
 from playground.session.recording import Recording
 from playground.session.session import Session
+from playground.systems.program.failures import TESTED_TRIO
 from playground.testing.tracebacks import without_our_frames
 
 Schedule = tuple[str, ...]
@@ -76,7 +78,7 @@ class Trial:
         """The faults that have been injected so far."""
         self.failure: tuple[object, ...] = ()
         """What tells this failure from another one: an exception's type and places, or a check. Empty if none."""
-        self._error: BaseException | None = None
+        self.error: BaseException | None = None
         faults = self.scenario.fault_schedule(scenario.seed) if schedule is None else _lines(schedule)
         self._script = Script(self.running.session, (), "the random faults", faults)
 
@@ -87,6 +89,9 @@ class Trial:
     def run(self, test: Callable[[], Awaitable[object]], instruments: Sequence[trio.abc.Instrument] = ()) -> None:
         """Raises what the test or one of its tasks raises, or ChecksFailed."""
         __tracebackhide__ = True
+        if not CAN_SEED_BATCHES:
+            problem = f"the playground cannot seed the order of tasks in Trio {trio.__version__}, so runs may differ"
+            warnings.warn(f"{problem}; {TESTED_TRIO}", RuntimeWarning, stacklevel=1)
         seed, numbers = self.scenario.seed, random.getstate()
         random.seed(seed)
         if self.observed is not None:
@@ -97,7 +102,7 @@ class Trial:
             self.running.play()
         except BaseException as error:
             places = ((each.filename, each.lineno) for each in traceback.extract_tb(error.__traceback__))
-            self._error, self.failure = error, (type(error), *places)
+            self.error, self.failure = error, (type(error), *places)
             raise without_our_frames(error) from error.__cause__
         finally:
             random.setstate(numbers)
@@ -154,9 +159,9 @@ class Trial:
         """The verdict, in which the test's exception is a check."""
         result, now = self.running.result(), self.cluster.world.now
         checks = tuple(each for each in result.checks if each.name != STEPS)
-        if self._error is None:
+        if self.error is None:
             return replace(result, checks=checks)
-        text = f"{type(self._error).__name__}: {self._error}".removesuffix(": ")
+        text = f"{type(self.error).__name__}: {self.error}".removesuffix(": ")
         own = CheckResult("the test", "fail", text, (Finding(text.partition("\n")[0], now),))
         return replace(result, checks=(own, *(each for each in checks if each.name != LIVENESS)))
 

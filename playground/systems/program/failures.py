@@ -12,6 +12,8 @@ from playground.io.python_sources import is_installed, is_ours, is_own
 Frame = tuple[str, int]
 """A file and a line."""
 
+TESTED_TRIO = 'install a version that works, with pip install "trio==0.35.0"'
+"""The remedy for a Trio that lacks a private member which we need."""
 ALTERNATIVE = 'to test it in real time, use "playground serve"'
 
 

@@ -15,6 +15,7 @@ from playground.io.notices import warn
 from playground.io.tables import Table
 from playground.systems.program import system as program
 from playground.systems.program.cluster import addresses, situated
+from playground.systems.program.failures import TESTED_TRIO
 from playground.systems.trio_program.real_files import REFUSED, MachineWithFolder, place_of_subprocess
 from playground.systems.trio_program.settings import ProgramClientSettings, ProgramSettings
 
@@ -30,8 +31,12 @@ class TrioMachines(program.ProgramMachines):
         launch = factory.args[0]
         if isinstance(service.settings, ProgramSettings) and service.settings.runtime == "process":
             return partial(MachineWithFolder, situated(launch._replace(is_for_trio=True), service, spec, seed))
-        from playground.systems.trio_program.machine import Launch, ProgramMachine  # It loads Trio.
+        # These load Trio.
+        from nodes.host.batches import CAN_SEED_BATCHES
+        from playground.systems.trio_program.machine import Launch, ProgramMachine
 
+        if not CAN_SEED_BATCHES:
+            raise BadInput(f"the playground's shared runtime does not support this Trio yet; {TESTED_TRIO}")
         hosts = addresses(spec.nodes, spec.clients)
         return partial(ProgramMachine, Launch(launch.node, launch.arguments, launch.timeout, hosts, seed))
 

@@ -11,6 +11,7 @@ import tomllib
 from pathlib import Path
 
 import pytest
+from helpers.tiers import cases
 
 from nodes import world
 
@@ -97,6 +98,47 @@ def test_is_left_alone(cluster):
     assert ours == []
 """
 
+BESIDE_ASYNCIO = """
+import asyncio, pytest, sniffio
+
+pytestmark = pytest.mark.cluster(nodes=1)
+
+@pytest.mark.asyncio
+async def test_theirs():
+    assert sniffio.current_async_library() == "asyncio"
+
+@pytest.mark.anyio
+async def test_theirs_on_each_backend(anyio_backend):
+    assert sniffio.current_async_library() == anyio_backend
+
+async def test_theirs_without_a_marker():
+    await asyncio.sleep(0)
+
+class TestOurs:
+    @pytest.mark.parametrize("key", ["x"])
+    async def test_plain(self, cluster, key):
+        await cluster.raft.put(key, 1)
+
+    @pytest.mark.anyio
+    async def test_anyio(self, cluster):
+        await cluster.raft.put("x", 1)
+
+@pytest.mark.asyncio
+async def test_marked(cluster):
+    pass
+
+async def test_calls_asyncio(cluster):
+    await asyncio.sleep(1)
+
+@pytest.fixture
+async def filled(cluster):
+    await cluster.raft.put("x", 1)
+
+@pytest.mark.anyio
+async def test_fixture(filled):
+    pass
+"""
+
 
 def pytest_says(folder: Path, source: str, *arguments: str) -> str:
     """With no other plugins than those that are named, however the playground is installed."""
@@ -142,6 +184,21 @@ def test_pytest_rerunfailures_repeats_a_test_and_its_last_failure_is_explained(t
 @pytest.mark.slow
 def test_a_project_that_does_not_use_it_pays_nothing_and_keeps_its_names(tmp_path: Path) -> None:
     assert "1 passed" in pytest_says(tmp_path, UNRELATED)
+
+
+@pytest.mark.parametrize("mode", cases(slow=["asyncio_mode=auto"], long=["asyncio_mode=strict", "anyio_mode=auto"]))
+def test_beside_asyncio_and_anyio_ours_run_under_trio_and_theirs_as_without_us(mode: str, tmp_path: Path) -> None:
+    pytest.importorskip("pytest_asyncio")
+    beside = ("-p", "pytest_asyncio.plugin", "-p", "anyio.pytest_plugin", "-o", mode, "-rA", "--tb=short")
+    said = pytest_says(tmp_path, BESIDE_ASYNCIO, *beside)
+    assert re.findall(r"^(\w+) test_it.py::TestOurs", said, re.M) == ["PASSED", "PASSED"], said
+    assert "test_marked asks for asyncio, but the fixture `cluster` runs under Trio; take the marker" in said
+    assert "the test calls asyncio" in said
+    assert "the async fixture `filled` can use `cluster` only if" in said
+    without_us = ("-p", f"no:{PLUGIN}", "-o", "markers=cluster", "-k", "theirs")
+    alone = pytest_says(tmp_path, BESIDE_ASYNCIO, *beside, *without_us)
+    theirs = re.compile(r"^\w+ test_it.py::test_theirs\S*", re.M)
+    assert sorted(theirs.findall(said)) == sorted(theirs.findall(alone)) != []
 
 
 def test_the_asserts_of_the_simulator_are_not_rewritten() -> None:

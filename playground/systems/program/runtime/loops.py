@@ -8,9 +8,11 @@ import sys
 from collections.abc import Callable, Coroutine, Sequence
 from importlib import import_module
 from itertools import groupby
-from typing import Any
+from typing import Any, NoReturn
 
-from playground.systems.program.calls import Launch
+from playground.systems.program.calls import Launch, Refuse
+from playground.systems.program.failures import TESTED_TRIO
+from playground.systems.program.runtime import output
 from playground.systems.program.runtime.clocks import UPTIME, monotonic
 from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.scheduler import SCHEDULER
@@ -88,7 +90,33 @@ def _shuffle_tasks() -> None:
 # ---------------------------------------------------------------- Trio
 
 
+def _replace_trio_internals(trio: Any) -> bool:
+    """Returns False if this version has other private members than those that must be replaced."""
+    try:
+        # It would pass a simulated thread's identity to the C library, as a pointer.
+        replacements = [(trio._core._thread_cache, "set_os_thread_name", None)]
+        if sys.platform == "win32":
+            replacements.append((trio._core._run, "TheIOManager", import_module("trio._core._io_epoll").EpollIOManager))
+    except (AttributeError, ImportError):
+        return False
+    for module, name, stand_in in replacements:
+        if not hasattr(module, name):
+            return False
+        setattr(module, name, stand_in)
+    return True
+
+
+def _refuse_trio(*arguments: object, **options: object) -> NoReturn:
+    output.finish()
+    reason = f"cannot be run, because the playground does not support Trio {sys.modules['trio'].__version__} yet"
+    SCHEDULER.finish(Refuse(reason, TESTED_TRIO))
+
+
 def _adapt_trio(trio: Any) -> None:
+    if not _replace_trio_internals(trio):
+        # The import itself must succeed, because libraries such as httpx import Trio without running it.
+        trio.run = trio.lowlevel.start_guest_run = _refuse_trio
+        return
     real_run = trio.run
 
     class Registration(trio.abc.Instrument):  # type: ignore[misc]
@@ -116,10 +144,6 @@ def _adapt_trio(trio: Any) -> None:
         return real_run(main, *arguments, instruments=[*instruments, Registration()], **options)
 
     trio.run = run
-    # It would pass a simulated thread's identity to the C library, as a pointer.
-    vars(trio._core._thread_cache)["set_os_thread_name"] = None
-    if sys.platform == "win32":
-        trio._core._run.TheIOManager = import_module("trio._core._io_epoll").EpollIOManager
 
 
 def install() -> None:

@@ -85,3 +85,12 @@ def test_such_an_import_is_not_lost_in_a_thread():
     Path("uvloop.py").touch()
     found = refusal("import threading\ndef work(): import uvloop\nthreading.Thread(target=work).start()")
     assert found.startswith("server.py on n1 imports uvloop, in which uvloop does its own I/O (server.py, line 2)")
+
+
+@pytest.mark.slow
+def test_a_trio_with_other_internals_is_refused_only_when_it_runs():
+    # A hidden import, because the installed Trio would otherwise be loaded in advance.
+    Path("trio.py").write_text("import types\n__version__ = '9.0'\nlowlevel = types.SimpleNamespace()", "utf-8")
+    load = "library = __import__('tri' + 'o')\n"
+    assert printed(f"{load}print(library.__version__)") == ["9.0"]
+    assert "the playground does not support Trio 9.0 yet; install a version" in refusal(f"{load}library.run(print)")
