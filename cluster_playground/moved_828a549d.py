@@ -18,6 +18,7 @@ OF_0_8_0 = {
     "algorithms.ring.driver:Driver": "algorithms.ring.without_tcp",
     "algorithms.ring.driver:LONGEST_SILENCE": "algorithms.ring.without_tcp",
     "playground.debug.causes.absence:ENDS": "playground.debug.causes.graph",
+    "playground.runs.playing.async_cluster:open_cluster": "playground.testing.standalone",
     "playground.runs.narration.console:answered": "cluster_playground.earlier_console",
     "playground.runs.narration.story.outcome:Clients": "cluster_playground.earlier_outcomes",
     "playground.runs.narration.story.outcome:Got": "cluster_playground.earlier_outcomes",

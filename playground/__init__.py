@@ -28,7 +28,7 @@ prepare_imports()
 require_ours(os.path.dirname(os.path.dirname(__file__)))
 
 STABLE = {
-    "open_cluster": "playground.runs.playing.async_cluster:open_cluster",
+    "open_cluster": "playground.testing.standalone:open_cluster",
     "run_simulated": "playground.runs.playing.async_cluster:run",
     "Cluster": "playground.runs.playing.async_cluster:Cluster",
     "RaftClient": "playground.systems.raft.typed_client:RaftClient",
@@ -132,6 +132,7 @@ __all__ = [
 
 if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from contextlib import AbstractAsyncContextManager
+    from pathlib import Path
 
     from algorithms.broker.commands import Polled, Produced
     from algorithms.kv import Append, CompareAndSet, Get, Put, Value
@@ -174,7 +175,10 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
         keeper: KeeperClient
 
     def open_cluster(
-        spec: Spec | None = None, seed: int | str = 1, observers: tuple[Observer, ...] = ()
+        spec: Spec | str | Path | None = None,
+        seed: int | str | None = None,
+        observers: tuple[Observer, ...] = (),
+        **settings: object,
     ) -> AbstractAsyncContextManager[Cluster]:
         """Start a cluster that uses Trio's time until the end of the block."""
         ...

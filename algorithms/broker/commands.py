@@ -95,6 +95,15 @@ class Consume(Record, frozen=True):
 
     topics: tuple[str, ...]
     group: str = ""
+    auto_store: bool = True
+    """If False, commits cover only what `StoreOffset` has marked, as with librdkafka's `enable.auto.offset.store`."""
+
+
+class StoreOffset(Record, frozen=True):
+    """Mark the polled records before `offset` as finished, so that the next commit covers them. Ends as `Ok`."""
+
+    partition: TopicPartition
+    offset: int
 
 
 class ReadPartition(Record, frozen=True):
@@ -287,6 +296,7 @@ BrokerCommand = (
     | ElectLeader
     | AbortHangingTransaction
     | Seek
+    | StoreOffset
     | DeleteRecords
     | ShutDown
 )

@@ -3,4 +3,5 @@
 Start with `trial`, which is one run of one test and has no pytest hooks. `markers` turns a test's markers into a
 scenario, and `protocol` has pytest run it and shrinks a failure. `properties` gives each of Hypothesis's examples a
 trial, and `tracebacks` leaves the user's frames of an error. `served` is behind the fixtures for real clients.
+`other_plugins` keeps pytest-asyncio and anyio from running our tests, and `standalone` opens a cluster without pytest.
 """

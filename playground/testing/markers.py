@@ -30,7 +30,12 @@ LIMIT = "10min"
 
 
 def read_markers(
-    file: Path, name: str, cluster: Mapping[str, Any], chaos: Mapping[str, Any] | None, seed: int | None
+    file: Path,
+    name: str,
+    cluster: Mapping[str, Any],
+    chaos: Mapping[str, Any] | None,
+    seed: int | None,
+    given_as: str = "markers",
 ) -> tuple[Scenario, int]:
     """The scenario of the test `name` in `file`, and its limit of virtual time (us). Raises BadInput."""
     given = dict(cluster)
@@ -56,7 +61,7 @@ def read_markers(
         return replace(found, spec=hosting.with_node(found.spec, node, lockstep=True)) if node else found, limit
     except (TypeError, BadInput) as error:  # The line is one of a text that nobody has seen.
         reason = re.sub(rf"^{re.escape(where)}(, line \d+)?: ", "", str(error))
-        raise BadInput(f"the markers of {name}: {reason}") from None
+        raise BadInput(f"the {given_as} of {name}: {reason}") from None
 
 
 def _base(file: Path, scenario: object) -> tuple[str, dict[str, Any]]:

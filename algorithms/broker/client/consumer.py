@@ -23,6 +23,7 @@ from algorithms.broker.commands import (
     ReadPartition,
     Seek,
     StopConsuming,
+    StoreOffset,
 )
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
@@ -146,6 +147,16 @@ class Consumer:
         return self._delivery.is_busy
 
     @property
+    def auto_store(self) -> bool:
+        """Whether a polled record counts as finished without a `StoreOffset`."""
+        return self._delivery.auto_store
+
+    @property
+    def is_handing_over(self) -> bool:
+        """Whether its last commit before a rebalance is unanswered."""
+        return self._commits.is_last_under_way
+
+    @property
     def is_leaving(self) -> bool:
         """Whether its last commit, or its request to leave the group, is unanswered."""
         return self._commits.is_under_way or self._session.is_asking("consumer", "leave")
@@ -163,7 +174,7 @@ class Consumer:
     # ------------------------------------------------------------ what is asked for
 
     def begin(self, request_id: int, command: Record) -> None:
-        """Carry out Consume, ReadPartition, StopConsuming, CommitOffsets or Seek."""
+        """Carry out Consume, ReadPartition, StopConsuming, CommitOffsets, Seek or StoreOffset."""
         match command:
             case Consume():
                 self._consume(request_id, command)
@@ -177,7 +188,10 @@ class Consumer:
             case Seek(partition, offset) if partition in self._fetcher.positions:
                 self._fetcher.positions[partition].begin_at(offset)
                 self._outcomes.answer(request_id, command, Ok())
-            case Seek(partition):
+            case StoreOffset(partition, offset) if partition in self._fetcher.positions:
+                self._fetcher.positions[partition].store(offset)
+                self._outcomes.answer(request_id, command, Ok())
+            case Seek(partition) | StoreOffset(partition):
                 self._outcomes.answer(request_id, command, Failed(f"{partition} is not assigned to this consumer"))
             case _:
                 raise AssertionError(f"a consumer cannot carry out {command}")
@@ -186,6 +200,7 @@ class Consumer:
         if self._is_on:
             self._stop("another consume command replaced this one")
         self._is_on, self._topics = True, command.topics
+        self._delivery.auto_store = command.auto_store
         self._waiting, self._waits_since = (request_id, command), self._session.now
         membership = self._membership
         membership.forget()

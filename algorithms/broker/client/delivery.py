@@ -1,7 +1,7 @@
 """Delivery of records to the application, by the consumer's own polls or as part of transactions.
 
 Within one assignment a record is delivered once. It is finished when the application has taken `process_time`
-for every record of its poll.
+for every record of its poll. Without `auto_store`, the application itself says when.
 """
 
 from __future__ import annotations
@@ -25,6 +25,7 @@ class Delivery:
         self._session, self._outcomes, self._fetcher = session, outcomes, fetcher
         self._busy_until = 0
         self.is_held = False
+        self.auto_store = True
         self.count = 0
         """Records delivered so far."""
 
@@ -79,7 +80,7 @@ class Delivery:
         """The application has processed its last poll. What a transaction has polled since is finished by its commit
         alone, or an automatic commit would skip the input of one that aborts."""
         for each in self._fetcher.positions.values():
-            if not each.is_in_transaction:
+            if self.auto_store and not each.is_in_transaction:
                 each.processed = each.consumed
 
     # ------------------------------------------------------------ transactions
@@ -98,10 +99,12 @@ class Delivery:
 
     def to_commit(self) -> tuple[CommittedOffset, ...]:
         """What has been delivered and is not committed."""
-        positions = self._fetcher.positions.values()
-        return tuple(
-            each.to_commit(each.consumed) for each in positions if each.consumed not in (UNKNOWN, each.committed)
-        )
+        due = []
+        for each in self._fetcher.positions.values():
+            offset = each.consumed if self.auto_store or each.is_in_transaction else each.processed
+            if offset not in (UNKNOWN, each.committed):
+                due.append(each.to_commit(offset))
+        return tuple(due)
 
     def committed(self, offsets: tuple[CommittedOffset, ...]) -> bool:
         """A transaction has committed these offsets. Returns whether the committed offsets must be requested again.

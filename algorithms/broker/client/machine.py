@@ -39,6 +39,7 @@ from algorithms.broker.commands import (
     Seek,
     ShutDown,
     StopConsuming,
+    StoreOffset,
     Transact,
 )
 from algorithms.broker.errors import Error
@@ -173,7 +174,7 @@ class BrokerClient(WallClock):
         match command:
             case ProduceRecord() | ProduceRecords():
                 self._produce(request_id, command)
-            case Consume() | ReadPartition() | StopConsuming() | CommitOffsets() | Seek():
+            case Consume() | ReadPartition() | StopConsuming() | CommitOffsets() | Seek() | StoreOffset():
                 if isinstance(command, StopConsuming) and not self.transactions.is_busy:
                     self.consumer.hold(False)
                 self.subscription.told(command)

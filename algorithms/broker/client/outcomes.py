@@ -28,6 +28,7 @@ from algorithms.broker.commands import (
     Seek,
     ShutDown,
     StopConsuming,
+    StoreOffset,
     Transact,
 )
 from algorithms.broker.errors import Error
@@ -58,7 +59,7 @@ class Outcomes:
                 self.unknown += 1
                 self._session.explain(rules.REQUEST_UNKNOWN, request=words(command), failure=reason)
             case _:
-                self.done += 0 if isinstance(command, Poll | CommitOffsets) else 1
+                self.done += 0 if isinstance(command, Poll | CommitOffsets | StoreOffset) else 1
         self._session.effects.append(Answer(request_id, outcome))
 
     def _explain_failure(self, command: Record, reason: str) -> None:
@@ -133,6 +134,8 @@ def _administration(command: Record) -> str:
             return f"abort of what hangs in {place(partition)}"
         case Seek(partition, offset) | DeleteRecords(partition, offset):
             return f"{'seek' if isinstance(command, Seek) else 'delete records'} {place(partition)} {offset}"
+        case StoreOffset(partition, offset):
+            return f"store offset {place(partition)} {offset}"
         case PollAlone():
             return "poll without transactions"
         case _:

@@ -90,6 +90,10 @@ class Position:
         self.is_fresh |= self.consumed > offset
         self.consumed, self.processed = min(self.consumed, offset), min(self.processed, offset)
 
+    def store(self, offset: int) -> None:
+        """The application has finished the delivered records before `offset`."""
+        self.processed = max(self.processed, min(offset, self.consumed))
+
     def to_commit(self, offset: int) -> CommittedOffset:
         """The commit for when everything before `offset` is finished."""
         return CommittedOffset(self.partition, offset, self.epochs.epoch_at(offset - 1), self.topic_id)

@@ -35,6 +35,8 @@ class Subscription:
 
     def told(self, command: Record) -> None:
         """Remember a command that starts or stops the consumer."""
+        if isinstance(command, Consume) and not command.auto_store:
+            command = StopConsuming()  # Whoever stores its offsets is gone after a restart.
         if self._session.settings.group_id and isinstance(command, Consume | StopConsuming):
             self.wanted = command if isinstance(command, Consume) else None
             self._session.effects.append(Save(CELL, command))

@@ -1,7 +1,7 @@
 """A cluster for your own tests, under Trio and in virtual time.
 
     async def main():
-        async with open_cluster(Spec(), seed=7) as cluster:
+        async with open_cluster(nodes=3, seed=7) as cluster:
             async with cluster.killed(await cluster.raft.leader()):
                 await cluster.raft.put("x", 1)
 
@@ -25,13 +25,13 @@ import trio
 from algorithms.machine import Machine, Ok, Record
 from algorithms.units import SECOND
 from nodes.host import Host, Pace, SteppingClock, open_host
-from nodes.observation import Observer
 from nodes.world import World
 from playground.io.errors import BadInput
 from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down
 from playground.runs.conditions.asked_by_tests import TextQuestion, names_now
 from playground.runs.conditions.inquiry import Inquiry
+from playground.runs.playing.blocks import block
 from playground.runs.playing.fault_blocks import FaultBlocks
 from playground.runs.playing.figures_in_seconds import Figures, in_seconds
 from playground.runs.playing.service_client import Caller, outcome_of
@@ -47,7 +47,6 @@ from playground.session.language.values import Group
 from playground.session.plugin import catalogue
 from playground.session.plugin.registry import load_system
 from playground.session.session import Session
-from playground.session.spec import Spec
 
 T = TypeVar("T")
 Ts = TypeVarTuple("Ts")
@@ -93,7 +92,8 @@ class Cluster(TypedFaults):
         if not module:
             raise AttributeError(f"a cluster has no attribute {system!r}", name=system, obj=self)
         if "host" not in vars(self):
-            raise BadInput(f"cluster.{system} exists only while the test runs; use it there or in an async fixture")
+            remedy = "use it there, or in an async fixture that pytest-trio runs"
+            raise BadInput(f"cluster.{system} exists only while the test runs; {remedy}")
         clients = self.session.spec.clients
         if not clients:
             raise BadInput(f"cluster.{system} needs a client node; write clients=1 in the marker `cluster`")
@@ -176,7 +176,7 @@ class Cluster(TypedFaults):
             return None
         return await outcome_of(self.session, self.host, done.request_id)
 
-    @asynccontextmanager
+    @block
     async def fault(self, line: str) -> AsyncIterator[None]:
         """Keep the fault of a script's line, such as `disk n1 full`, in force until the block ends in any way."""
         command = parse(line, "the block", names=names_now(self.session, self._names))
@@ -292,22 +292,6 @@ class Cluster(TypedFaults):
     def leader(self, service: str) -> str | None:
         """The running leader with the highest term; None if there is none."""
         return self.session.leader(service)
-
-
-@asynccontextmanager
-async def open_cluster(
-    spec: Spec | None = None, seed: int | str = 1, observers: tuple[Observer, ...] = ()
-) -> AsyncIterator[Cluster]:
-    """Start a cluster that uses Trio's time until the end of the block.
-
-    This requires a `SteppingClock`: use `run` below, or a pytest-trio fixture that returns one.
-    """
-    if not isinstance(trio.lowlevel.current_clock(), SteppingClock):
-        ways = "use the fixture `cluster` in pytest, without autojump_clock, or else playground.run_simulated(main)"
-        raise BadInput(f"a cluster needs its own virtual clock; {ways}")
-    cluster = Cluster(Session(spec or Spec(), seed, observers))
-    async with cluster.opened():
-        yield cluster
 
 
 def run(main: Callable[[*Ts], Awaitable[T]], *args: *Ts, pace: Pace | None = None) -> T:

@@ -94,17 +94,21 @@ class Caller(NamedTuple):
         await trio.lowlevel.checkpoint_if_cancelled()
         return await self.success(self.send(request, **quorums))
 
-    async def success(self, request_id: int) -> Any:
+    async def read(self, request: Record, **quorums: int) -> Any:
+        """Like `request`, for one that changes nothing. It is always safe to repeat, so its error is RequestFailed."""
+        await trio.lowlevel.checkpoint_if_cancelled()
+        return await self.success(self.send(request, **quorums), is_read=True)
+
+    async def success(self, request_id: int, is_read: bool = False) -> Any:
         """Wait for the successful outcome of a request. Raises a RequestError for any other."""
         began = self.host.now
         outcome = await self.outcome(request_id)
-        if isinstance(outcome, Failed | Unknown) and self.host.now == began:
+        if not isinstance(outcome, Failed | Unknown):
+            return outcome
+        if self.host.now == began:
             await self.host.sleep(SHORTEST_FAILURE)
-        if isinstance(outcome, Failed):
-            raise RequestFailed(write(self.session.answers.requests[request_id]), outcome.reason)
-        if isinstance(outcome, Unknown):
-            raise UnknownOutcome(write(self.session.answers.requests[request_id]), outcome.reason)
-        return outcome
+        error = RequestFailed if is_read or isinstance(outcome, Failed) else UnknownOutcome
+        raise error(write(self.session.answers.requests[request_id]), outcome.reason)
 
 
 class ServiceClient:

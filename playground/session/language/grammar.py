@@ -7,6 +7,7 @@ refuses may still have only one meaning; see `respelling`. The parser is built w
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from dataclasses import replace
 from difflib import SequenceMatcher
 from functools import lru_cache
@@ -51,7 +52,13 @@ WORDS = {
 """Descriptions in error messages for terminals without a fixed text. Systems add theirs by `Forms.terminals`."""
 
 LONGEST_SENTENCE = 65_536
-"""The maximum length of a sentence in characters; parsing can take a kilobyte of memory for each."""
+"""The maximum length of a sentence in characters; parsing can take a kilobyte of memory for each. What is within
+quotes does not count, so that a recording can hold any value that a test has written."""
+
+LONGEST_WORD = LONGEST_SENTENCE - 500
+"""The maximum length of a key or path without quotes. It leaves room for the rest of a request."""
+
+_QUOTED = re.compile(r'"(?:\\.|[^"\\\n])*+"?')
 
 SHORT_SENTENCE = 120
 """The maximum length of a sentence whose syntax tree is kept for the next time."""
@@ -82,7 +89,7 @@ def keywords() -> frozenset[str]:
 
 def is_bare(text: str) -> bool:
     """Whether `text` can be written as a key without quotes."""
-    return bool(NAME.fullmatch(text)) and text not in RESERVED
+    return len(text) <= LONGEST_WORD and bool(NAME.fullmatch(text)) and text not in RESERVED
 
 
 @cached_per_language
@@ -111,6 +118,9 @@ def parse_condition(text: str, where: str = "console", line: int = 1, names: Nam
 
 def _parse(text: str, start: str, where: str, line: int, names: Names | None):  # type: ignore[no-untyped-def]
     if len(text) > LONGEST_SENTENCE:
+        if len(_QUOTED.sub('""', text)) <= LONGEST_SENTENCE:
+            with suppress(UnexpectedInput, GrammarError):  # It would take too long to explain a mistake in it.
+                return _built(text, start, names)
         fact = f"a line has {LONGEST_SENTENCE} characters at most, not {len(text)}"
         raise BadInput(Problem(fact, place=f"{where}, line {line}: ").message)
     try:

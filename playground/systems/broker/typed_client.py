@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, suppress
+from contextlib import suppress
 from typing import Literal
 
 from algorithms.broker import commands
@@ -12,6 +12,7 @@ from algorithms.broker.topics import TopicConfig, TopicPartition, is_topic_name
 from algorithms.units import SECOND
 from playground.io.errors import BadInput
 from playground.io.ranges import COUNT, NODES
+from playground.runs.playing.blocks import block
 from playground.runs.playing.service_client import (
     LEADER_WAIT,
     RequestFailed,
@@ -89,19 +90,19 @@ class BrokerClient(ServiceClient):
         deadline = self._host.now + settings_of(self._caller).default_api_timeout
         while True:
             try:
-                polled: commands.Polled = await self._caller.request(request)
+                polled: commands.Polled = await self._caller.read(request)
                 return polled
             except RequestFailed as error:
                 if self._host.now >= deadline or error.reason != Error.LEADER_NOT_AVAILABLE.words():
                     raise
 
-    @asynccontextmanager
+    @block
     async def consumer(self, *topics: str, group: str | None = None) -> AsyncIterator[Consumer]:
         """Read topics during the block, as a member of `group` or alone. It begins once partitions are assigned."""
         if not topics:
             raise BadInput('a consumer needs a topic, as in consumer("orders", group="billing")')
         name = "" if group is None else checked_text(group, "a group")
-        subscription = commands.Consume(tuple(map(_topic, topics)), name)
+        subscription = commands.Consume(tuple(map(_topic, topics)), name, auto_store=not name)
         await self._brokers_started()
         consumer = Consumer(self._caller, subscription)
         async with consumer.running():

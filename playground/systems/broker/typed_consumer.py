@@ -1,7 +1,7 @@
 """The consumer with which a test reads topics and commits offsets.
 
-The client machine is an application that polls by itself. What it polls waits here until the test asks for it. Before a
-commit, the machine seeks back to the first record that still waits, so a commit covers just what the test has got.
+The client machine is an application that polls by itself. What it polls waits here until the test asks for it. Only
+then is its offset stored in the machine, so every commit covers just what the test has got.
 """
 
 from __future__ import annotations
@@ -77,16 +77,15 @@ class Consumer:
         self._has_begun = False
         self._is_replaced = False
         self._is_closed = False
+        self._partitions: set[TopicPartition] = set()
         self._unread: list[Consumed] = []
         self._last_poll: tuple[Consumed, ...] = ()
-        """What the machine has polled last. It commits these records only after their `process_time`."""
+        """What the machine has polled last. The test gets these records only after their `process_time`."""
 
     @property
     def assignment(self) -> list[tuple[str, int]]:
         """The topic and number of each partition that it reads now, sorted. During a rebalance there may be none."""
-        machine = self._machine()
-        partitions = (each.partition for each in machine.consumed_view()) if machine else ()
-        return sorted((each.topic, each.partition) for each in partitions)
+        return sorted((each.topic, each.partition) for each in self._positions())
 
     async def poll(self, timeout: float = 1.0, *, max_records: int | None = None) -> list[TopicRecord]:
         """The records that have arrived. If there are none, it waits up to `timeout` seconds, and may return none."""
@@ -107,14 +106,8 @@ class Consumer:
         """Commit the group's offsets up to the last records that `poll` and `take` have returned."""
         if not self._subscription.group:
             raise BadInput('only a member of a group can commit; write consumer(TOPIC, group="NAME")')
-        while True:
-            await self._require_running()
-            self._seek_back()
-            committed = await self._caller.request(commands.CommitOffsets(self._subscription.group))
-            # A busy node may poll once more before it gets to the commit.
-            offsets = {each.partition: each.offset for each in committed.offsets}
-            if all(each.offset >= offsets.get(each.partition, 0) for each in self._unread):
-                return
+        await self._require_running()
+        await self._caller.request(commands.CommitOffsets(self._subscription.group))
 
     # ------------------------------------------------------------ beginning and end
 
@@ -126,7 +119,7 @@ class Consumer:
         self._request_id = caller.send(self._subscription)
         self._world.add_observer(Watch(self._observe, caller.service, (caller.node,)))
         try:
-            await caller.success(self._request_id)
+            await caller.success(self._request_id, is_read=True)
             await self._wait_for_positions()
             yield
             must_commit = self._subscription.group and self._settings.enable_auto_commit
@@ -135,7 +128,6 @@ class Consumer:
                     await self.commit()
         finally:
             if self._machine():
-                self._seek_back()
                 caller.send(commands.StopConsuming())
             self._is_closed = True
             self._world.remove_observer(self._observe)
@@ -179,6 +171,7 @@ class Consumer:
             self._note(turn.event)
         if not self._has_begun or self._is_replaced:
             return
+        self._follow_assignment()
         own = [each.request_id for each in turn.effects if isinstance(each, Invoke)]
         for effect in turn.effects:
             if isinstance(effect, Answer) and effect.request_id in own and isinstance(effect.result, commands.Polled):
@@ -194,8 +187,20 @@ class Consumer:
             case commands.Seek(partition, offset):
                 self._forget(partition, offset)
 
+    def _follow_assignment(self) -> None:
+        """Drop the waiting records of a partition that was taken away. Its next owner gets them."""
+        partitions = set(self._positions())
+        for partition in self._partitions - partitions:
+            self._forget(partition, 0)
+        self._partitions = partitions
+
+    def _positions(self) -> dict[TopicPartition, int]:
+        """By assigned partition: the offset after all that the machine has polled."""
+        machine = self._machine()
+        return {each.partition: each.position for each in machine.consumed_view()} if machine else {}
+
     def _receive(self, polled: commands.Polled) -> None:
-        # After a rebalance the machine starts again at the committed offset, and repeats records that still wait.
+        # After a truncation of the log the machine goes back, and reads offsets again that still wait.
         for partition, offset in _first_offsets(polled.records).items():
             self._forget(partition, offset)
         self._unread += polled.records
@@ -208,14 +213,11 @@ class Consumer:
     def _ready(self) -> list[Consumed]:
         """The records that the test may have now."""
         machine = self._machine()
-        if machine is None:
+        if machine is None or machine.is_handing_over:
             return []
-        if not self._settings.enable_auto_commit:
-            # Nothing has committed the records of a partition that was taken away, so its next owner gets them.
-            assigned = machine.reading()
-            self._unread = [each for each in self._unread if each.partition in assigned]
+        reading = machine.reading()
         unfinished = self._last_poll if machine.is_busy else ()
-        return [each for each in self._unread if each not in unfinished]
+        return [each for each in self._unread if each.partition in reading and each not in unfinished]
 
     async def _wait_for(self, count: int, limit: int) -> None:
         """Wait until `count` records are ready, or for `limit` microseconds. Raises if the consumer has ended."""
@@ -229,15 +231,15 @@ class Consumer:
         await self._require_running()
 
     def _hand_over(self, records: list[Consumed]) -> list[TopicRecord]:
-        """`records` are the first that wait."""
-        del self._unread[: len(records)]
+        """`records` are the first that wait in their partitions."""
+        taken = set(records)
+        self._unread = [each for each in self._unread if each not in taken]
+        if self._subscription.group:
+            # Where nothing waits, the machine's position also passes the markers of transactions.
+            next_offsets = self._positions() | _first_offsets(self._unread)
+            for partition in _first_offsets(records):
+                self._caller.send(commands.StoreOffset(partition, next_offsets[partition]))
         return [record_of(each) for each in records]
-
-    def _seek_back(self) -> None:
-        """Move the machine to the first record that waits in each of its partitions."""
-        for partition, offset in _first_offsets(self._unread).items():
-            if (partition.topic, partition.partition) in self.assignment:
-                self._caller.send(commands.Seek(partition, offset))
 
 
 def _first_offsets(records: Sequence[Consumed]) -> dict[TopicPartition, int]:

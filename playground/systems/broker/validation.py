@@ -34,6 +34,7 @@ VERBS = (
     "produce",
     "consume",
     "consume stop",
+    "store offset",
     "seek",
     "delete records",
     "group commit",

@@ -4,22 +4,25 @@ from __future__ import annotations
 
 import re
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
 
 from algorithms.keeper import commands
 from algorithms.keeper.commands import Mode
 from algorithms.keeper.tree.paths import ROOT, why_not
-from algorithms.units import MS
+from algorithms.keeper.view import RecipeView
+from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
 from playground.io.ranges import COUNT
+from playground.runs.playing.blocks import block
 from playground.runs.playing.service_client import (
     LEADER_WAIT,
     RequestError,
+    RequestFailed,
     ServiceClient,
     checked_number,
     checked_text,
     microseconds,
 )
+from playground.session.language.grammar import LONGEST_WORD
 from playground.session.language.quoting import PATH
 from playground.systems.keeper import lookup
 
@@ -30,6 +33,9 @@ MODES = {
     (True, True): Mode.EPHEMERAL_SEQUENTIAL,
 }
 """By whether a znode is ephemeral, and whether it is sequential."""
+
+LONGEST_TRY = 4 * SECOND
+"""How long a lock with `timeout=0` waits for the servers to tell whether it is free."""
 
 VERSION = re.compile(r"version (\d+),")
 """How the answer to `GetStat` begins. That text has no fields, but digests contain it, so it cannot change."""
@@ -51,7 +57,7 @@ class KeeperClient(ServiceClient):
 
     async def get(self, path: str) -> str:
         """The data of a znode."""
-        outcome = await self._caller.request(commands.GetData(_path(path)))
+        outcome = await self._caller.read(commands.GetData(_path(path)))
         return str(outcome.value)
 
     async def set(self, path: str, data: str, *, version: int | None = None) -> int:
@@ -62,7 +68,7 @@ class KeeperClient(ServiceClient):
 
     async def version(self, path: str) -> int:
         """How often the data of a znode has been replaced."""
-        outcome = await self._caller.request(commands.GetStat(_path(path)))
+        outcome = await self._caller.read(commands.GetStat(_path(path)))
         found = VERSION.match(outcome.value)
         assert found is not None, f"A stat begins with the version, unlike {outcome.value}."
         return int(found[1])
@@ -75,29 +81,34 @@ class KeeperClient(ServiceClient):
 
     async def exists(self, path: str) -> bool:
         """Whether there is a znode at this path."""
-        outcome = await self._caller.request(commands.Exists(_path(path)))
+        outcome = await self._caller.read(commands.Exists(_path(path)))
         return bool(outcome.value)
 
     async def children(self, path: str) -> list[str]:
         """The names of a znode's children, sorted."""
-        outcome = await self._caller.request(commands.GetChildren(_path(path)))
+        outcome = await self._caller.read(commands.GetChildren(_path(path)))
         return str(outcome.value).split()
 
     async def sync(self) -> None:
         """Let this client's server catch up with the leader, so that the next read sees what others have written."""
-        await self._caller.request(commands.Sync(ROOT))
+        await self._caller.read(commands.Sync(ROOT))
 
     async def close_session(self) -> None:
         """End the session, which deletes its ephemeral znodes and frees its locks. The next request opens a new one."""
         await self._caller.request(commands.CloseSession())
 
     async def lock(self, path: str, *, timeout: float | None = None) -> int:
-        """Wait for a lock, and return its fencing token. Raises RequestFailed after `timeout` seconds."""
+        """Wait for a lock, and return its fencing token. Raises RequestFailed after `timeout` seconds, or with
+        `timeout=0` as soon as it finds the lock taken."""
         wait = 0 if timeout is None else max(1, microseconds(timeout, "timeout"))
+        is_try = timeout == 0
         await self._caught_up()
         self._refuse_second_contender(_path(path))
+        request_id = self._caller.send(commands.Lock(_path(path), timeout=LONGEST_TRY if is_try else wait))
         try:
-            outcome = await self._caller.request(commands.Lock(_path(path), timeout=wait))
+            if is_try:
+                await self._leave_if_blocked(_path(path), request_id)
+            outcome = await self._caller.success(request_id)
         except RequestError:
             raise  # The client has left the queue by itself.
         except BaseException:
@@ -106,11 +117,22 @@ class KeeperClient(ServiceClient):
             raise
         return int(outcome.value)
 
+    async def _leave_if_blocked(self, path: str, request_id: int) -> None:
+        """Wait until the request for a lock has ended, and make it fail if another contender is before it."""
+        while request_id not in self._session.world.outcomes:
+            contender = self._contender(path)
+            if contender is not None and contender.waits_for:
+                await self._caller.outcome(self._caller.send(commands.Unlock(path)))
+                # Its turn may have come just before it left, so the request's own outcome does not count.
+                await self._caller.outcome(request_id)
+                raise RequestFailed(f"lock {path}", "OPERATIONTIMEOUT: another client holds the lock or waits for it")
+            await self._host.sleep(MS)
+
     async def unlock(self, path: str) -> None:
         """Release a lock. Raises RequestFailed if this client does not hold it."""
         await self._caller.request(commands.Unlock(_path(path)))
 
-    @asynccontextmanager
+    @block
     async def locked(self, path: str, *, timeout: float | None = None) -> AsyncIterator[int]:
         """Hold a lock during the block, which gets its fencing token. If the session expires, the block goes on."""
         token = await self.lock(path, timeout=timeout)
@@ -137,9 +159,13 @@ class KeeperClient(ServiceClient):
 
     def _token(self, path: str) -> int | None:
         """The token of the lock that this client node holds or waits for; None if it does neither."""
+        contender = self._contender(path)
+        return contender.token if contender else None
+
+    def _contender(self, path: str) -> RecipeView | None:
         view = lookup.clients(self._session.world, self.service).get(self.node)
         locks = (each for each in view.recipes if each.recipe == "lock") if view else ()
-        return next((each.token for each in locks if each.path == path and each.state != "leaving"), None)
+        return next((each for each in locks if each.path == path and each.state != "leaving"), None)
 
     def _refuse_second_contender(self, path: str) -> None:
         """The client machine grants a lock that it holds once more, so two tasks on one node would both be inside."""
@@ -151,6 +177,8 @@ class KeeperClient(ServiceClient):
 def _path(path: object, sequential: bool = False) -> str:
     """Raises BadInput for a path that ZooKeeper refuses, or that a line of a script cannot hold."""
     text = checked_text(path, "a path")
+    if len(text) > LONGEST_WORD:
+        raise BadInput(f"a path has {LONGEST_WORD:,} characters at most, not {len(text):,}")
     if mistake := why_not(text, sequential):
         raise BadInput(mistake)
     if not PATH.fullmatch(text):

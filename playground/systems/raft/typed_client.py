@@ -17,7 +17,7 @@ class RaftClient(ServiceClient):
 
     async def get(self, key: str) -> Value:
         """The value of a key; None if it has none."""
-        outcome = await self._caller.request(Get(checked_text(key, "a key")))
+        outcome = await self._caller.read(Get(checked_text(key, "a key")))
         value: Value = outcome.value
         return value
 

@@ -29,7 +29,7 @@ class RingClient(ServiceClient):
 
     async def get_all(self, key: str, *, r: int | None = None) -> list[Value]:
         """All values of a key: none, one, or the siblings that concurrent writes have left."""
-        found = await self._caller.request(Get(checked_text(key, "a key")), r=_quorum(r, "r"))
+        found = await self._caller.read(Get(checked_text(key, "a key")), r=_quorum(r, "r"))
         return list(found.values)
 
     async def delete(self, key: str, *, w: int | None = None) -> None:

@@ -12,8 +12,9 @@ from algorithms.kv import Get, Put
 from algorithms.machine import Effect, Event, Failed, Ok, Record
 from nodes.host import SteppingClock, open_host
 from nodes.world import MachineFailed
+from playground import open_cluster
 from playground.io.errors import BadInput
-from playground.runs.playing.async_cluster import open_cluster, run
+from playground.runs.playing.async_cluster import run
 from playground.session.digest import Digest
 from playground.session.recording import Intervention, load, save
 from playground.session.session import Session, replay

@@ -19,10 +19,10 @@ from algorithms.ring.commands import Found
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import Ack
 from algorithms.ring.settings import RingSettings
+from playground import open_cluster
 from playground.checks.histories.lines import write_histories
 from playground.io.errors import BadInput
 from playground.runs.conditions.evaluation import evaluate
-from playground.runs.playing.async_cluster import open_cluster
 from playground.runs.playing.async_cluster import run as run_cluster
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import Run, check_names

@@ -6,7 +6,8 @@ import pytest
 import trio
 
 from algorithms.ring.commands import Found
-from playground import BadInput, Get, Put, open_cluster
+from nodes.host import Stuck
+from playground import BadInput, Get, Put, open_cluster, run_simulated
 from playground.runs.scenarios.scenario import load
 from playground.testing.markers import read_markers
 
@@ -90,3 +91,19 @@ def test_another_clock_gets_a_sentence():
 def test_siblings_have_no_single_value():
     with pytest.raises(ValueError, match=r"siblings \(1, 2\)"):
         _ = Found((1, 2)).value
+
+
+def test_open_cluster_takes_the_arguments_of_the_marker():
+    async def opened(*arguments, **settings):
+        async with open_cluster(*arguments, **settings) as cluster:
+            await cluster.sleep(0.002)
+            return {each.name for each in cluster.session.spec.services}, len(cluster.nodes), cluster.session.seed
+
+    async def main():
+        assert await opened("side-by-side", nodes=6, seed=3) == ({"ring", "raft", "broker"}, 6, 3)
+        with pytest.raises(BadInput, match=r'the arguments of open_cluster: .*"nodes"'):
+            await opened(nodez=3)
+        with pytest.raises(Stuck, match="limit"):
+            await opened(limit="1ms")
+
+    run_simulated(main)

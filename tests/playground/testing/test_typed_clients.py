@@ -2,13 +2,15 @@
 
 import enum
 import math
+import random
 
 import pytest
 import trio
+from helpers.tiers import cases
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from playground import BadInput, RequestFailed, UnknownOutcome
+from playground import BadInput, RequestFailed, UnknownOutcome, open_cluster, run_simulated
 from playground.session.language import parse
 
 VALUES = st.one_of(
@@ -53,6 +55,41 @@ async def test_a_text_comes_back_from_a_topic_and_from_a_znode(cluster):
         path = await cluster.keeper.create("/a#b-", text, sequential=True)
         assert await cluster.keeper.get(path) == text
     assert_recorded_unchanged(cluster)
+
+
+@pytest.mark.cluster(nodes=1)
+async def test_a_key_and_a_value_may_be_longer_than_a_typed_line(cluster):
+    await cluster.raft.put("k" * 70_000, 'a"' * 35_000)
+    assert await cluster.raft.get("k" * 70_000) == 'a"' * 35_000
+    assert_recorded_unchanged(cluster)
+
+
+@pytest.mark.cluster(nodes=3, services=["raft", "ring", "keeper", "broker"])
+async def test_a_read_whose_client_dies_has_failed(cluster):
+    async def fails(read, argument):
+        with pytest.raises(RequestFailed, match="c1 went down"):
+            await read(argument)
+
+    await cluster.broker.create_topic("x")
+    keeper = cluster.keeper
+    async with trio.open_nursery() as nursery:
+        for read in (cluster.raft.get, cluster.ring.get, cluster.broker.fetch):
+            nursery.start_soon(fails, read, "x")
+        for read in (keeper.get, keeper.version, keeper.exists, keeper.children):
+            nursery.start_soon(fails, read, "/")
+        await trio.sleep(0.0005)
+        await cluster.kill("c1")
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.cluster(nodes=1, services=["keeper", "broker"])
+async def test_a_block_warns_unless_it_is_entered(cluster):
+    for make, argument in ((cluster.killed, "n1"), (cluster.keeper.locked, "/a"), (cluster.broker.consumer, "t")):
+        with pytest.warns(RuntimeWarning, match=f"{argument}.*async with") as caught:
+            make(argument)
+        assert caught[0].filename == __file__
+    async with cluster.paused("n1"):
+        pass
 
 
 class Colour(enum.StrEnum):
@@ -208,6 +245,17 @@ async def test_a_lock_has_one_holder_and_a_cancelled_task_gives_it_up(cluster):
     assert await ann.children("/lock") == []
 
 
+@KEEPER
+async def test_a_timeout_of_zero_takes_a_free_lock_and_does_not_wait_for_a_held_one(cluster):
+    ann, bob = cluster.keeper, cluster.keeper.on("c2")
+    await bob.sync()
+    async with ann.locked("/lock", timeout=0) as first:
+        with trio.fail_after(0.2), pytest.raises(RequestFailed, match="another client"):
+            await bob.lock("/lock", timeout=0)
+        assert len(await bob.children("/lock")) == 1
+    assert await bob.lock("/lock", timeout=0) > first
+
+
 # ---------------------------------------------------------------- the broker
 
 MANUAL = {"client": {"enable_auto_commit": False}}
@@ -253,13 +301,15 @@ async def test_what_was_not_committed_is_read_again(cluster):
 async def test_closing_commits_just_what_was_returned(cluster):
     await produce(cluster, "abcde")
     async with cluster.broker.consumer("jobs", group="g") as consumer:
-        await cluster.sleep(1)  # An automatic commit gets ahead of the test.
+        await cluster.sleep(1)  # Automatic commits are due meanwhile.
+        assert not await cluster.broker.committed("g", "jobs")
         await consumer.take(3)
     assert await cluster.broker.committed("g", "jobs") == 3
     async with cluster.broker.consumer("jobs", group="g") as consumer:
         assert values_of(await consumer.take(2)) == "de"
         await consumer.commit()
         assert await cluster.broker.committed("g", "jobs") == 5
+    assert cluster.figures("broker").read_twice == 0
     with pytest.raises(BadInput, match="closed"):
         await consumer.poll()
 
@@ -277,6 +327,40 @@ async def test_members_share_the_records_and_a_killed_one_ends(cluster):
             pass
         with pytest.raises(RequestFailed, match="ended with the process of c2"):
             await other.poll()
+
+
+@pytest.mark.parametrize("seed", cases(quick=[1], long=range(2, 8)))
+@pytest.mark.parametrize(
+    "client",
+    [{}, {"group_protocol": "consumer"}, {"partition_assignment_strategy": "cooperative_sticky"}],
+    ids=["eager", "consumer", "cooperative"],
+)
+def test_members_that_come_and_go_get_each_record_once(client, seed):
+    rng = random.Random(seed)
+    got = []
+
+    async def member(broker):
+        await trio.sleep(rng.random())
+        async with broker.consumer("jobs", group="g") as consumer:
+            for _ in range(4):
+                got.extend(await consumer.poll(0.1, max_records=1))
+                await trio.sleep(rng.random())
+
+    async def main():
+        async with open_cluster(
+            services=["broker"], nodes=1, clients=3, seed=seed, broker={"client": client}
+        ) as cluster:
+            await produce(cluster, "abcdefghijklmno", partitions=3)
+            async with trio.open_nursery() as nursery:
+                for node in cluster.clients:
+                    nursery.start_soon(member, cluster.broker.on(node))
+            async with cluster.broker.consumer("jobs", group="g") as last:
+                while records := await last.poll():
+                    got.extend(records)
+            assert_recorded_unchanged(cluster)
+
+    run_simulated(main)
+    assert sorted(values_of(got)) == list("abcdefghijklmno")
 
 
 @pytest.mark.cluster(services=["broker"], nodes=3)

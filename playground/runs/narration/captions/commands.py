@@ -50,6 +50,7 @@ REQUESTS = {
     "topic delete": "deletes the topic {2}",
     "produce": "sends the record {2} = {3} to {1}",
     "seek": "moves to offset {2} of {1}",
+    "store offset": "has finished the records of {2} before offset {3}",
     "delete records": "deletes the records of {2} before offset {3}",
     "consume": "reads {rest}",
     "consume stop": "stops reading",

@@ -124,6 +124,9 @@ class Verbs(Words):
     def seek(self, partition: TopicPartition, offset: Token) -> Record:
         return commands.Seek(partition, self._offset(offset))
 
+    def store_offset(self, partition: TopicPartition, offset: Token) -> Record:
+        return commands.StoreOffset(partition, self._offset(offset))
+
     def delete_records(self, partition: TopicPartition, offset: Token) -> Record:
         return commands.DeleteRecords(partition, self._offset(offset))
 
@@ -138,7 +141,8 @@ class Verbs(Words):
 
     def consume(self, topics: tuple[str, ...], flags: Flags) -> Record:
         """Read a partition once, or topics continuously."""
-        only_flags(flags, "consume", ("group", "offset"))
+        only_flags(flags, "consume", ("group", "offset", "auto-store"))
+        auto_store = _auto_store(flags)
         if len(topics) == 1 and "/" in topics[0]:
             if "group" in flags:
                 raise GrammarError(flags["group"][0], "a group reads topics, not one partition; leave out the /")
@@ -155,7 +159,7 @@ class Verbs(Words):
         if not isinstance(group, str):
             assert token is not None
             raise GrammarError(token, f"{group} is not a name for a group")
-        return commands.Consume(topics, group)
+        return commands.Consume(topics, group, auto_store)
 
     def group_add(self, group: str, client: Token, topics: tuple[str, ...] | None) -> Ask:
         return Ask(commands.Consume(topics or (), group), self._node(client))
@@ -204,6 +208,17 @@ class Verbs(Words):
 
     def elect(self, partition: TopicPartition, unclean: Token | None) -> Record:
         return commands.ElectLeader(partition, unclean is not None)
+
+
+def _auto_store(flags: Flags) -> bool:
+    if "auto-store" not in flags:
+        return True
+    token, value = flags["auto-store"]
+    if not isinstance(value, bool):
+        raise GrammarError(token, f"--auto-store must be true or false, not {value}")
+    if "group" not in flags:
+        raise GrammarError(token, "--auto-store needs --group, because only a group commits offsets")
+    return value
 
 
 def _count(flags: Flags, name: str, allowed: Range) -> int:
@@ -282,7 +297,8 @@ def _produce(command: commands.ProduceRecord) -> str:
 
 def _consume(command: commands.Consume) -> str:
     group = f" --group {write_key(command.group)}" if command.group else ""
-    return f"consume {' '.join(write_key(each) for each in command.topics)}{group}"
+    storing = "" if command.auto_store else " --auto-store false"
+    return f"consume {' '.join(write_key(each) for each in command.topics)}{group}{storing}"
 
 
 def _reassign(command: Reassign) -> str:
@@ -334,6 +350,9 @@ REQUESTS: dict[type[Record], Request] = {
         "consume", lambda command: f"consume {_partition(command.partition)}{_offset(command.offset)}"
     ),
     commands.Seek: Request("seek", lambda command: f"seek {_partition(command.partition)} {command.offset}"),
+    commands.StoreOffset: Request(
+        "store offset", lambda command: f"store offset {_partition(command.partition)} {command.offset}"
+    ),
     commands.DeleteRecords: Request(
         "delete records", lambda command: f"delete records {_partition(command.partition)} {command.offset}"
     ),

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from algorithms.broker import rules
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client.positions import UNKNOWN
-from algorithms.broker.commands import CommitOffsets, Consumed, Poll, Polled, Seek, Transacted
+from algorithms.broker.commands import CommitOffsets, Consumed, Poll, Polled, Seek, StoreOffset, Transacted
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.broker.view import ConsumedPartition
 from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Unknown
@@ -100,6 +100,8 @@ class GroupDeliveries:
         self._ledger = ledger
         self._progress: dict[tuple[str, TopicPartition, int], Progress] = {}
         """By group, partition and the id of its topic."""
+        self._prefetched: dict[tuple[str, TopicPartition], list[Consumed]] = {}
+        """By consumer without `auto_store`, and partition: what it has polled, and its application has yet to take."""
         self._reading: dict[str, list[TopicPartition]] = {}
         """By client: the partitions in which it knew its position at its last turn."""
         self._partition_counts: dict[tuple[str, str], int] = {}
@@ -128,6 +130,8 @@ class GroupDeliveries:
             self._reading.pop(seen.node, None)
             return
         self._follow_positions(seen, client)
+        if type(seen.event) is Asked and type(seen.event.command) is StoreOffset:
+            self._take_stored(seen.node, client, seen.event.command)
         self._follow_effects(seen, client)
 
     def _follow_effects(self, seen: Turn, client: BrokerClient) -> None:
@@ -144,10 +148,22 @@ class GroupDeliveries:
             elif type(effect) is Answer and effect.request_id == self._commits.get(seen.node):
                 self._take_commit(seen.node, effect.result)
             elif type(effect) is Answer and type(effect.result) is Polled and is_own_poll:
-                self._deliver(seen.node, client, effect.result.records)
+                self._take_polled(seen.node, client, effect.result.records)
                 is_own_poll = False
             elif type(effect) is Answer and type(effect.result) is Transacted:
                 self._deliver(seen.node, client, effect.result.polled)
+
+    def _take_polled(self, name: str, client: BrokerClient, records: tuple[Consumed, ...]) -> None:
+        if client.consumer.auto_store:
+            self._deliver(name, client, records)
+            return
+        for record in records:
+            self._prefetched.setdefault((name, record.partition), []).append(record)
+
+    def _take_stored(self, name: str, client: BrokerClient, stored: StoreOffset) -> None:
+        records = self._prefetched.get((name, stored.partition), [])
+        self._deliver(name, client, tuple(each for each in records if each.offset < stored.offset))
+        records[:] = [each for each in records if each.offset >= stored.offset]
 
     def _take_note(self, turn: Turn, note: Note) -> None:
         assert note.words is not None, "The broker's notes are made from rules."
@@ -198,6 +214,7 @@ class GroupDeliveries:
         self._jump(client, view, f"{name} was told to seek past them")
 
     def _jump(self, client: BrokerClient, view: ConsumedPartition, cause: str) -> None:
+        self._prefetched.pop((client.session.name, view.partition), None)
         progress = self._progress_in(client, view.partition, view.position)
         progress.owner = client.session.name
         if view.position < progress.next:

@@ -229,7 +229,7 @@ def test_a_step_on_one_line_has_the_line_of_its_key() -> None:
         ('steps = "skew n1 +99999999999min"', "line 2, column 9: +99999999999min is too much"),
         (f'steps = "put x {2**64}"', "line 2, column 7: 18446744073709551616 is out of range here; the range is"),
         ('steps = "put x 1e999"', "line 2, column 7: 1e999 is too large for a number"),
-        (f"steps = 'put x \"{'y' * 70_000}\"'", "line 2: a line has 65536 characters at most"),
+        (f"steps = 'put x {'y' * 70_000}'", "line 2: a line has 65536 characters at most"),
         (f'steps = "expect {"not " * 200}1 == 1"', "line 2, column 1: this is nested too deeply"),
         ('steps = "let n1 = n2"', 'line 2, column 5: "n1" is already in use; give the node another name'),
         ('steps = "let raft = n2"', 'column 5: "raft" is already in use'),

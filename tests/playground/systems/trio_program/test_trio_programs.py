@@ -12,8 +12,8 @@ import trio
 
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn
+from playground import open_cluster
 from playground.io.errors import BadInput
-from playground.runs.playing.async_cluster import open_cluster
 from playground.runs.playing.async_cluster import run as run_trio
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import Run
