@@ -138,7 +138,7 @@ def app(context: click.Context) -> int:
 
 RUN_SECTIONS = {
     "Common options": "--seed --use --set --profile --verbose --html",
-    "What if": "--show-settings --compare --seeds --jobs --dask",
+    "What if": "--each-fault --show-settings --compare --seeds --jobs --dask",
     "Files": "--json --junit --save --history --input --force",
     "The event log": "--events --events-to --only --around --routine --ids",
     "For your own servers": "--node --with --real-time --lockstep",
@@ -151,6 +151,11 @@ RUN_SECTIONS = {
 @one_seed
 @use_option
 @settings_option
+@click.option(
+    "--each-fault",
+    is_flag=True,
+    help="Shut down, kill, pause and isolate each server and zone. Exit code 1 if something stays down or is lost.",
+)
 @click.option("--show-settings", is_flag=True, help="Print all settings in force as `set` lines, and do not run.")
 @click.option(
     "--compare",
@@ -203,6 +208,7 @@ def run(
     dask: str | None = None,
     use: str | None = None,
     show_settings: bool = False,
+    each_fault: bool = False,
 ) -> int:
     """Run scenarios at full speed and report which checks pass.
 
@@ -223,10 +229,10 @@ def run(
     log = EventOptions.typed(events, events_to, only, around, routine, ids)
     options = Options(seed, json, history, save, verify_determinism, given or "", force, verbose, log, junit, html)
     comparing = None
-    if compare or (seeds, jobs, dask) != (None, None, None):
+    if compare or each_fault or (seeds, jobs, dask) != (None, None, None):
         from playground.cli.handlers.compare import Request
 
-        comparing = Request(compare, seeds, jobs, dask)
+        comparing = Request(compare, seeds, jobs, dask, each_fault)
     return run_all(list(scenarios), options, profile_of(profile, unfair), settings, comparing)
 
 

@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
-from typing import NamedTuple
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from typing import Any, NamedTuple
 
 from algorithms.machine import counted
 from playground.checks.decision import EXIT_CODES, decide
@@ -43,24 +44,43 @@ class Request(NamedTuple):
     seeds: str | None = None
     jobs: int | None = None
     dask: str | None = None
+    each_fault: bool = False
+
+
+class Presentation(NamedTuple):
+    """What a comparison says of its runs."""
+
+    headline: str
+    lines: Sequence[str]
+    """For the terminal, beginning with the headline."""
+    page: Callable[[str, str], bytes]
+    """Makes the page for a headline and a verdict."""
+    facts: Mapping[str, Any] = {}
+    """Further fields for JSON."""
 
 
 class Comparison:
     """The runs of one scenario under each design. Raises BadInput before anything runs if a design is impossible."""
 
+    usual_seeds = USUAL_SEEDS
+
     def __init__(
         self, scenario: Scenario, settings: Sequence[str], designs: Sequence[Design], request: Request, seed: int | None
     ) -> None:
         self._name, self._designs, self._request = scenario.name, designs, request
-        self._seeds = _seeds(request.seeds, seed, scenario.seed)
+        self._seeds = _seeds(str(self.usual_seeds) if request.seeds is None else request.seeds, seed, scenario.seed)
         self.scenarios = [_under(scenario, settings, design) for design in designs]
         self._results: dict[str, dict[int, SeedResult]] = {each.typed: {} for each in self.scenarios}
 
     def run(self) -> bool:
         """Returns False if Ctrl-C has stopped it."""
-        progress = SweepProgress(len(self._seeds) * len(self.scenarios), math.inf, "runs")
+        return self._sweep("runs")
+
+    def _sweep(self, noun: str) -> bool:
+        progress = SweepProgress(len(self._seeds) * len(self.scenarios), math.inf, noun)
 
         def take(results: list[SeedResult]) -> str:
+            results = list(map(self._checked, results))
             for result in results:
                 self._results[result.scenario][result.seed] = result
             progress.count(results)
@@ -69,32 +89,42 @@ class Comparison:
         with without_secret(), hired(self._request.jobs, self._request.dask, progress.total) as workers:
             return follow(Sweep(self.scenarios, self._seeds, workers), workers, progress, take) != INTERRUPTED
 
+    def _checked(self, result: SeedResult) -> SeedResult:
+        """The result as it counts here."""
+        return result
+
+    def _finished(self) -> list[list[SeedResult]]:
+        """The runs of each design, with the seeds that all have finished."""
+        seeds = [seed for seed in self._seeds if all(seed in results for results in self._results.values())]
+        return [[own[seed] for seed in seeds] for own in self._results.values()]
+
+    def _error(self) -> str:
+        """The message about a run that a bug of ours has ended; usually empty."""
+        if error := next((run for own in self._finished() for run in own if run.verdict == "error"), None):
+            return f"playground: this is a bug in the playground. {error.complaint}\n  repeat: {error.repeat}"
+        return ""
+
     def report(self, outputs: Mapping[str, Output], prints_json: bool, verbose: bool) -> int:
         """Print the table of the seeds that all designs have finished, and write the files. Returns the exit code."""
-        seeds = [seed for seed in self._seeds if all(seed in results for results in self._results.values())]
-        results = [[own[seed] for seed in seeds] for own in self._results.values()]
-        if error := next((run for own in results for run in own if run.verdict == "error"), None):
-            tell(f"playground: this is a bug in the playground. {error.complaint}\n  repeat: {error.repeat}")
+        if error := self._error():
+            tell(error)
             return BUG
-        if not seeds:
+        results = self._finished()
+        if not results[0]:
             tell(f"playground: no seed has ended{' under all designs' if any(self._designs) else ''}")
             return EXIT_CODES["undecided"]
         columns = [
             Column(heading_of(design), [run.details.run._replace(repeat=run.repeat) for run in own])
             for design, own in zip(self._designs, results, strict=True)
         ]
-        has_goal = any(isinstance(line.step, Expect | ExpectFor | WaitUntil) for line in self.scenarios[0].lines)
-        table = ComparisonTable(columns, verbose, has_goal and len(columns) > 1)
+        table = ComparisonTable(columns, verbose, self._has_goal and len(columns) > 1)
         decision = decide("unknown" if outcome == "undecided" else outcome for outcome in table.outcomes)
-        headline = f"{MARKS[decision.outcome][0]} {self._name}: {_summary(table, has_goal)}"
-        notes = self._assumed()
-        if len(seeds) == 1 and not table.has_one_design:
-            notes.insert(0, "One seed only; the differences may be chance.")
-        content = as_json(table, self._name, decision.outcome, self._designs)
+        shown = self._presented(table, f"{MARKS[decision.outcome][0]} {self._name}:")
+        content = as_json(table, self._name, decision.outcome, self._designs, **shown.facts)
         if prints_json:
             say_json(content.decode())
         else:
-            say("\n  ".join((headline, *table.lines(width_of_tables()), *notes)))
+            say("\n  ".join(shown.lines))
         for scenario, own in zip(self.scenarios, results, strict=True):
             if failure := next((run for run in own if run.verdict != "pass"), None):
                 annotate(scenario, as_case(failure), tell if prints_json else say)
@@ -103,8 +133,20 @@ class Comparison:
         if output := outputs.get("--junit"):
             output.write(junit(list(map(_suite, results))))
         if output := outputs.get("--html"):
-            output.write(as_page(table, headline, decision.outcome, notes))
+            output.write(shown.page(shown.headline, decision.outcome))
         return decision.exit_code
+
+    @property
+    def _has_goal(self) -> bool:
+        return any(isinstance(line.step, Expect | ExpectFor | WaitUntil) for line in self.scenarios[0].lines)
+
+    def _presented(self, table: ComparisonTable, opening: str) -> Presentation:
+        headline = f"{opening} {_summary(table, self._has_goal)}"
+        notes = self._assumed()
+        if len(table.seeds) == 1 and not table.has_one_design:
+            notes.insert(0, "One seed only; the differences may be chance.")
+        lines = [headline, *table.lines(width_of_tables()), *notes]
+        return Presentation(headline, lines, partial(as_page, table, notes=notes))
 
     def _assumed(self) -> list[str]:
         """The cluster that all designs have, if they do. Otherwise the table's headings say how they differ."""
@@ -112,13 +154,11 @@ class Comparison:
         return list(filter(None, lines)) if len(lines) == 1 else []
 
 
-def _seeds(text: str | None, first: int | None, own: int) -> range:
-    is_range = text is not None and ".." in text
+def _seeds(text: str, first: int | None, own: int) -> range:
+    is_range = ".." in text
     if is_range and first is not None:
         raise BadInput(f"--seeds {text} has its first seed; leave out --seed")
-    seeds = read_seeds(
-        str(USUAL_SEEDS) if text is None else text, None if is_range else own if first is None else first
-    )
+    seeds = read_seeds(text, None if is_range else own if first is None else first)
     if seeds.stop - seeds.start not in COMPARED_SEEDS:
         raise BadInput(f"playground run takes {COMPARED_SEEDS.most:,} seeds at most; playground sweep runs more")
     return seeds

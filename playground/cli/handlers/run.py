@@ -34,6 +34,7 @@ from playground.runs.reports.json_report import as_json
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.compared_designs import designs_of, first_design, read_alternatives, undecided
 from playground.runs.scenarios.scenario import Scenario, load
+from playground.runs.scenarios.single_fault import FAULT, KILL, NO_FAULT, SingleFault
 from playground.runs.scenarios.what_if import edited
 from playground.session.debugging import before_each_stop, debugging_on_a_terminal
 from playground.session.own_code import OPTIONS, node_of
@@ -170,20 +171,34 @@ def _plan(
     if twice := next((each.key for each in asked if each.key in asked_by(settings)), None):
         raise BadInput(f"--set and --compare both have {visible(twice)}; leave one out")
     stated = (*settings, *first_design(asked))
-    scenario = load(name, stated).with_profile(profile)
+    each_fault = comparing is not None and comparing.each_fault
+    scenario = load(name, (*stated, NO_FAULT.setting) if each_fault else stated).with_profile(profile)
     alternatives = (*undecided(scenario.source.alternatives if scenario.source else (), stated), *asked)
+    if comparing and each_fault:
+        from playground.cli.handlers.each_fault import EachFault
+
+        if alternatives:
+            raise BadInput(f"--each-fault tries one design; choose it with{as_options(first_design(alternatives))}")
+        if FAULT in asked_by(settings):
+            raise BadInput(f"--set {FAULT} chooses one run of --each-fault; leave one out")
+        one = SingleFault(KILL, scenario.spec.nodes[0])
+        _refuse_options_for_one_run(options, f"{as_options([one.setting]).strip()} in place of --each-fault")
+        return EachFault(scenario, settings, comparing, options.seed)
     if not alternatives and comparing and comparing.seeds is None:
         raise BadInput("--jobs and --dask share out several runs, so they need --seeds or --compare")
     if not alternatives and not comparing:
         return edited(scenario, settings)
     from playground.cli.handlers.compare import Comparison, Request
 
-    if options.history or options.save or options.given or options.verify or options.events.wanted or planting():
-        flags = "--history, --save, --input, --events, --plant and --verify-determinism"
-        choice = as_options(first_design(alternatives)).strip() or "--seed in place of --seeds"
-        raise BadInput(f"{flags} are for one run; choose it with {choice}")
+    _refuse_options_for_one_run(options, as_options(first_design(alternatives)).strip() or "--seed in place of --seeds")
     designs = designs_of(alternatives, "--compare")
     return Comparison(scenario, settings, designs, comparing or Request(), options.seed)
+
+
+def _refuse_options_for_one_run(options: Options, choice: str) -> None:
+    if options.history or options.save or options.given or options.verify or options.events.wanted or planting():
+        flags = "--history, --save, --input, --events, --plant and --verify-determinism"
+        raise BadInput(f"{flags} are for one run; choose it with {choice}")
 
 
 def _outputs(options: Options, names: list[str]) -> dict[str, Output]:

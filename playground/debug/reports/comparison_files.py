@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 import msgspec
@@ -14,10 +14,10 @@ from playground.runs.reports.terminal import MARKS
 from playground.runs.scenarios.compared_designs import Design
 
 
-def as_json(table: ComparisonTable, scenario: str, verdict: str, designs: Sequence[Design]) -> bytes:
-    """For `run --compare`."""
-    columns = _columns(table, designs)
-    return msgspec.json.encode({"scenario": scenario, "verdict": verdict, "seeds": table.seeds, "designs": columns})
+def as_json(table: ComparisonTable, scenario: str, verdict: str, designs: Sequence[Design], **further: Any) -> bytes:
+    """For `run --compare`. `--each-fault` has `further` fields."""
+    facts = {"scenario": scenario, "verdict": verdict, "seeds": table.seeds, **further}
+    return msgspec.json.encode(facts | {"designs": _columns(table, designs)})
 
 
 def diff_as_json(table: ComparisonTable, settings: Design, divergence: Divergence | None) -> bytes:
@@ -73,19 +73,33 @@ class Bar(NamedTuple):
 
 def as_page(table: ComparisonTable, headline: str, verdict: str, notes: Sequence[str]) -> bytes:
     """`notes` follow those of the table."""
-    from playground.io.pages import render  # Jinja is slow to import.
-
     figures = (row for row in table.rows if row.service != CHECK and not row.is_zero)
     plotted = (row for row in figures if row.differs or table.has_one_design)
+    plots = {f"{row.service}: {row.label}": _bars(table, row) for row in plotted}
+    return grid_as_page(table.grid(), headline, verdict, [*table.notes(), *notes], table, plots)
+
+
+def grid_as_page(
+    grid: Sequence[Sequence[str]],
+    headline: str,
+    verdict: str,
+    notes: Sequence[str],
+    table: ComparisonTable | None = None,
+    plots: Mapping[str, list[Bar]] | None = None,
+) -> bytes:
+    """A page with any cells. A `table` adds its failures, and the worst runs of the `plots`."""
+    from playground.io.pages import render  # Jinja is slow to import.
+
     return render(
         "debug/reports/templates/comparison.html",
         marks=MARKS,
         chapters=(),
         title=headline,
         verdict=verdict,
+        grid=grid,
         table=table,
-        notes=[*table.notes(), *notes],
-        plots={f"{row.service}: {row.label}": _bars(table, row) for row in plotted},
+        notes=notes,
+        plots=plots,
     ).encode()
 
 

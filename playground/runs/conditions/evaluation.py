@@ -27,7 +27,8 @@ from playground.session.language.conditions import (
     ValueComparison,
     Word,
 )
-from playground.session.language.table import question_for
+from playground.session.language.steps import Expect, Show, Step
+from playground.session.language.table import FIGURES, question_for
 from playground.session.language.values import Group, names_in
 from playground.session.language.write import write_term
 from playground.status.values import Health
@@ -126,6 +127,12 @@ def _with_unit(call: Call, value: Value) -> str:
             return f"{math.ceil(value) * MS / SECOND:,.3f} s"
         return f"{round(value, 3) if value < ROUNDED else math.ceil(value):g} ms"
     return visible(tell(value))
+
+
+def asks_for_figures(step: Step) -> bool:
+    """Whether the step only expects or shows figures, which sum up the run so far."""
+    asked = step.condition if isinstance(step, Expect) else step.what if isinstance(step, Show) else None
+    return asked is not None and all(call.function in (*FIGURES, "latency") for call in calls_in(asked))
 
 
 def calls_in(condition: Condition) -> Iterator[Call]:

@@ -20,11 +20,12 @@ from playground.io.escaping import brief
 from playground.io.ranges import NODES, STEPS, WHOLE
 from playground.io.tables import Table
 from playground.runs.commands.add_and_remove_nodes import adds_node
-from playground.runs.conditions.evaluation import calls_in
+from playground.runs.conditions.evaluation import asks_for_figures
 from playground.runs.conditions.impossible import asks_nothing
 from playground.runs.conditions.unit_mistakes import misread
 from playground.runs.conditions.unknown_names import unknown_names, words_of_requests
 from playground.runs.scenarios.compared_designs import Alternatives, first_design, read_alternatives, undecided
+from playground.runs.scenarios.single_fault import FAULT, with_fault, without_fault
 from playground.runs.steps.follow import followed_lines, with_time_to_follow, without_follow
 from playground.runs.steps.line import Line
 from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
@@ -47,7 +48,6 @@ from playground.session.language.steps import (
     WaitUntil,
     requests,
 )
-from playground.session.language.table import FIGURES
 from playground.session.language.values import Named
 from playground.session.production import longest_reaction
 from playground.session.spec import Spec
@@ -117,18 +117,19 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     if len(texts) not in STEPS:
         raise BadInput(f"{where}: a script has {STEPS.most} lines of steps at most, not {len(texts)}")
     steps = [(number, text) for number, text in texts if not _HEADER.fullmatch(text)]
-    if not steps:
-        raise BadInput(f'{where} has no commands; write one on each line, such as "kill leader" and then "wait 2s"')
+    if not steps and FAULT not in asked_by(settings):
+        advice = 'write one on each line, such as "kill leader" and then "wait 2s"'
+        raise BadInput(f"{where} has no commands; {advice}{', or run it with --each-fault' if texts else ''}")
     _refuse_setting_without_equals(texts, where)
-    header = _read_header(texts, steps[0][0], where)
+    header = _read_header(texts, steps[0][0] if steps else source.count("\n") + 1, where)
     alternatives = undecided(header.alternatives, settings)
-    further = (*first_design(alternatives), *settings)
+    further = (*first_design(alternatives), *without_fault(settings))
     place = f"{where} (with {in_words(further)})" if further else where
     spec = header.spec
     all_settings = (*header.settings.values(), *further)
     if all_settings:  # They depend on each other, as a ring's n and w do, so they are checked together.
         spec = varied(spec, all_settings, place if further else _lines_of(header.settings, where))
-    written = tuple(read_steps(steps, spec, place))
+    written = with_fault(tuple(read_steps(steps, spec, place)), spec, settings, where)
     lines = with_waits(tuple(with_time_to_follow(written, spec)), spec)
     _refuse_unknown_names(lines, spec, place)
     settle = header.settle
@@ -318,7 +319,7 @@ def with_waits(lines: tuple[Line, ...], spec: Spec | None = None) -> tuple[Line,
         lines = (*lines, Line(0, Wait(aftermath)))
     elif timed and isinstance(loop := timed[-1], Every):
         place = max(place for place, line in enumerate(lines) if line.step is loop) + 1
-        if lines[place:] and all(_asks_for_figures(line.step) for line in lines[place:]):
+        if lines[place:] and all(asks_for_figures(line.step) for line in lines[place:]):
             lines = (*lines[:place], Line(0, Wait(loop.length)), *lines[place:])  # The run lasts that long anyway.
     return lines
 
@@ -353,8 +354,3 @@ def _first_instant(lines: tuple[Line, ...]) -> int:
             case _:
                 break
     return now
-
-
-def _asks_for_figures(step: Step) -> bool:
-    asked = step.condition if isinstance(step, Expect) else step.what if isinstance(step, Show) else None
-    return asked is not None and all(call.function in (*FIGURES, "latency") for call in calls_in(asked))

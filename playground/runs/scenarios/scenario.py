@@ -42,6 +42,7 @@ from playground.runs.scenarios.chaos_script import (
     without_comments,
 )
 from playground.runs.scenarios.compared_designs import Alternatives, first_design
+from playground.runs.scenarios.single_fault import FAULT
 from playground.runs.steps.line import Line
 from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.language import introduced, write_step
@@ -258,7 +259,8 @@ def _read_file(source: str, path: str, settings: Sequence[str] = ()) -> Scenario
         return read_scenario(source, visible(Path(path).stem), visible(path))
     name, where = visible(Path(path).name), visible(path)
     try:
-        if USE not in asked_by(settings):  # Otherwise even the script's own settings apply to another cluster.
+        # With `use`, even the script's own settings apply to another cluster. With `fault`, it needs other waits.
+        if {USE, FAULT}.isdisjoint(asked_by(settings)):
             return script_scenario(source, name, where)
     except BadInput:
         if not settings:

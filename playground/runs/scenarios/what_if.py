@@ -12,6 +12,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.runs.scenarios.chaos_script import after_real_start, has_real_start, names_after
 from playground.runs.scenarios.scenario import Scenario, ScriptSource, load, script_scenario
+from playground.runs.scenarios.single_fault import FAULT, ONLY_FAULT, with_fault, without_fault
 from playground.runs.steps.show import GAP
 from playground.session.language import names_of, parse_step, write_step
 from playground.session.language.names import no_such
@@ -44,6 +45,8 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
     """Its steps and what it expects stay. Raises BadInput, also if a step is impossible in the new cluster."""
     if not settings:
         return scenario
+    if scenario.chaos and FAULT in asked_by(settings):
+        raise BadInput(f"{scenario.where}: {ONLY_FAULT}; leave out its random faults ([chaos] or --profile)")
     changed = (
         _read_again(scenario, scenario.source, settings) if scenario.source else _varied(scenario, settings, where)
     )
@@ -68,10 +71,11 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
     if USE in asked_by(settings) and (scenario.lines or scenario.chaos):
         reason = "only a chaos script or the dashboard can move to another cluster"
         raise BadInput(f'{scenario.name} states its own cluster; {reason}. In TOML, write use = "production"')
-    spec = varied(scenario.spec, settings, where)
+    spec = varied(scenario.spec, without_fault(settings), where)
     told = in_words(settings)
     _check(scenario, spec, where)
-    lines, settle = scenario.lines, scenario.expect.settle
+    lines = with_fault(scenario.lines, spec, settings, scenario.where)
+    settle = scenario.expect.settle
     if has_real_start(spec, settings):
         lines, settle = after_real_start(lines), max(settle, REAL_SETTLE)
     elif time_to_settle(spec, 0) > time_to_settle(scenario.spec, 0):

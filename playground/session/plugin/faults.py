@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from algorithms.machine import Record
     from nodes.world import World
     from playground.checks.histories.history import Key
+    from playground.session.plugin.cures import Cure, Exposure
     from playground.session.spec import ServiceSpec, Spec
 
 T = TypeVar("T")
@@ -148,6 +149,14 @@ class FaultModel:
     def failover_time(self, settings: Any) -> int:
         """How long its servers need to notice that one is dead (us). The faults of a served cluster outlast that."""
         return self.election_timeout(settings) or 0
+
+    def reaction_time(self, service: ServiceSpec) -> int:
+        """By then every timeout that one fault starts has run out, the clients' too, even after a split vote (us)."""
+        return 3 * self.failover_time(service.settings)
+
+    def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
+        """The changes with which it should survive the loss of any one failure domain; None if it knows none."""
+        return None
 
     def election_timeout(self, settings: Any) -> int | None:
         """The longest election timeout (us), if any healthy majority serves clients whatever the other servers do."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, get_args
+from typing import TYPE_CHECKING, Any, get_args
 
 from msgspec.structs import replace
 
@@ -23,6 +23,7 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
+from playground.session.plugin.cures import Cure, Exposure
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.system import (
     Checker,
@@ -40,6 +41,7 @@ from playground.systems.broker.checks.checker import BrokerChecker
 from playground.systems.broker.checks.reading import BrokerReading, answer
 from playground.systems.broker.checks.watcher import BrokerWatcher
 from playground.systems.broker.checks.weaknesses import weaknesses
+from playground.systems.broker.cure import cure
 from playground.systems.broker.faults import variations as group_variations
 from playground.systems.broker.faults.kinds import faults_for
 from playground.systems.broker.faults.live import LiveBrokerFaults, operator_of
@@ -265,6 +267,17 @@ class BrokerFaultModel(FaultModel):
     def live_faults(self, service: ServiceSpec, spec: Spec) -> LiveBrokerFaults | None:
         operator = operator_of(spec)
         return LiveBrokerFaults(service.name, operator) if operator else None
+
+    def reaction_time(self, service: ServiceSpec) -> int:
+        """A new controller begins every session anew, and a client may then still wait for a silent broker."""
+        settings: Any = service.settings
+        clients: list[Any] = [service.client, *(each.settings for each in service.special)]
+        fail_over = settings.controller_election_timeout_longest + settings.broker_session_timeout
+        return int(2 * fail_over + max(client.request_timeout for client in clients))
+
+    def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
+        settings: Any = service.settings
+        return cure(service.name, settings, exposure)
 
     def failover_time(self, settings: BrokerSettings) -> int:
         return settings.broker_session_timeout

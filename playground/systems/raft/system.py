@@ -31,6 +31,7 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
 from playground.io.ranges import COUNT, SOME, Range
+from playground.session.plugin.cures import Cure, Exposure
 from playground.session.plugin.machines import VOTERS, Variable
 from playground.session.plugin.system import (
     Checker,
@@ -218,6 +219,14 @@ class RaftFaultModel(LogFaultModel):
         """
         is_live = settings.pre_vote and settings.check_quorum and settings.leader_stickiness and settings.fast_backup
         return settings.election_timeout_longest if is_live else None
+
+    def reaction_time(self, service: ServiceSpec) -> int:
+        client: Any = service.client
+        return super().reaction_time(service) + int(client.request_timeout)
+
+    def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
+        """No setting makes up for a majority."""
+        return Cure() if exposure.keeps_majority(exposure.members) else None
 
 
 SYSTEM = store_on_a_log(

@@ -29,6 +29,7 @@ from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.session.language.values import Ask
+from playground.session.plugin.cures import Cure, Exposure
 from playground.session.plugin.system import (
     Checker,
     Checking,
@@ -47,6 +48,7 @@ from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.reading import RingReading, answer
 from playground.systems.ring.checks.watcher import RingWatcher
 from playground.systems.ring.checks.weaknesses import as_shown, weaknesses
+from playground.systems.ring.cure import cure
 from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.lookup import servers, store_of, value
@@ -236,6 +238,15 @@ class RingFaultModel(FaultModel):
     races = "playground.systems.ring.faults.races"
     # An outage outlasts the longest timeout, and a replica that is away for that long may bring a deleted key back.
     unfair_with = (("outages", "tombstone_grace=5s"),)
+
+    def reaction_time(self, service: ServiceSpec) -> int:
+        settings: Any = service.settings
+        client: Any = service.client
+        return int(settings.suspicion_time + 2 * (settings.remove_dead_after + client.request_timeout))
+
+    def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
+        settings: Any = service.settings
+        return cure(service.name, settings, exposure)
 
     def failover_time(self, settings: RingSettings) -> int:
         return settings.suspicion_time

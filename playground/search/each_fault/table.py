@@ -1,0 +1,177 @@
+"""The table of `--each-fault`: a row for the faults that have had alike effects on a service, the worst first."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
+from itertools import zip_longest
+from math import ceil
+from typing import NamedTuple, TypeVar
+
+from algorithms.machine import counted
+from playground.runs.reports.layout import wrapped
+from playground.runs.scenarios.single_fault import KINDS, NO_FAULT, SingleFault
+from playground.search.each_fault.effects import Effect
+from playground.status.stoppage import Work
+from playground.status.words import lasting
+
+T = TypeVar("T")
+
+GAP = "  "
+NARROWEST = 16
+"""Columns of a cell that wraps."""
+
+
+class FaultRow(NamedTuple):
+    """The cells of one row. `service` is empty if the row is about whole runs."""
+
+    service: str
+    faults: str
+    effect: str
+    lost: str
+
+
+def grouped(items: Iterable[T], key: Callable[[T], Hashable]) -> list[list[T]]:
+    """The items with equal keys, in the order of the first of each."""
+    groups: dict[Hashable, list[T]] = {}
+    for item in items:
+        groups.setdefault(key(item), []).append(item)
+    return list(groups.values())
+
+
+def either(words: Sequence[str]) -> str:
+    """`a`, `a or b`, `a, b or c`."""
+    *others, last = words
+    return f"{', '.join(others)} or {last}" if others else last
+
+
+def rows_of(effects: Sequence[Effect], tried: Sequence[SingleFault], verbose: bool) -> list[FaultRow]:
+    """With `verbose`, each effect has a row of its own."""
+    merged = [[effect] for effect in effects] if verbose else _merged(effects)
+    merged.sort(key=lambda alike: worst_of(alike).gravity, reverse=True)
+    return [
+        FaultRow(alike[0].service, faults_in_words([each.fault for each in alike], tried), _told(alike), _lost(alike))
+        for alike in merged
+    ]
+
+
+def worst_of(effects: Iterable[Effect]) -> Effect:
+    return max(effects, key=lambda effect: effect.gravity)
+
+
+def _merged(effects: Sequence[Effect]) -> list[list[Effect]]:
+    of_one_kind = grouped(effects, lambda each: (each.service, each.fault.kind, _outline(each)))
+    return [[each for own in kinds for each in own] for kinds in grouped(of_one_kind, _likeness)]
+
+
+def _outline(effect: Effect) -> Hashable:
+    """What the effects in one row must share. Their numbers become ranges."""
+    return effect.stopped, bool(effect.lost), effect.is_undecided, effect.strands_clients
+
+
+def _likeness(effects: Sequence[Effect]) -> Hashable:
+    """Kinds of fault share a row if they hit the same targets, and stop the same work or read the same."""
+    first = effects[0]
+    targets = tuple((each.fault.target, each.fault.is_zone) for each in effects)
+    return first.service, targets, _outline(first), first.stopped or _told(effects)
+
+
+# ---------------------------------------------------------------- cells
+
+
+def faults_in_words(faults: Collection[SingleFault], tried: Sequence[SingleFault]) -> str:
+    """Faults in which each kind has the same targets, as in `kill or pause n1 or n2`."""
+    if NO_FAULT in faults:
+        return "no fault"
+    kinds = [kind for kind in KINDS if any(fault.kind == kind for fault in faults)]
+    is_any = {*kinds} == {fault.kind for fault in tried}
+    return f"{'any fault of' if is_any else either(kinds)} {targets_in_words(faults, tried)}"
+
+
+def targets_in_words(faults: Collection[SingleFault], tried: Sequence[SingleFault]) -> str:
+    """`n1 or n2`, `any server`, `n1 or zone a`, or `any server or zone`."""
+    words = []
+    for is_zone, noun in ((False, "server"), (True, "zone")):
+        known = list(dict.fromkeys(fault.target for fault in tried if fault.is_zone == is_zone))
+        hit = [name for name in known if any((fault.target, fault.is_zone) == (name, is_zone) for fault in faults)]
+        if len(hit) == len(known) > 1:
+            words.append(noun if words == ["any server"] else f"any {noun}")
+        else:
+            words += [f"zone {name}" if is_zone else name for name in hit]
+    return either(words)
+
+
+def _told(effects: Sequence[Effect]) -> str:
+    first = effects[0]
+    if first.stopped:
+        return f"{' and '.join(_stopped(work, effects) for work in first.stopped)} stay down"
+    if first.is_undecided:
+        return f"not recovered after {lasting(first.duration)}"
+    return "; ".join(_passing_troubles(effects))
+
+
+def _stopped(work: Work, effects: Sequence[Effect]) -> str:
+    """The work, with the number of its shards unless all are down."""
+    stoppages = [[each for each in effect.stoppages if each.work is work] for effect in effects]
+    whole = max(each.shard_count for own in stoppages for each in own)
+    counts = [sum(len(each.shards) or whole for each in own) for own in stoppages]
+    if min(counts) >= whole:
+        return str(work)
+    shards = f"{_range(counts)} of {counted(whole, effects[0].figures.shard_noun)}"
+    return f"{work} {'from' if work is Work.READS else 'to'} {shards}"
+
+
+def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
+    """What clients go through while the servers can serve."""
+    figures = [effect.figures for effect in effects]
+    if effects[0].strands_clients:
+        yield "clients that stay with it are not served"
+        return
+    if not any(each.requests for each in figures):
+        yield "nothing stays down"
+        return
+    yield f"down for {time}" if (time := outages_in_words(effects)) else "no outage"
+    if any(each.failed for each in figures):
+        shares = [ceil(100 * (each.failed + each.waiting) / max(1, each.requests)) for each in figures]
+        yield f"{_range(shares)}% of requests fail"
+    if any(effect.strands_consumers for effect in effects):
+        yield "a consumer can stay stuck"
+    if any(stale := [each.stale_reads or 0 for each in figures]):
+        yield f"{_range(stale)} stale {'read' if max(stale) == 1 else 'reads'}"
+
+
+def outages_in_words(effects: Sequence[Effect]) -> str:
+    """`30 s`, `8.1-12 s` or `up to 1.2 s`; empty if there was no outage."""
+    outages = [effect.outage for effect in effects]
+    if not all(outages):
+        return f"up to {lasting(max(outages))}" if any(outages) else ""
+    shortest, longest = lasting(min(outages)), lasting(max(outages))
+    if shortest == longest:
+        return longest
+    number, unit = shortest.split()
+    return f"{number}-{longest}" if longest.split()[1] == unit else f"{shortest} to {longest}"
+
+
+def _lost(effects: Sequence[Effect]) -> str:
+    is_measured = any(effect.figures.lost_writes is not None for effect in effects)
+    return _range([effect.lost for effect in effects]) if is_measured else "-"
+
+
+def _range(numbers: Sequence[int]) -> str:
+    least, most = min(numbers), max(numbers)
+    return f"{most:,}" if least == most else f"{least:,}-{most:,}"
+
+
+# ---------------------------------------------------------------- layout
+
+
+def lines_of(grid: Sequence[Sequence[str]], width: int) -> list[str]:
+    """The cells as text. Faults and effects share the room that the others leave, so that the fewest lines wrap."""
+    *service, faults, effects, lost = (max(map(len, column)) for column in zip(*grid, strict=True))
+    room = max(2 * NARROWEST, width - sum(service) - lost - len(GAP) * (len(grid[0]) - 1))
+    splits = range(min(faults, room - NARROWEST), min(faults, NARROWEST) - 1, -1)
+    return min((_laid_out(grid, (*service, left, min(effects, room - left), lost)) for left in splits), key=len)
+
+
+def _laid_out(grid: Sequence[Sequence[str]], widths: Sequence[int]) -> list[str]:
+    lines = (line for row in grid for line in zip_longest(*map(wrapped, row, widths), fillvalue=""))
+    return [GAP.join(map(str.ljust, line, widths)).rstrip() for line in lines]

@@ -1,0 +1,106 @@
+"""The smallest usual change with which brokers survive each single fault: controllers, replicas and acks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from algorithms.broker.commands import AlterTopic, CreateTopic
+from algorithms.broker.settings import BrokerSettings
+from algorithms.machine import Record
+from playground.session.plugin.cures import Cure, Exposure
+from playground.status.stoppage import Work
+
+USUAL_FACTOR = 3
+USUAL_MINIMUM = 2
+"""No cure lowers min.insync.replicas further, since an acknowledged record could then have a single copy."""
+INTERNAL_FACTORS = {
+    Work.COMMITS: "offsets_topic_replication_factor",
+    Work.TRANSACTIONS: "transaction_topic_replication_factor",
+}
+
+
+class TooFewBrokers(Exception):
+    """No number of replicas is enough on these brokers."""
+
+
+class Replication:
+    """The arithmetic of replicas and min.insync.replicas on some brokers."""
+
+    def __init__(self, brokers: tuple[str, ...], exposure: Exposure) -> None:
+        self._brokers = brokers
+        self._exposure = exposure
+
+    def survives(self, factor: int, minimum: int) -> bool:
+        factor = min(factor, len(self._brokers))
+        return factor - self._exposure.most_lost(factor, self._brokers) >= minimum
+
+    def minimum(self, factor: int, minimum: int) -> int:
+        """The min.insync.replicas for a topic that has these numbers now."""
+        return minimum if self.survives(factor, minimum) else min(minimum, USUAL_MINIMUM)
+
+    def factor(self, factor: int, minimum: int) -> int:
+        """The replicas that a topic needs for this minimum. Raises TooFewBrokers."""
+        for candidate in (factor, *range(max(factor, USUAL_FACTOR), len(self._brokers) + 1)):
+            if self.survives(candidate, minimum):
+                return candidate
+        raise TooFewBrokers
+
+
+def cure(service: str, settings: BrokerSettings, exposure: Exposure) -> Cure | None:
+    """None if these servers are too few, or in too few zones."""
+    for controllers in (settings.controllers, 3, 5, 7):
+        proposed = replace(settings, controllers=controllers)
+        if controllers <= len(exposure.members) and _can_fail_over(proposed, exposure):
+            try:
+                return _with_enough_replicas(service, proposed, exposure)
+            except TooFewBrokers:
+                return None
+    return None
+
+
+def _can_fail_over(settings: BrokerSettings, exposure: Exposure) -> bool:
+    """Writes need the controllers only to replace a broker, so a fault that takes no broker may take their majority."""
+    brokers = settings.brokers(exposure.members)
+    with_brokers = exposure._replace(domains=[domain for domain in exposure.domains if domain.intersection(brokers)])
+    return with_brokers.keeps_majority(settings.voters(exposure.members))
+
+
+def _with_enough_replicas(service: str, settings: BrokerSettings, exposure: Exposure) -> Cure:
+    replication = Replication(settings.brokers(exposure.members), exposure)
+    minimum = replication.minimum(settings.default_replication_factor, settings.min_insync_replicas)
+    internal = (name for work, name in INTERNAL_FACTORS.items() if work in exposure.stopped)
+    names = ("default_replication_factor", *internal)
+    factors = {name: replication.factor(getattr(settings, name), minimum) for name in names}
+    proposed = replace(settings, min_insync_replicas=minimum, **factors)
+    topics = dict(_own_topics(proposed, replication, exposure))
+    # With fewer acks, an isolated leader goes on acknowledging records that its successor never gets.
+    values = {"controllers": settings.controllers, **factors, "min_insync_replicas": minimum, "client.acks": "all"}
+    has_more_replicas = any(factor > getattr(settings, name) for name, factor in factors.items())
+    return Cure(
+        settings=tuple(f"{service}.{name}={value}" for name, value in values.items()),
+        requests=topics,
+        remark="Existing topics need a reassignment." if has_more_replicas else "",
+    )
+
+
+def _own_topics(
+    settings: BrokerSettings, replication: Replication, exposure: Exposure
+) -> Iterator[tuple[Record, Record]]:
+    """The requests that can give a topic numbers of its own, each with numbers that survive."""
+    factors: dict[str, int] = {}
+    for request in exposure.requests:
+        if not isinstance(request, CreateTopic | AlterTopic):
+            continue
+        if isinstance(request, CreateTopic) and request.replicas:
+            factors[request.topic] = request.replicas
+        factor = factors.get(request.topic, settings.default_replication_factor)
+        config = request.config
+        if config.min_insync_replicas:
+            config = replace(config, min_insync_replicas=replication.minimum(factor, config.min_insync_replicas))
+        needed = replication.factor(factor, config.min_insync_replicas or settings.min_insync_replicas)
+        if isinstance(request, CreateTopic) and needed > factor:
+            yield request, replace(request, replicas=needed, config=config)
+        else:
+            yield request, replace(request, config=config)

@@ -1,0 +1,25 @@
+"""The smallest usual change with which a ring survives each single fault: its replicas, and its quorums."""
+
+from __future__ import annotations
+
+from algorithms.ring.settings import RingSettings
+from playground.session.plugin.cures import Cure, Exposure
+
+
+def cure(service: str, settings: RingSettings, exposure: Exposure) -> Cure | None:
+    """None if these servers are too few, or in too few zones."""
+    for n in (settings.n, 3, 5):
+        left = n - exposure.most_lost(n, exposure.members)
+        for r, w in _quorums(settings, n):
+            if max(r, w) <= left:
+                values = (f"{service}.n={n}", f"{service}.r={r}", f"{service}.w={w}")
+                return Cure(values, remark="Existing data needs a full repair." if n > settings.n else "")
+    return None
+
+
+def _quorums(settings: RingSettings, n: int) -> list[tuple[int, int]]:
+    """R and W for `n` replicas, the present ones first. If reads have met every write so far, they still must."""
+    majority = n // 2 + 1
+    pairs = [(settings.r, settings.w), (min(settings.r, majority), min(settings.w, majority)), (majority, majority)]
+    must_overlap = settings.r + settings.w > settings.n
+    return [(r, w) for r, w in pairs if r + w > n or not must_overlap]
