@@ -20,9 +20,13 @@ from playground.runs.scenarios.what_if import edited
 from playground.search.each_fault.answer import FaultReport, Survey, TriedCure
 from playground.search.each_fault.cures import CureSearch, cured_lines
 from playground.search.each_fault.effects import with_harm_checked
+from playground.search.each_fault.table import Detail
 from playground.search.sweeps.batch import SeedResult
 from playground.session.plugin.cures import Cure
 from playground.session.production import parts_of
+
+SCREEN = 22
+"""The lines that a terminal of 24 has between the command and the next prompt."""
 
 
 class EachFault(Comparison):
@@ -75,7 +79,7 @@ class EachFault(Comparison):
 
     def _presented(self, table: ComparisonTable, opening: str) -> Presentation:
         survey = self._survey()
-        report = FaultReport(survey, self._cure, table.verbose)
+        report = FaultReport(survey, self._cure, Detail.FULL if table.verbose else Detail.USUAL)
         facts = {
             "answer": survey.answer(),
             "rows": [row._asdict() for row in report.rows],
@@ -89,10 +93,12 @@ class EachFault(Comparison):
         }
         notes = [*report.notes(), f"To watch one: {report.watch}", *self._assumed()]
         headline = f"{opening} {survey.answer()}."
+        lines = self._lines(headline, report)
+        if len(lines) > SCREEN and not table.verbose and not survey.has_several:
+            lines = self._lines(headline, FaultReport(survey, self._cure, Detail.BRIEF))
+        return Presentation(headline, lines, partial(grid_as_page, report.grid(), notes=notes), facts)
+
+    def _lines(self, headline: str, report: FaultReport) -> list[str]:
         width = width_of_tables()
-        return Presentation(
-            headline=headline,
-            lines=[*wrapped(headline, width), *report.lines(width), *self._assumed()],
-            page=partial(grid_as_page, report.grid(), notes=notes),
-            facts=facts,
-        )
+        assumed = (line for sentence in self._assumed() for line in wrapped(sentence, width))
+        return [*wrapped(headline, width), *report.lines(width), *assumed]

@@ -40,7 +40,12 @@ class SingleFault(NamedTuple):
     is_zone: bool = False
 
     def __str__(self) -> str:
-        return f"{self.kind} {ZONE} {self.target}" if self.is_zone else f"{self.kind} {self.target}".strip()
+        return f"{self.kind} {self.place}".strip()
+
+    @property
+    def place(self) -> str:
+        """The target as a command names it."""
+        return f"{ZONE} {self.target}" if self.is_zone else self.target
 
     @property
     def setting(self) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
+from itertools import islice
 from typing import Any, NamedTuple
 
 from playground.figures.wording import sentences_of
@@ -24,12 +25,14 @@ from playground.runs.scenarios.single_fault import (
 from playground.runs.steps.line import Line
 from playground.search.each_fault.effects import Effect, Results, effects_of
 from playground.search.each_fault.table import (
+    Detail,
     FaultRow,
     either,
     faults_in_words,
     grouped,
     lines_of,
     outages_in_words,
+    row_of,
     rows_of,
     targets_in_words,
     worst_of,
@@ -45,6 +48,8 @@ PARTICIPLES = {SHUT_DOWN: "shut down", KILL: "killed", PAUSE: "paused", ISOLATE:
 NOUNS = {SHUT_DOWN: "a shutdown", KILL: "a kill", PAUSE: "a pause", ISOLATE: "an isolation"}
 MOST_SHARDS = 2
 """So many shards are named in a cause."""
+MOST_CAUSES = 3
+"""In a brief report."""
 
 
 class Survey:
@@ -54,7 +59,7 @@ class Survey:
         self.results = results
         self.spec = spec
         self.tried = [fault for fault in results if fault != NO_FAULT]
-        self.effects = [each for each in effects_of(results, spec) if each.fault != NO_FAULT or any(each.complaints())]
+        self.effects = [each for each in effects_of(results, spec) if each.fault != NO_FAULT or not each.has_recovered]
         self.harmful = [each for each in self.effects if each.is_harmful]
         self.undecided = [each for each in self.effects if each.is_undecided]
         self.failed = {fault: run for fault, own in results.items() for run in reversed(own) if run.checks}
@@ -105,7 +110,7 @@ class Survey:
         """A condition that is enough for it: the kinds of fault that do it to most targets. The table has the rest."""
         if NO_FAULT in faults:
             return "even without a fault"
-        widest = max(_with_same_targets(faults), key=lambda own: len({fault.target for fault in own}))
+        widest = max(_with_same_targets(faults), key=lambda own: len({fault.place for fault in own}))
         kinds = list(dict.fromkeys(fault.kind for fault in widest))
         is_any = {SHUT_DOWN, KILL, PAUSE} <= {*kinds}
         how = "away, even for maintenance" if is_any else either([PARTICIPLES[kind] for kind in kinds])
@@ -115,7 +120,7 @@ class Survey:
 def _with_same_targets(faults: Collection[SingleFault]) -> list[list[SingleFault]]:
     """The faults in groups, in each of which every kind has the same targets."""
     of_one_kind = grouped(dict.fromkeys(faults), lambda fault: fault.kind)
-    groups = grouped(of_one_kind, lambda own: tuple((fault.target, fault.is_zone) for fault in own))
+    groups = grouped(of_one_kind, lambda own: tuple(fault.place for fault in own))
     return [[fault for own in kinds for fault in own] for kinds in groups]
 
 
@@ -133,11 +138,11 @@ class TriedCure(NamedTuple):
     remark: str
     survey: Survey
 
-    def __str__(self) -> str:
+    def in_words(self, with_outages: bool = True) -> str:
         changes = listed([*self.settings, *(f'"{write_step(line.step)}" in line {line.number}' for line in self.lines)])
         if not self.survey.survives:
             return f"No cure was found. With {changes} (tried), {self.survey.answer()}."
-        outages = ", ".join(self._outages())
+        outages = ", ".join(self._outages()) if with_outages else ""
         survives = f"With {changes} it survives (tried){outages and ': '}{outages}."
         still = f"But {self.survey.failure()}." if self.survey.failed else ""
         return " ".join(filter(None, (survives, still, self.remark)))
@@ -153,16 +158,16 @@ class TriedCure(NamedTuple):
     def facts(self) -> dict[str, Any]:
         """For JSON."""
         lines = [{"line": line.number, "step": write_step(line.step)} for line in self.lines]
-        return {"settings": self.settings, "lines": lines, "survives": self.survey.survives, "text": str(self)}
+        return {"settings": self.settings, "lines": lines, "survives": self.survey.survives, "text": self.in_words()}
 
 
 class FaultReport:
-    """All that follows the answer. With `verbose`, no rows are merged."""
+    """All that follows the answer."""
 
-    def __init__(self, survey: Survey, cure: TriedCure | None, verbose: bool) -> None:
+    def __init__(self, survey: Survey, cure: TriedCure | None, detail: Detail) -> None:
         self._survey = survey
         self._cure = cure
-        self._verbose = verbose
+        self._detail = detail
 
     @cached_property
     def rows(self) -> list[FaultRow]:
@@ -174,15 +179,19 @@ class FaultReport:
         ]
         seeds = grouped(survey.effects, lambda each: (each.service, each.fault))
         worst = list(map(worst_of, seeds))
-        harmful = rows_of([each for each in worst if each.is_harmful], survey.tried, self._verbose)
-        others = rows_of([each for each in worst if not each.is_harmful], survey.tried, self._verbose)
-        return [*harmful, *failures, *others]
+        grave = rows_of([each for each in worst if not each.has_recovered], survey.tried, self._detail)
+        harmless = [each for each in worst if each.has_recovered]
+        if self._detail is Detail.BRIEF and grave and harmless:
+            return [*grave, *failures, row_of(harmless, "any other fault")]
+        return [*grave, *failures, *rows_of(harmless, survey.tried, self._detail)]
 
     def grid(self) -> list[tuple[str, ...]]:
         """The headings and the rows as text."""
         survey = self._survey
         seeds = len(survey.results[NO_FAULT])
         effect = f"effect (worst of {seeds:,} seeds)" if seeds > 1 else "effect"
+        if self._detail is Detail.BRIEF:
+            effect += "; -v shows more"
         headings = FaultRow("", f"fault (for {lasting(fault_duration(survey.spec))})", effect, "lost")
         return [row if survey.has_several else row[1:] for row in (headings, *self.rows)]
 
@@ -196,11 +205,12 @@ class FaultReport:
     def notes(self) -> Iterator[str]:
         """The causes, the cure, and what the table does not cover."""
         survey = self._survey
-        yield from map(visible, self._causes())
+        is_brief = self._detail is Detail.BRIEF
+        yield from map(visible, islice(self._causes(), MOST_CAUSES if is_brief else None))
         for fault, run in list(survey.failed.items())[:1]:
             yield visible(f"{faults_in_words([fault], survey.tried)}: {run.details.run.complaints[0]}")
         if self._cure:
-            yield visible(str(self._cure))
+            yield visible(self._cure.in_words(with_outages=not is_brief))
         services = [service.name for service, _ in parts_of(survey.spec)]
         if idle := [name for name in services if survey.spec.work(name) is None]:
             yield f"Without a workload for {listed(idle)}, outages and lost writes may not show."
@@ -208,18 +218,18 @@ class FaultReport:
             yield f"Left out of the table: {listed(others)}."
 
     def _causes(self) -> Iterator[str]:
-        """One example of each cause, from the first fault that has shown it."""
+        """One example of each cause. That of a kill is preferred, since it is the easiest to follow."""
         survey = self._survey
-        sentences: dict[object, str] = {}
-        for effect in sorted(survey.harmful, key=lambda each: (each.fault != NO_FAULT, each.fault.kind != KILL)):
-            place = f" in {effect.service}" if survey.has_several else ""
-            for finding in effect.run.by_design:
-                if finding.service == effect.service and LOST in finding.harm:
-                    sentences.setdefault((effect.service, LOST), f"Lost writes{place}: {finding.explanation}.")
-            for each in effect.stoppages:
-                key = (effect.service, each.lack, each.replicas, each.needed)
-                sentences.setdefault(key, f"{_subject(each)}{place}: {each.cause}.")
-        yield from sentences.values()
+        harmful = sorted(survey.harmful, key=lambda each: (each.fault != NO_FAULT, each.fault.kind != KILL))
+        for own in grouped(harmful, lambda each: each.service):
+            service = own[0].service
+            place = f" in {service}" if survey.has_several else ""
+            findings = (each for effect in own for each in effect.run.by_design if each.service == service)
+            if loss := next((each for each in findings if LOST in each.harm), None):
+                yield f"Lost writes{place}: {loss.explanation}."
+            stoppages = (each for effect in own for each in effect.stoppages)
+            for alike in grouped(stoppages, lambda each: (each.lack, each.replicas, each.needed)):
+                yield f"{_subject(alike)}{place}: {alike[0].cause}."
         for effect in survey.undecided[:1]:
             yield from sentences_of(effect.service, effect.figures)
 
@@ -235,8 +245,8 @@ class FaultReport:
         return f"playground play {run.scenario} --seed {run.seed}"
 
 
-def _subject(stoppage: Stoppage) -> str:
-    work = stoppage.work.capitalize()
-    if stoppage.group:
-        return f'{work} of the group "{stoppage.group}"'
-    return f"{work} ({listed(stoppage.shards)})" if 0 < len(stoppage.shards) <= MOST_SHARDS else work
+def _subject(stoppages: Sequence[Stoppage]) -> str:
+    """The work that one cause stops. If its example has few shards, they tell which topic is meant."""
+    works = listed([work for work in Work if any(each.work is work for each in stoppages)]).capitalize()
+    shards = stoppages[0].shards
+    return f"{works} ({listed(shards)})" if 0 < len(shards) <= MOST_SHARDS else works

@@ -74,6 +74,10 @@ class Effect(NamedTuple):
         return is_waiting and not self.is_harmful
 
     @property
+    def has_recovered(self) -> bool:
+        return not self.is_harmful and not self.is_undecided
+
+    @property
     def gravity(self) -> tuple[object, ...]:
         """A key by which the worst effect is the greatest."""
         works = [work in self.stopped for work in Work]

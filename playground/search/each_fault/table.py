@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
+from enum import Enum, auto
 from itertools import zip_longest
 from math import ceil
 from typing import NamedTuple, TypeVar
 
 from algorithms.machine import counted
+from playground.io.wording import listed
 from playground.runs.reports.layout import wrapped
 from playground.runs.scenarios.single_fault import KINDS, NO_FAULT, SingleFault
 from playground.search.each_fault.effects import Effect
@@ -19,6 +21,16 @@ T = TypeVar("T")
 GAP = "  "
 NARROWEST = 16
 """Columns of a cell that wraps."""
+
+
+class Detail(Enum):
+    """How much a report says."""
+
+    BRIEF = auto()
+    """Rows name only the gravest work that stops, and all harmless faults share one."""
+    USUAL = auto()
+    FULL = auto()
+    """Each fault has a row of its own."""
 
 
 class FaultRow(NamedTuple):
@@ -44,35 +56,36 @@ def either(words: Sequence[str]) -> str:
     return f"{', '.join(others)} or {last}" if others else last
 
 
-def rows_of(effects: Sequence[Effect], tried: Sequence[SingleFault], verbose: bool) -> list[FaultRow]:
-    """With `verbose`, each effect has a row of its own."""
-    merged = [[effect] for effect in effects] if verbose else _merged(effects)
-    merged.sort(key=lambda alike: worst_of(alike).gravity, reverse=True)
-    return [
-        FaultRow(alike[0].service, faults_in_words([each.fault for each in alike], tried), _told(alike), _lost(alike))
-        for alike in merged
-    ]
-
-
 def worst_of(effects: Iterable[Effect]) -> Effect:
     return max(effects, key=lambda effect: effect.gravity)
 
 
-def _merged(effects: Sequence[Effect]) -> list[list[Effect]]:
-    of_one_kind = grouped(effects, lambda each: (each.service, each.fault.kind, _outline(each)))
-    return [[each for own in kinds for each in own] for kinds in grouped(of_one_kind, _likeness)]
+def rows_of(effects: Sequence[Effect], tried: Sequence[SingleFault], detail: Detail) -> list[FaultRow]:
+    """The rows for these effects, of which each service has one for each fault."""
+    merged = [[effect] for effect in effects] if detail is Detail.FULL else _merged(effects, detail)
+    merged.sort(key=lambda alike: worst_of(alike).gravity, reverse=True)
+    return [row_of(alike, faults_in_words([each.fault for each in alike], tried)) for alike in merged]
 
 
-def _outline(effect: Effect) -> Hashable:
-    """What the effects in one row must share. Their numbers become ranges."""
-    return effect.stopped, bool(effect.lost), effect.is_undecided, effect.strands_clients
+def row_of(effects: Sequence[Effect], faults: str) -> FaultRow:
+    """Their numbers become ranges."""
+    return FaultRow(effects[0].service, faults, _told(effects), _lost(effects))
 
 
-def _likeness(effects: Sequence[Effect]) -> Hashable:
-    """Kinds of fault share a row if they hit the same targets, and stop the same work or read the same."""
-    first = effects[0]
-    targets = tuple((each.fault.target, each.fault.is_zone) for each in effects)
-    return first.service, targets, _outline(first), first.stopped or _told(effects)
+def _merged(effects: Sequence[Effect], detail: Detail) -> list[list[Effect]]:
+    """Targets share a row if their effects have one outline. Kinds do if they have the same such targets."""
+
+    def outline(effect: Effect) -> Hashable:
+        stopped = effect.stopped[:1] if detail is Detail.BRIEF else effect.stopped
+        return effect.service, stopped, bool(effect.lost), effect.is_undecided
+
+    def likeness(own: Sequence[Effect]) -> Hashable:
+        # How long a recovery takes is what tells one harmless kind from another.
+        recovery = "" if own[0].stopped else _told(own)
+        return tuple(each.fault.place for each in own), outline(own[0]), recovery
+
+    of_one_kind = grouped(effects, lambda each: (each.fault.kind, outline(each)))
+    return [[each for own in kinds for each in own] for kinds in grouped(of_one_kind, likeness)]
 
 
 # ---------------------------------------------------------------- cells
@@ -91,19 +104,20 @@ def targets_in_words(faults: Collection[SingleFault], tried: Sequence[SingleFaul
     """`n1 or n2`, `any server`, `n1 or zone a`, or `any server or zone`."""
     words = []
     for is_zone, noun in ((False, "server"), (True, "zone")):
-        known = list(dict.fromkeys(fault.target for fault in tried if fault.is_zone == is_zone))
-        hit = [name for name in known if any((fault.target, fault.is_zone) == (name, is_zone) for fault in faults)]
+        known = list(dict.fromkeys(fault.place for fault in tried if fault.is_zone == is_zone))
+        hit = [place for place in known if any(fault.place == place for fault in faults)]
         if len(hit) == len(known) > 1:
             words.append(noun if words == ["any server"] else f"any {noun}")
         else:
-            words += [f"zone {name}" if is_zone else name for name in hit]
+            words += hit
     return either(words)
 
 
 def _told(effects: Sequence[Effect]) -> str:
     first = effects[0]
     if first.stopped:
-        return f"{' and '.join(_stopped(work, effects) for work in first.stopped)} stay down"
+        gravest, *others = (work for work in first.stopped if all(work in each.stopped for each in effects))
+        return f"{_stopped(gravest, effects)} stay down" + (f", and so do {listed(others)}" if others else "")
     if first.is_undecided:
         return f"not recovered after {lasting(first.duration)}"
     return "; ".join(_passing_troubles(effects))
@@ -123,13 +137,13 @@ def _stopped(work: Work, effects: Sequence[Effect]) -> str:
 def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
     """What clients go through while the servers can serve."""
     figures = [effect.figures for effect in effects]
-    if effects[0].strands_clients:
-        yield "clients that stay with it are not served"
-        return
     if not any(each.requests for each in figures):
         yield "nothing stays down"
         return
-    yield f"down for {time}" if (time := outages_in_words(effects)) else "no outage"
+    if recovered := [effect for effect in effects if not effect.strands_clients]:
+        yield f"down for {time}" if (time := outages_in_words(recovered)) else "no outage"
+    if len(recovered) < len(effects):
+        yield "clients that stay with an isolated server are not served"
     if any(each.failed for each in figures):
         shares = [ceil(100 * (each.failed + each.waiting) / max(1, each.requests)) for each in figures]
         yield f"{_range(shares)}% of requests fail"
