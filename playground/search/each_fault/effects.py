@@ -10,7 +10,7 @@ from playground.debug.travel.differences import RunFigures
 from playground.figures.record import ServiceFigures
 from playground.figures.wording import what_stopped
 from playground.io.escaping import visible
-from playground.runs.scenarios.single_fault import ISOLATE, SingleFault, fault_duration
+from playground.runs.scenarios.single_fault import ISOLATE, PAUSE, SingleFault, fault_duration
 from playground.search.sweeps.batch import SeedResult
 from playground.session.production import parts_of
 from playground.session.spec import Spec
@@ -69,8 +69,9 @@ class Effect(NamedTuple):
 
     @property
     def is_undecided(self) -> bool:
-        """Whether it has not recovered, although the servers lack nothing. Clients may stay with an isolated server."""
-        is_waiting = bool(self.figures.stayed_down) or (self.strands_clients and self.fault.kind != ISOLATE)
+        """Whether it has not recovered, although the servers lack nothing. Clients may stay with a silent server."""
+        is_silent = self.fault.kind in (PAUSE, ISOLATE)
+        is_waiting = bool(self.figures.stayed_down) or (self.strands_clients and not is_silent)
         return is_waiting and not self.is_harmful
 
     @property

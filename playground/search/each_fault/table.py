@@ -143,7 +143,7 @@ def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
     if recovered := [effect for effect in effects if not effect.strands_clients]:
         yield f"down for {time}" if (time := outages_in_words(recovered)) else "no outage"
     if len(recovered) < len(effects):
-        yield "clients that stay with an isolated server are not served"
+        yield "clients that stay with it are not served"
     if any(each.failed for each in figures):
         shares = [ceil(100 * (each.failed + each.waiting) / max(1, each.requests)) for each in figures]
         yield f"{_range(shares)}% of requests fail"

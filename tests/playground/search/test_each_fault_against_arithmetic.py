@@ -98,6 +98,7 @@ def test_kafka_stays_down_where_replicas_or_controllers_are_too_few(seed):
         "min.insync.replicas": minimum,
     }
     for trial in trials(seed, random, "broker", nodes, settings):
+        broker_nodes = {*trial.nodes[controllers if is_separate else 0 :]}
         placed = {key: {*each.replicas} for key, each in newest_image(trial.world, "broker").partitions.items()}
         before = high_watermarks(trial, trial.late.start)
         after = high_watermarks(trial, trial.late.stop)
@@ -105,13 +106,12 @@ def test_kafka_stays_down_where_replicas_or_controllers_are_too_few(seed):
         assert effect.lost == 0, trial.told
         for key, replicas in placed.items():
             if key.topic == "orders":
-                name = f"orders/{key.number}"
+                name = f"orders/{key.partition}"
                 is_down = any(each.work == "writes" and name in (each.shards or [name]) for each in effect.stoppages)
+            elif broker_nodes.isdisjoint(set().union(*trial.sides)):  # Without any broker, only the writes are named.
+                continue
             else:
-                is_down = "commits" in effect.stopped or (
-                    not trial.rest.intersection(trial.nodes[is_separate * controllers :])
-                    and trial.fault.kind != "isolate"
-                )
+                is_down = "commits" in effect.stopped
             assert is_down in can_be_down(trial, replicas, minimum, {*trial.nodes[:controllers]}), (trial.told, key)
             has_grown = any(after.get((key, node), 0) > before.get((key, node), 0) for node in replicas)
             if trial.fault.kind != "isolate":

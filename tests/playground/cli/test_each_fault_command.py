@@ -1,0 +1,121 @@
+"""`playground run --each-fault`: its answer, its cures, its files, and what it refuses."""
+
+import json
+import shlex
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+from helpers.releases import playground
+from helpers.tiers import cases
+
+from algorithms.units import SECOND
+from playground.runs.scenarios.scenario import script_scenario
+from playground.runs.scenarios.single_fault import fault_duration
+from playground.session.language import write_step
+
+ETCD = 'use production\nset services=["raft"]\nset workload.rate=1\n'
+KAFKA = 'set services=["broker"]\n'
+CASSANDRA = 'use production\nset services=["ring"]\nset workload.rate=1\n'
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+    def run(text, options=""):
+        Path("t.chaos").write_text(text, encoding="utf-8")
+        return playground("run", "t.chaos", "--each-fault", "--jobs", "1", *shlex.split(options))
+
+    return run
+
+
+def header(settings):
+    return "".join(f"set {setting}\n" for setting in settings.split())
+
+
+@pytest.mark.parametrize(
+    ("script", "cure"),
+    cases(
+        slow=[(ETCD + header("nodes=1"), "nodes=3")],
+        long=[
+            (ETCD + header("nodes=4 zones=2"), "nodes=5 zones=3"),
+            (CASSANDRA + header("nodes=3 write_consistency=ALL"), "write_consistency=QUORUM"),
+            (CASSANDRA + header("nodes=3 replication_factor=2"), "replication_factor=3"),
+            (KAFKA + header("nodes=3 min.insync.replicas=3"), "min.insync.replicas=2"),
+            (KAFKA + header("nodes=3 offsets.topic.replication.factor=1"), "offsets.topic.replication.factor=3"),
+            (
+                KAFKA + header("nodes=3 acks=1 controllers=1") + "topic create payments --partitions 3 --replicas 1",
+                "controller.quorum.voters=3 acks=all",
+            ),
+        ],
+    ),
+)
+def test_a_weak_design_fails_and_gets_the_textbook_cure_on_one_screen(run, script, cure):
+    ran = run(script, "--json t.json --junit t.xml --html t.html")
+    report = json.loads(Path("t.json").read_bytes())
+    assert (ran.code, report["verdict"]) == (1, "fail")
+    assert report["cure"]["settings"] == cure.split()
+    assert report["cure"]["survives"]
+    lines = ran.out.splitlines()
+    assert len(lines) < 24
+    assert max(map(len, lines)) <= 80
+    assert report["rows"][0]["effect"] in Path("t.html").read_text(encoding="utf-8")
+    failing = {(each["fault"], each["seed"]) for each in report["stayed_down"]}
+    assert int(ElementTree.parse("t.xml").getroot().get("failures")) == len(failing)
+
+    _, _, *arguments = shlex.split(report["watch"])
+    again = json.loads(playground("run", *arguments, "--json", "-").out)
+    assert any(figures["stayed_down"] for figures in again["figures"].values())
+
+
+@pytest.mark.parametrize(
+    ("goal", "failing"), cases(slow=[("expect up(n2)", {"shut down n2", "kill n2"})], long=[("", set())])
+)
+def test_a_sound_design_fails_only_where_its_own_expectation_does(run, goal, failing):
+    ran = run(f"{ETCD}set nodes=3\n{goal}", "--json -")
+    report = json.loads(ran.out)
+    failed = [design["settings"][0] for design in report["designs"] if design["verdict"] != "pass"]
+    assert {setting.removeprefix("fault=") for setting in failed} == failing
+    assert (ran.code, report["cure"]) == (1 if failing else 0, None)
+    assert any("isolate" in row["faults"] and "requests fail" in row["effect"] for row in report["rows"])
+
+
+def test_the_fault_follows_the_preparation_and_precedes_every_expectation_of_figures():
+    script = f"{KAFKA}expect lost-writes() == 0\ntopic create payments\nwait 1s\nexpect up(n2)"
+    steps = [write_step(line.step) for line in script_scenario(script, "t", "t", ["fault=kill n1"]).lines]
+    order = ["topic create payments", "kill n1", "expect lost-writes() == 0", "expect up(n2)"]
+    assert [step for step in steps if not step.startswith("wait")] == order
+
+
+@pytest.mark.parametrize(
+    "timeout",
+    [
+        "broker.broker_session_timeout",
+        "broker.client.request_timeout",
+        "raft.election_timeout_shortest",
+        "ring.suspicion_time",
+    ],
+)
+def test_a_fault_outlasts_a_raised_timeout(timeout):
+    scenario = script_scenario(f"use production\nset {timeout}=100s", "t", "t", ["fault=none"])
+    assert fault_duration(scenario.spec) > 100 * SECOND
+
+
+@pytest.mark.parametrize(
+    ("script", "options", "complaint"),
+    [
+        ("wait 1s\nkill n1", "", 'leave out "kill n1"'),
+        ("shut down n1", "", "without other faults"),
+        ("rolling restart", "", "without other faults"),
+        ("wait 1s", "--profile leaders", "leave out its random faults"),
+        ("compare nodes=3,5", "", "choose it with --set nodes=3"),
+        ("set nodes=3", "--save t.json", "are for one run"),
+        ("set nodes=3", "--set fault=none", "leave one out"),
+        ('set services=["paxos"]', "", "has none"),
+    ],
+)
+def test_what_cannot_be_tried_is_refused_in_one_sentence(run, script, options, complaint):
+    ran = run(script, options)
+    assert ran.code == 2
+    assert complaint in ran.err
