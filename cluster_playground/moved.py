@@ -227,6 +227,7 @@ MOVED = {
     "playground.runs.chaos.profiles:Climate": ":SwarmDraw",
     "playground.runs.chaos.profiles:ERRAND": ":EXTRA_REQUEST",
     "playground.runs.chaos.profiles:LONGEST_STORM": ":LONGEST_CHAOS",
+    "playground.runs.scenarios.what_if:CHOICES": "playground.runs.chaos.fitting:OVERRULING",
     "playground.runs.chaos.schedule:ServiceStorm": ":ServiceFaults",
     "playground.runs.chaos.schedule:Weather": ":FaultGenerator",
     "playground.runs.chaos.schedule:storm": ":uniform_faults",

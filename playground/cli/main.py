@@ -37,7 +37,7 @@ from playground.cli.habits import json_option, scenarios_argument
 from playground.cli.hash_seed import restart_with_fixed_hashes
 from playground.cli.node_options import node_options
 from playground.cli.sections import Sectioned
-from playground.io.errors import BUG, DEBUG, BadInput, Recoverable, RunFailed
+from playground.io.errors import BUG, DEBUG, BadInput, Recoverable, RunFailed, mistakes_in
 from playground.io.escaping import as_command, brief, visible
 from playground.io.garbage import without_collector
 from playground.io.ranges import MOST_JOBS
@@ -443,7 +443,7 @@ def _run(arguments: list[str]) -> int:
             with error.second_attempt():
                 return _dispatch(arguments)
     except BadInput as error:
-        return _complain(str(error), *getattr(error, "__notes__", ()))
+        return _complain(*mistakes_in(error))
     except click.ClickException as error:
         return _complain(brief(" ".join(error.format_message().split()), LONGEST))
     except (KeyboardInterrupt, click.Abort):

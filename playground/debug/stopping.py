@@ -26,7 +26,7 @@ from playground.session.session import Session, play_again, replay
 
 SEEDS = range(1, 21)
 """The seeds under which a breakpoint is looked for."""
-TIME = re.compile(r"(?:(\w+)@)?(\d{1,9}(?:\.\d{1,6})?) ?s?")
+TIME = re.compile(r"(?:([\w-]+)@)?(\d{1,9}(?:\.\d{1,6})?) ?s?")
 
 
 class Step(NamedTuple):

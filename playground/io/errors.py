@@ -6,7 +6,7 @@ on request.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from contextlib import AbstractContextManager
 from difflib import get_close_matches
 
@@ -52,6 +52,19 @@ class RunFailed(Exception):
     def __reduce__(self) -> tuple[object, ...]:
         """An exception that cannot be unpickled would break the pool of the worker that raises it."""
         return RunFailed, (str(self), self.again)
+
+
+def together(mistakes: Sequence[str]) -> BadInput:
+    """The first mistake, with the others as its notes, so that one attempt shows them all."""
+    first = BadInput(mistakes[0])
+    for later in mistakes[1:]:
+        first.add_note(later)
+    return first
+
+
+def mistakes_in(error: Exception) -> list[str]:
+    """The inverse of `together`."""
+    return [str(error), *getattr(error, "__notes__", ())]
 
 
 def how_to_install(extra: str) -> str:

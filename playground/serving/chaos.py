@@ -7,7 +7,8 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from playground.io.errors import BadInput
 from playground.runs.chaos.drawing import draw
-from playground.runs.chaos.profiles import CHOICES, Chaos, profile_of, with_profile
+from playground.runs.chaos.fitting import ALL_BUT_FAULTS, LONGEST_FAULT
+from playground.runs.chaos.profiles import Chaos, profile_of, with_profile
 from playground.runs.chaos.schedule import random_faults
 from playground.runs.chaos.subject import failover_time, survived_kinds
 from playground.runs.playing.run import Run
@@ -19,7 +20,7 @@ GAP, LONGEST = SECOND, 4 * SECOND
 LONGEST_REAL = 150 * SECOND
 """With real timings a fault can outlast the timeouts of clients, up to the 2 minutes in which Kafka's deliver."""
 ENDLESS = 365 * 24 * 3_600 * SECOND
-FIXED = tuple(each for each in CHOICES if each not in ("kinds", "victims"))
+FIXED = ALL_BUT_FAULTS
 """The seed chooses the faults, but not the cluster: the user's program was given its addresses."""
 
 
@@ -39,7 +40,7 @@ def chaos_for(spec: Spec, profile: str, duration: int | None = None) -> Chaos:
 
 def longest_served_fault(spec: Spec) -> int:
     """A fault that ends before the servers have noticed it causes no failover. A swarm's often last half of this."""
-    return max(LONGEST, 4 * failover_time(spec))
+    return max(LONGEST, LONGEST_FAULT * failover_time(spec))
 
 
 def begin_chaos(run: Run, chaos: Chaos) -> tuple[str, ...]:

@@ -1,6 +1,6 @@
 """Translates settings between the real systems' spelling and ours: `linger.ms=5` is `broker.client.linger=5ms`.
 
-Only what people write is translated. Specs and recordings have our names alone.
+Only what people write is translated. Specs and recordings have our names alone. Errors state no place.
 """
 
 from __future__ import annotations
@@ -17,12 +17,13 @@ from playground.io.escaping import brief
 from playground.io.ranges import CLIENTS
 from playground.io.tables import Table
 from playground.session.plugin.catalogue import BUILT_IN
+from playground.session.plugin.registry import system_of
 from playground.session.plugin.spelling import Changes
 from playground.session.real_values import read_ours, read_real, text_of, write_ours
 from playground.session.recording import cluster_table, value_of
-from playground.session.setting_names import Meaning, meanings_of, our_meaning, real_names_of, spelling_of, why_unknown
-from playground.session.spec import Spec, service_of
-from playground.session.spec_tables import TAKEN, read_names
+from playground.session.setting_names import Meaning, meanings_of, our_meaning, real_names_of, spelling_of
+from playground.session.spec import ServiceSpec, Spec, service_of
+from playground.session.spec_tables import read_names
 
 
 class Reading(NamedTuple):
@@ -51,25 +52,31 @@ def outline(spec: Spec, asked: Mapping[str, Any]) -> Spec:
             services.append(known[name])
         elif kind in BUILT_IN:
             services.append(replace(service_of(kind), name=name))
+    if asked.get("real_timings") is True and not spec.production:
+        services = list(map(_with_real_timings, services))
     clients = spec.clients
     with suppress(BadInput):
         clients = read_names(Table(dict(asked), ""), "clients", "c", 0, CLIENTS) if "clients" in asked else clients
     return replace(spec, services=tuple(services), clients=clients)
 
 
+def _with_real_timings(service: ServiceSpec) -> ServiceSpec:
+    timings = system_of(service.kind).real_timings
+    return service.with_values(timings.settings, timings.client, {}) if timings else service
+
+
 def read_setting(spec: Spec, key: str, value: Any, in_service: bool = False) -> Reading | None:
-    """None for what is left to the reader of tables. Raises BadInput, without a place."""
+    """None for what is left to the reader of tables. Raises BadInput."""
     ours = our_meaning(key, spec)
     if ours:
         with suppress(BadInput):  # It comes first: `broker.retention.bytes=0` has our meaning of 0.
             return Reading(ours, {ours.path: read_ours(ours.service.kind, ours.path, value)}, ours.key != key)
-    elif key.partition(".")[0] in (*TAKEN, *Spec.__struct_fields__):
-        return None
     meanings = meanings_of(key, spec, in_service or ours is not None)
     if ours and ours.key == key:
         return _real_word(meanings[0] if len(meanings) == 1 else ours, value)
+    meanings = [each for each in meanings if _may_take(each, value)] or meanings[:1]
     if len(meanings) > 1:
-        lines = " or ".join(f"{_full_name(each)}={brief(text_of(value))}" for each in meanings)
+        lines = " or ".join(f"{each.full_name}={brief(text_of(value))}" for each in meanings)
         raise BadInput(f'"{key}" has {len(meanings)} meanings here; write {lines}')
     if (meaning := meanings[0] if meanings else ours) is None:
         return None
@@ -87,9 +94,10 @@ def _real_word(meaning: Meaning, value: Any) -> Reading | None:
     return None
 
 
-def _full_name(meaning: Meaning) -> str:
-    """With its service and table, so that it has no other meaning."""
-    return f"{meaning.key.rpartition('.')[0]}.{meaning.real_name}" if meaning.real_name else meaning.key
+def _may_take(meaning: Meaning, value: Any) -> bool:
+    """`consistency=QUORUM` can only be Cassandra's."""
+    notation = meaning.notation
+    return not notation.only_words or text_of(value).lower() in map(str.lower, notation.words)
 
 
 def translated(spec: Spec, readings: Sequence[Reading], cluster: Mapping[str, Any]) -> dict[str, Any]:
@@ -101,7 +109,7 @@ def translated(spec: Spec, readings: Sequence[Reading], cluster: Mapping[str, An
         wanted = {(each.meaning.client, path) for each in own if each.is_translated for path in each.fields}
         if wanted and (completed := spelling_of(service.kind).completed):
             values = {path: field for (client, path), field in fields.items() if not client}
-            real = {path for each in own if each.meaning.real_name for path in each.fields}
+            real = {path: name for each in own if (name := each.meaning.real_name) for path in each.fields}
             for path, field in completed(Changes(service, values, real, cluster)).items():
                 fields["", path] = field
                 wanted.add(("", path))
@@ -116,30 +124,34 @@ def _precedence(reading: Reading) -> int:
     return fallbacks.index(name) if name in fallbacks else len(fallbacks)
 
 
-def in_our_spelling(spec: Spec, settings: Sequence[str], where: str = "--set") -> list[str]:
+def in_our_spelling(spec: Spec, settings: Sequence[str]) -> list[str]:
     """The settings as `changed` takes them. Those that are ours already, or unknown, stay. Raises BadInput."""
     pairs = [(key_of(setting), value_of(setting.partition("=")[2])) for setting in settings]
     cluster = cluster_table(spec) | dict(pairs)
     spec = outline(spec, dict(pairs))
     kept, readings = [], []
-    try:
-        for setting, (key, value) in zip(settings, pairs, strict=True):
-            reading = read_setting(spec, key, value) if "=" in setting else None
-            if reading:
-                readings.append(reading)
-            if not (reading and reading.is_translated):
-                kept.append(setting)
-        values = translated(spec, readings, cluster)
-    except BadInput as error:
-        raise BadInput(f"{where}: {error}") from None
-    return [*kept, *(f"{key}={json.dumps(value, ensure_ascii=False)}" for key, value in values.items())]
+    for setting, (key, value) in zip(settings, pairs, strict=True):
+        reading = read_setting(spec, key, value) if "=" in setting else None
+        if reading:
+            readings.append(reading)
+        if not (reading and reading.is_translated):
+            kept.append(setting)
+    values = translated(spec, readings, cluster)
+    return [*kept, *(as_setting(key, value) for key, value in values.items())]
 
 
-def why_no_setting(spec: Spec, key: str) -> str:
-    """Why a key that seems to be a real system's is refused; empty for any other."""
-    if key.partition(".")[0] in (*TAKEN, *Spec.__struct_fields__) or our_meaning(key, spec) or meanings_of(key, spec):
-        return ""
-    return why_unknown(key, spec)
+def as_setting(key: str, value: Any) -> str:
+    """As `--set` takes it."""
+    return f"{key}={json.dumps(value, ensure_ascii=False, default=str)}"
+
+
+def relative_settings(spec: Spec, settings: Sequence[str]) -> Iterator[str]:
+    """Those of the settings whose values can depend on others, as that of `ring.w=ALL` does on `ring.n`."""
+    for setting in settings:
+        with suppress(BadInput):
+            reading = read_setting(spec, key_of(setting), value_of(setting.partition("=")[2]))
+            if reading and reading.meaning.path in spelling_of(reading.meaning.service.kind).relative:
+                yield setting
 
 
 def real_spelling(spec: Spec, setting: str) -> str:
@@ -169,5 +181,5 @@ def _spellings(ours: Meaning, field: Any) -> Iterator[tuple[str, str]]:
         real = ours._replace(real_name=name)
         unit = real.notation.unit
         usual = field // unit if unit else write_ours(kind, ours.path, field)
-        for key in (name, _full_name(real)):
+        for key in (name, real.full_name):
             yield from ((key, text) for text in (*real.notation.words, text_of(usual)))

@@ -27,7 +27,7 @@ TIME_UNITS = {
     **dict.fromkeys(("h", "hour", "hours"), 3_600 * SECOND),
     **dict.fromkeys(("d", "day", "days"), 86_400 * SECOND),
 }
-_TIME = re.compile(r"(-?[0-9]{1,20}(?:\.[0-9]{1,9})?) ?([a-z]*)")
+_TIME = re.compile(r"([0-9]{1,20}(?:\.[0-9]{1,9})?) ?([a-z]*)")
 
 
 def type_of(kind: str, path: str) -> Any:
@@ -65,15 +65,15 @@ def read_real(kind: str, path: str, value: Any, notation: Notation) -> dict[str,
     elif notation.read:
         field = notation.read(text)
     else:
-        field = read_ours(kind, path, _as_ours(value, type_of(kind, path), notation.unit))
+        field = read_ours(kind, path, _as_ours(value, type_of(kind, path), notation))
     return field if isinstance(field, dict) else {path: field}
 
 
-def _as_ours(value: Any, hint: Any, unit: int) -> Any:
+def _as_ours(value: Any, hint: Any, notation: Notation) -> Any:
     """In a real configuration every value may be a text, in either case."""
     text = text_of(value).strip()
     if hint == Microseconds:
-        return write_duration(read_time(text, unit))
+        return write_duration(max(_read_time(text, notation.unit), notation.least))
     if hint is bool or get_origin(hint) is Literal:
         return value_of(text.lower()) if text.isalnum() else text.lower()
     if hint is int:
@@ -81,7 +81,7 @@ def _as_ours(value: Any, hint: Any, unit: int) -> Any:
     return text if hint is str else value
 
 
-def read_time(text: str, unit: int = 0) -> int:
+def _read_time(text: str, unit: int) -> int:
     """The microseconds of a time with its unit, or of a number of `unit`. Raises BadInput as `read_ours` does."""
     if found := _TIME.fullmatch(text.lower()):
         number = Decimal(found[1])
@@ -89,13 +89,13 @@ def read_time(text: str, unit: int = 0) -> int:
         if size or text == "0":
             return min(int(number * size), CENTURY)  # People write the largest number for "never".
     names = {size: name for name, size in TIME_UNITS.items()}
-    wanted = f"a number of {names[unit]}" if unit else 'a time with its unit, like "150ms"'
+    wanted = f"a number of {names[unit]}, 0 or more" if unit else 'a time with its unit, like "150ms"'
     raise BadInput(f'must be {wanted}, not "{brief(text)}"')
 
 
 def text_of(value: Any) -> str:
     """A value as it stands after an equals sign, without quotes around it."""
-    if not isinstance(value, str):
+    if not isinstance(value, str | float):
         with suppress(TypeError):  # TOML also has dates.
             return json.dumps(value, ensure_ascii=False)
     return str(value)

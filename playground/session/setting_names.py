@@ -13,13 +13,15 @@ from typing import NamedTuple
 
 from playground.io.errors import LONGEST, did_you_mean
 from playground.io.escaping import brief
+from playground.session.plugin.catalogue import BUILT_IN, IMITATIONS
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.spelling import CLIENT, Notation, Spelling
 from playground.session.real_values import TIME_UNITS
 from playground.session.spec import ServiceSpec, Spec
+from playground.session.spec_tables import TAKEN
 
-IMITATIONS = ("broker", "raft", "ring")
-"""The built-in systems that have real names."""
+OF_THE_CLUSTER = (*TAKEN, *Spec.__struct_fields__)
+"""A key that begins with one of these belongs to no service."""
 SIMILAR = 0.85
 """How alike two names are if one is a typing mistake. Different real settings share most of their letters."""
 
@@ -40,6 +42,11 @@ class Meaning(NamedTuple):
         """Our full name for it."""
         path = self.path.replace(CLIENT, f"{CLIENT}{self.client}.") if self.client else self.path
         return f"{self.service.name}.{path}"
+
+    @property
+    def full_name(self) -> str:
+        """The name by which it was found, with its service and table, so that it has no other meaning."""
+        return f"{self.key.rpartition('.')[0]}.{self.real_name}" if self.real_name else self.key
 
     @property
     def notation(self) -> Notation:
@@ -113,6 +120,8 @@ def our_meaning(key: str, spec: Spec) -> Meaning | None:
 
 def meanings_of(key: str, spec: Spec, in_service: bool = False) -> list[Meaning]:
     """Every setting that the key can mean. `in_service` says that its first word certainly names a service."""
+    if key.partition(".")[0] in OF_THE_CLUSTER:
+        return []
     found = [meaning for split in _splits(key, spec, in_service) for meaning in _meanings(split)]
     exact = [meaning for meaning in found if meaning.real_name == key.removeprefix("--")]
     return list({meaning.key: meaning for meaning in exact or found}.values())
@@ -122,39 +131,66 @@ def _meanings(split: _Split) -> list[Meaning]:
     kind = split.service.kind
     names = _without_prefixes(split.name, kind)
     found = [(real, path) for real, path in real_names_of(kind).items() if plain(real) in names]
-    if not found and not _why_unmodelled(split.name, kind):
-        found = [("", path) for path in _paths_of(split.service) if path.removeprefix(CLIENT) in names]
+    ours = [("", path) for path in _paths_of(split.service) if path.removeprefix(CLIENT) in names]
+    if ours and not found and not any(_unmodelled(split.name, kind)):
+        found = ours
     return [Meaning(split.service, path, split.client, real) for real, path in found if path.startswith(split.table)]
 
 
-def why_unknown(key: str, spec: Spec) -> str:
-    """A sentence about a key without a meaning; empty if it looks like ours, which the reader of tables explains."""
-    splits = list(_splits(key, spec))
-    for split in splits:
-        if reason := _why_unmodelled(split.name, split.service.kind):
-            return f'"{brief(key)}" {reason}'
-    for kind in (each for each in IMITATIONS if all(service.kind != each for service in spec.services)):
-        if _without_prefixes(key, kind) & set(map(plain, real_names_of(kind))) or _why_unmodelled(key, kind):
-            return f'"{brief(key)}" is a setting of {_product(kind)}, and this cluster has no service "{kind}"'
-    name = min((split.name for split in splits), key=len, default=key)
-    has_our_style = name.isidentifier()
-    if has_our_style and name != key:
+def why_no_setting(key: str, spec: Spec) -> str:
+    """Why a key has no meaning. Empty if it has one, or looks like ours: the reader of tables explains those."""
+    if key.partition(".")[0] in OF_THE_CLUSTER or our_meaning(key, spec) or meanings_of(key, spec):
         return ""
-    real = {plain(each): each for service in spec.services for each in real_names_of(service.kind)}
-    if close := get_close_matches(plain(name[:LONGEST]), real, n=1, cutoff=SIMILAR):
-        return f'there is no setting "{brief(key)}"{did_you_mean(key.removesuffix(name) + real[close[0]])}'
-    tables = ("network", "disk", "workload", "client", *spec.clients, *(service.name for service in spec.services))
-    if has_our_style or get_close_matches(name[:LONGEST].partition(".")[0], tables, cutoff=0.7):
+    if any(key in (f"{service.name}.kind", f"{service.name}.members") for service in spec.services):
+        return ""
+    for kind in (each for each in IMITATIONS if all(service.kind != each for service in spec.services)):
+        if _without_prefixes(key, kind) & set(map(plain, real_names_of(kind))):
+            return f'"{brief(key)}" is a setting of {_product(kind)}, and this cluster has no service "{kind}"'
+    if reason := why_unmodelled(key, spec):
+        return reason
+    name = min((split.name for split in _splits(key, spec)), key=len, default=key)
+    if name.isidentifier() and name != key:
+        return ""
+    if meant := _similar_name(name[:LONGEST], spec):
+        return f'there is no setting "{brief(key)}"{did_you_mean(key.removesuffix(name) + meant)}'
+    first = name[:LONGEST].partition(".")[0]
+    ours = (*OF_THE_CLUSTER, *BUILT_IN, *(service.name for service in spec.services))
+    if name.isalnum() or key.removesuffix(name).endswith(CLIENT) or get_close_matches(first, ours, cutoff=0.7):
         return ""
     return f'there is no setting "{brief(key)}" here; "playground run FILE --show-settings" lists all that there are'
 
 
-def _why_unmodelled(name: str, kind: str) -> str:
+def _similar_name(name: str, spec: Spec) -> str:
+    """The name that this one ends with, as `producer.acks` does, or that it misspells; empty if there is none."""
+    if name in ("brokers", "servers"):
+        return "nodes"
+    real = {plain(each): each for service in spec.services for each in reversed(real_names_of(service.kind))}
+    unscoped = re.sub(r".*(producer|consumer|topic)_(properties_)?", "", plain(name))
+    close = [unscoped] if unscoped in real else get_close_matches(plain(name), real, n=1, cutoff=SIMILAR)
+    return real[close[0]] if close else ""
+
+
+def why_unmodelled(key: str, spec: Spec) -> str:
+    """A sentence if a real system has this setting, which has no meaning here; otherwise empty."""
+    reason = ""
+    for split in _splits(key, spec):
+        for pattern, advice in _unmodelled(split.name, split.service.kind):
+            product = _product(split.service.kind)
+            sentence = f'"{brief(key)}" is a setting of {product} that the playground does not model; {advice}'
+            # Between several systems, its dots, hyphens or underscores decide.
+            if fnmatchcase(split.name.removeprefix("--"), pattern):
+                return sentence
+            reason = reason or sentence
+    return reason
+
+
+def _unmodelled(name: str, kind: str) -> Iterator[tuple[str, str]]:
+    """The system's patterns that match the name, each with its advice."""
     spelling, names = spelling_of(kind), _without_prefixes(name, kind)
     for patterns, advice in (*spelling.instead.items(), (spelling.unmodelled, "leave it out")):
-        if any(fnmatchcase(each, pattern) for pattern in plain(patterns).split() for each in names):
-            return f"is a setting of {_product(kind)} that the playground does not model; {advice}"
-    return ""
+        for pattern in patterns.split():
+            if any(fnmatchcase(each, plain(pattern)) for each in names):
+                yield pattern, advice
 
 
 def _product(kind: str) -> str:

@@ -19,6 +19,7 @@ from playground.io.tables import Table
 from playground.session import editions
 from playground.session.language.draws import read_draw
 from playground.session.language.grammar import is_bare
+from playground.session.language.keywords import NAME
 from playground.session.language.names import IT, no_such, no_such_zone
 from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.plugin.registry import system_of
@@ -178,14 +179,14 @@ def read_names(table: Table, key: str, letter: str, usual: int, allowed: Range) 
     names = table.texts(key)
     if len(set(names)) < len(names):
         raise table.wrong(key, f'"{key}" must be different names')
-    _must_be_names(table, key, names)
+    _must_be_names(table, key, names, with_hyphens=key == "nodes")
     return names
 
 
-def _must_be_names(table: Table, key: str, names: tuple[str, ...]) -> None:
+def _must_be_names(table: Table, key: str, names: tuple[str, ...], with_hyphens: bool = False) -> None:
     """Refuse names that commands could not refer to."""
     for name in names:
-        if not name.isidentifier() or not name.isascii() or len(name) > LONGEST_NAME:
+        if not NAME.fullmatch(name) or ("-" in name and not with_hyphens) or len(name) > LONGEST_NAME:
             sentence = f"must be names made of letters and digits, {LONGEST_NAME} at most, not {written(name)}"
             raise table.wrong(key, f'"{key}" {sentence}')
         if not is_bare(name) or name == IT:

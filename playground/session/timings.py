@@ -10,7 +10,6 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.io.wording import listed
 from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
 from playground.session.production import parts_of
@@ -60,11 +59,16 @@ def short_timeouts(spec: Spec) -> str:
     return ""
 
 
-def cluster_line(spec: Spec, name: str) -> str:
+def cluster_line(spec: Spec, name: str, with_design: bool = True) -> str:
     """The line of a report that says what the run assumed; empty if it did not start from a named cluster."""
     if spec.production:
-        products = [part.product for _, part in parts_of(spec)]
-        return f"cluster: production (defaults of {listed(products)})" if products else "cluster: production"
+        products = [
+            f"{part.product} with {part.design(service.settings, spec.members(service.name))}"
+            if part.design and with_design
+            else part.product
+            for service, part in parts_of(spec)
+        ]
+        return f"cluster: production (defaults of {'; '.join(products)})" if products else "cluster: production"
     if not name:
         return ""
     what = "short timeouts" if short_timeouts(spec) else "a demo"

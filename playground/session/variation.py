@@ -10,7 +10,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from playground.io.errors import BadInput
+from playground.io.errors import BadInput, together
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.ranges import NODES
 from playground.io.tables import Table
@@ -20,29 +20,73 @@ from playground.session.plugin.catalogue import system_called
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
 from playground.session.production import derived_settings, head_start_for
-from playground.session.real_names import in_our_spelling, outline, why_no_setting
+from playground.session.real_names import in_our_spelling, outline
 from playground.session.real_names import key_of as key_of
 from playground.session.real_timings import timing_settings
 from playground.session.recording import changed, services_with, value_of
-from playground.session.setting_names import meanings_of
+from playground.session.setting_names import meanings_of, why_no_setting, why_unmodelled
 from playground.session.spec import ServiceSpec, Spec
 from playground.session.spec_tables import read_names
 
 LONGEST_REMEDY = 120
+MOST_EXAMINED = 100
+"""Of more settings, only the first mistake is reported: finding all takes quadratic time."""
 USE = "use"
 """The key of the setting that `--use` stands for."""
 
 
-def varied(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
+def varied(spec: Spec, settings: Sequence[str], where: str = "--set", places: Mapping[str, str] | None = None) -> Spec:
     """As `changed`, but settings that only repeat a changed one follow it, unless they are given too.
 
     So `nodes=3` also takes the vote from the nodes that are gone. With `use=NAME`, the other settings apply to that
-    cluster instead. Raises BadInput.
+    cluster instead. Settings may have the real systems' names.
+
+    Raises BadInput, with a note for each further mistake. `places` says where single settings stand.
     """
     if (name := asked_by(settings).get(USE)) is not None:
         spec = named_cluster(str(name), where)
         settings = [setting for setting in settings if key_of(setting) != USE]
-    settings = in_our_spelling(spec, settings, where)
+    try:
+        return _varied(spec, settings, where)
+    except BadInput:
+        if len(settings) > MOST_EXAMINED:
+            raise
+        mistakes = _mistakes(spec, settings, {each: (places or {}).get(each, where) for each in settings})
+        if not mistakes:
+            raise
+        raise together(mistakes) from None
+
+
+def _mistakes(spec: Spec, settings: Sequence[str], places: Mapping[str, str]) -> list[str]:
+    """A sentence for each setting that does not work beside all those that do.
+
+    One may need a later one, as `ring.n=1` needs `ring.w=1`, so those that fail are tried again until none is gained.
+    """
+    sound = {each for each in settings if key_of(each) == "services" or key_of(each).endswith(".kind")}
+    try:
+        _varied(spec, [each for each in settings if each in sound], "")
+    except BadInput:
+        return []  # What the others mean depends on the services.
+    while True:
+        refused: dict[str, str] = {}
+        untried = [each for each in settings if each not in sound]
+        for setting in untried:
+            try:
+                _varied(spec, [each for each in settings if each in sound or each == setting], places[setting])
+                sound.add(setting)
+            except BadInput as error:
+                refused[setting] = str(error)
+        if sound.isdisjoint(untried):
+            return list(dict.fromkeys(refused.values()))
+
+
+def _varied(spec: Spec, settings: Sequence[str], where: str) -> Spec:
+    try:
+        settings = in_our_spelling(spec, settings)
+    except BadInput as error:
+        for setting in settings:
+            _refuse_several_values(spec, setting, where)
+        raise BadInput(f"{where}: {error}") from None
     if spec.production:
         settings = [each for setting in settings for each in _for_every_workload(spec, setting, settings)]
     _refuse_other_systems(spec, settings, where)
@@ -52,10 +96,10 @@ def varied(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
         with suppress(BadInput):  # A suggestion must suit the services that will run.
             spec = changed(spec, [setting for setting in settings if key_of(setting) == "services"])
         for setting in settings:
-            if reason := why_no_setting(outline(spec, asked_by(settings)), key_of(setting)):
+            _refuse_if_misplaced(spec, setting, where)
+            if reason := why_no_setting(key_of(setting), outline(spec, asked_by(settings))):
                 raise BadInput(f"{where}: {reason}") from None
             _refuse_several_values(spec, setting, where)
-            _refuse_if_misplaced(spec, setting, where)
         raise
     if other.production and "head_start" not in asked_by(settings):
         return replace(other, head_start=max(other.head_start, head_start_for(other)))
@@ -98,7 +142,9 @@ def is_setting(spec: Spec, name: str, value: str) -> bool:
     """Whether the cluster has a setting of this name. The value only helps to tell, and need not be valid."""
     from playground.session.settings_in_force import set_lines  # Few runs need it.
 
-    if not hasattr(spec, name) and (meanings := meanings_of(name, spec)):
+    if spec.production and not name.isalpha() and why_unmodelled(name, spec):
+        return True
+    if meanings := meanings_of(name, spec):
         if "." not in name:  # A word such as `n` or `retries` is also a likely key.
             return any(each.real_name for each in meanings) and (spec.production or not name.isalpha())
         return True
@@ -111,7 +157,7 @@ def is_setting(spec: Spec, name: str, value: str) -> bool:
 
 def _refuse_several_values(spec: Spec, setting: str, where: str) -> None:
     """Raise BadInput if values with commas between them are meant as a list, or as a comparison."""
-    if re.fullmatch(r"[^=]+=[\w.% ]+(,[\w.% ]+)+", setting):
+    if re.fullmatch(r"[^=]+=[\w.% ]+(,[\w.% ]+)+", setting) and not _works(spec, setting):
         key, _, values = setting.partition("=")
         as_list = f"{key}={write_list([value.strip() for value in values.split(',')])}"
         remedy = as_list if _works(spec, as_list) else f"{'--' * where.startswith('--')}compare {setting}"
@@ -120,7 +166,7 @@ def _refuse_several_values(spec: Spec, setting: str, where: str) -> None:
 
 def _works(spec: Spec, setting: str) -> bool:
     with suppress(BadInput):
-        return bool(changed(spec, [setting]))
+        return bool(changed(spec, in_our_spelling(spec, [setting])))
     return False
 
 
@@ -148,9 +194,11 @@ def _refuse_other_systems(spec: Spec, settings: Sequence[str], where: str) -> No
     """To the reader of tables, the name of a system that is not there would be a misspelt key."""
     keys = list(map(key_of, settings))
     services = [each.name for each in spec.services]
-    for first in () if "services" in keys else (key.partition(".")[0] for key in keys):
+    for key in () if "services" in keys else keys:
+        first = key.partition(".")[0]
         if first not in services and system_called(first):
-            raise BadInput(f'{where}: this cluster has no service "{first}"; it has {", ".join(services)}')
+            absent = f'this cluster has no service "{first}"; it has {", ".join(services)}'
+            raise BadInput(f"{where}: {why_unmodelled(key, spec) or absent}")
 
 
 def _implied(spec: Spec, settings: Sequence[str]) -> Iterator[str]:

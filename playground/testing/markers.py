@@ -11,7 +11,7 @@ from typing import Any
 import tomli_w
 from msgspec.structs import replace
 
-from playground.io.errors import BadInput
+from playground.io.errors import BadInput, mistakes_in
 from playground.io.input_file import read_text
 from playground.io.tables import merged, read_toml
 from playground.runs.scenarios.built_in import source_of
@@ -60,8 +60,8 @@ def read_markers(
         found = read_scenario(tomli_w.dumps(tables), name, where)
         return replace(found, spec=hosting.with_node(found.spec, node, lockstep=True)) if node else found, limit
     except (TypeError, BadInput) as error:  # The line is one of a text that nobody has seen.
-        reason = re.sub(rf"^{re.escape(where)}(, line \d+)?: ", "", str(error))
-        raise BadInput(f"the {given_as} of {name}: {reason}") from None
+        reasons = (re.sub(rf"^{re.escape(where)}(, line \d+)?: ", "", each) for each in mistakes_in(error))
+        raise BadInput(f"the {given_as} of {name}: " + "\n".join(reasons)) from None
 
 
 def _base(file: Path, scenario: object) -> tuple[str, dict[str, Any]]:
@@ -75,7 +75,10 @@ def _base(file: Path, scenario: object) -> tuple[str, dict[str, Any]]:
     source = source_of(path) if path in built_in() else read_text(path)
     if is_script(source, path):
         return path, {"seed": found.seed, "cluster": cluster_table(found.spec), "workload": workload_table(found.spec)}
-    return path, read_toml(source, path).values
+    root = read_toml(source, path)
+    if found.stated:  # Under two names, the marker's value would not replace the file's.
+        root.values["cluster"] = cluster_table(found.spec)
+    return path, root.values
 
 
 def beside(file: Path, name: object) -> str:

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from playground.checks.evidence import Evidence
-from playground.io.errors import BadInput
+from playground.io.errors import BadInput, mistakes_in
 from playground.runs.playing.evidence import decided, evidence_of
 from playground.runs.playing.result import RunResult
 from playground.runs.reports.sentences import summary_lines
@@ -54,7 +54,7 @@ def _checked(
         try:
             served = stack.enter_context(serving(what, **_options(given, config)))
         except BadInput as mistake:
-            raise pytest.fail.Exception(f"{where}: {mistake}", False) from None
+            raise pytest.fail.Exception(f"{where}: " + "\n".join(mistakes_in(mistake)), False) from None
         patch = stack.enter_context(pytest.MonkeyPatch.context())
         for name, value in served.environment().items():
             patch.setenv(name, value)

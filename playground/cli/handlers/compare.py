@@ -150,8 +150,13 @@ class Comparison:
 
     def _assumed(self) -> list[str]:
         """The cluster that all designs have, if they do. Otherwise the table's headings say how they differ."""
-        lines = {cluster_line(each.spec, each.cluster) or short_timeouts(each.spec) for each in self.scenarios}
-        return list(filter(None, lines)) if len(lines) == 1 else []
+        for with_design in (True, False):
+            lines = {
+                cluster_line(one.spec, one.cluster, with_design) or short_timeouts(one.spec) for one in self.scenarios
+            }
+            if len(lines) == 1:
+                return list(filter(None, lines))
+        return []
 
 
 def _seeds(text: str, first: int | None, own: int) -> range:

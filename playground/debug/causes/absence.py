@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
@@ -13,6 +12,7 @@ from playground.debug.causes.graph import Flight, Graph, Point
 from playground.debug.causes.roles import DOWN, PAUSED
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
+from playground.session.language.names import words_in
 
 STALLING = tuple(dict.fromkeys(kind for kinds in faults.LOSING.values() for kind in kinds))
 HEALS = (faults.Heal, faults.Calm, faults.HealLink, faults.Release)
@@ -52,7 +52,7 @@ def absences(graph: Graph, point: Point) -> Iterator[Absence]:
             yield from found
             return
     # A periodic check says whom it misses, and the timeout of a request misses those that were asked.
-    words = re.findall(r"\w+", " ".join(point.actions))
+    words = words_in(" ".join(point.actions))
     asked = [each.target for each in point.cause.sent] if point.cause else []
     peers = [each for each in graph.nodes if each in words and each != point.node] or [*dict.fromkeys(asked)]
     if not peers and any(since == point.at for since, _, _ in graph.bands(point.node, point.service)):

@@ -15,7 +15,7 @@ from playground.io.errors import BadInput
 from playground.io.problems import Problem, problem_of
 from playground.runs.advice.for_the_console import LONGEST, as_hinted, intent_of, parts_of, tidied
 from playground.runs.advice.intents import KEY
-from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning, topic
+from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning, setting_in, topic, ways_to_stop
 from playground.runs.advice.situation import Situation
 from playground.runs.conditions.impossible import asks_nothing
 from playground.runs.conditions.unknown_names import declared_names
@@ -74,14 +74,17 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
         problem = f'{refusal.place}there is no question "{refusal.word}"'
     if line.startswith(("//", ";", "--")):
         return f"{problem}; a comment begins with #"
-    if setting := re.fullmatch(r"(?:set )?(nodes|\w+\.[\w.]+)[\s=:]+(\S+)", line):
-        return f'{problem}; a setting stands above the steps, as in "set {setting[1]}={setting[2]}"'
+    dotted = re.fullmatch(r"(?:set )?(nodes|\w+\.[\w.]+)[\s=:]+(\S+)", line)
+    if setting := f"{dotted[1]}={dotted[2]}" if dotted else setting_in(line, spec):
+        return f'{problem}; a setting stands above the steps, as in "set {setting}"'
     usual_load, load = about_load(line, spec)
     if usual_load:
         return f"{refusal.place}{usual_load}" + (f"; did you mean: {load}" if works(load) else "")
     if refusal.kind == "comma":
         return str(mistake)
     situation = Situation(Session(spec, 1), names.services[0], (*spec.nodes, *spec.clients), names.services)
+    if (ways := ways_to_stop(tidied(situation, line))) and all(map(works, ways)):
+        return f'{problem}; write "{ways[0]}" for a graceful stop, or "{ways[1]}" for a crash'
     meanings = (each for each in _meanings(situation, line, refusal, names) if keeps_meaning(line, each, names.nodes))
     if meant := next(filter(works, meanings), None):
         return f"{problem}; did you mean: {meant}"

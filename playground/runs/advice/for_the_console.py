@@ -10,11 +10,11 @@ import re
 from collections.abc import Iterator
 
 from playground.io.errors import BadInput
-from playground.io.escaping import brief
+from playground.io.escaping import as_argument, brief
 from playground.io.problems import Problem, problem_of
 from playground.runs.advice.help_command import nowhere, synonym_of, usable_forms, usage
 from playground.runs.advice.intents import INTENTS, KEY, Intent
-from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning
+from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning, setting_in, ways_to_stop
 from playground.runs.advice.situation import Advice, Situation, capital, sentence
 from playground.runs.commands.implied_targets import read
 from playground.session.language import Ask, concerned, parse, write, write_who
@@ -64,6 +64,10 @@ def _advice(situation: Situation, typed: str, told: Problem) -> Advice:
         return _by_intent(situation, typed, told) or as_told
     if not (problem := _problem(situation, typed)):  # It was refused for a reason outside the language.
         return as_told
+    if setting := setting_in(typed, situation.session.spec):
+        return Advice(f"A setting applies to the whole run. Start the playground with --set {as_argument(setting)}")
+    if (ways := ways_to_stop(tidied(situation, typed))) and all(map(situation.accepts, ways)):
+        return Advice(f"{NOT_SO}\nTo stop it gracefully: `{ways[0]}`\nTo crash it: `{ways[1]}`", ways)
     if advice := _one_at_a_time(situation, typed):
         return advice
     advice = _after_mending(situation, typed, problem)

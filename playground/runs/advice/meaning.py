@@ -12,9 +12,11 @@ from collections.abc import Collection, Iterator
 from playground.io.amounts import read_duration, write_duration
 from playground.session.language import Form
 from playground.session.language.faults import DESCRIPTIONS
+from playground.session.language.names import words_in
 from playground.session.language.spellings import UNITS, VERBS
 from playground.session.language.table import STEPS, language
 from playground.session.load import busy_clients
+from playground.session.setting_names import meanings_of
 from playground.session.spec import Spec
 
 _NUMBER = r"(?<![\w.,])\d+(?:\.\d+)?"
@@ -40,7 +42,7 @@ def _words(text: str) -> set[str]:
 
 def keeps_meaning(typed: str, advice: str, nodes: Collection[str]) -> bool:
     """Whether the advice has the amounts and the nodes of the typed line, and its words for faults and selectors."""
-    numbers, given = re.findall(_NUMBER, advice), re.findall(r"\w+", advice)
+    numbers, given = re.findall(_NUMBER, advice), words_in(advice)
     verb, _, rest = typed.partition(" ")
     breaks = any(each.undo and each.name == verb != "stop" for each in DESCRIPTIONS)
     is_repair = advice.startswith(_REPAIRS) and not breaks
@@ -48,9 +50,23 @@ def keeps_meaning(typed: str, advice: str, nodes: Collection[str]) -> bool:
     telling = _words(" ".join((*selectors, *(each.name for each in DESCRIPTIONS)))) - _GENERAL - {"leader", "down"}
     return (
         all(number in numbers for number in _AMOUNT.findall(typed))
-        and all(name in given for name in re.findall(r"\w+", rest) if name in nodes)
+        and all(name in given for name in words_in(rest) if name in nodes)
         and (is_repair or _words(rest) & telling <= _words(advice))
     )
+
+
+def ways_to_stop(typed: str) -> tuple[str, ...]:
+    """For `stop n1`, the graceful line and the abrupt one, whose outages differ by far. Each must still be tried."""
+    found = re.fullmatch(r"stop (?:(?:broker|member) (?!on\b))?(.+)", typed, re.IGNORECASE)
+    return (f"shut down {found[1]}", f"kill {found[1]}") if found else ()
+
+
+def setting_in(typed: str, spec: Spec) -> str:
+    """The setting, as `--set` takes it, in a line that was copied from a configuration; otherwise empty."""
+    found = re.fullmatch(r"(?:set )?([\w.-]{3,})(?:\s*[=:]\s*|\s+)(\S+)", typed)
+    if not found or not meanings_of(found[1], spec) or (found[1].isalpha() and "=" not in typed):
+        return ""
+    return f"{found[1].removeprefix('--')}={found[2]}"
 
 
 def _score(form: Form, words: set[str]) -> int:

@@ -2,6 +2,7 @@
 
     fault_kinds   the one table of faults: what each hits, and which commands begin and end it
     profiles      the records of weights and lengths that `--profile` names
+    fitting       adapts a profile to what a script states, and to real timeouts
     subject       what is under test, what it is built to survive, and what can be aimed at
     drawing       what a seed draws before its faults begin: their kinds and rates, and the cluster
     picker        the random choices of a run: times, victims, amounts

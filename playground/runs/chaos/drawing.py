@@ -8,7 +8,6 @@ The cluster and its workload are drawn from alternatives, each of which is setti
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import reduce
@@ -33,6 +32,7 @@ from playground.runs.chaos.subject import (
 )
 from playground.runs.chaos.timescales import stated_timeouts
 from playground.session.language import write_duration
+from playground.session.language.names import words_in
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
 from playground.session.recording import changed, cluster_table, workload_table
@@ -84,7 +84,7 @@ def cluster_variations(
     With `keeps_names`, servers are only added, and named like those that there are. A user's code may know them.
     """
     cluster = cluster_table(spec)
-    named = re.findall(r"\w+", f"{steps} {workload_table(spec)} {cluster | {'nodes': 0, 'clients': 0}}")
+    named = words_in(f"{steps} {workload_table(spec)} {cluster | {'nodes': 0, 'clients': 0}}")
     if not any(each in named for each in spec.nodes):
         yield "nodes", tuple(f"nodes={_grown(spec.nodes, each) if keeps_names else each}" for each in sizes)
     if spec.clients and not any(each in named for each in spec.clients):

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Sequence
 
 from playground.checks.verdict import CheckResult
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.default_cluster import SCREEN, TILES, named_cluster
+from playground.session.language.names import words_in
 from playground.session.language.write import write_step
 from playground.session.recording import Intervention
 
@@ -21,7 +21,7 @@ def in_background(
     spec = scenario.spec
     usual = named_cluster(SCREEN, scenario.where)
     lines = (*(write_step(line.step) for line in scenario.lines), *(each.text for each in commands))
-    named = {word for line in lines for word in re.findall(r"\w+", line)}
+    named = {word for line in lines for word in words_in(line)}
     troubled = {check.service for check in checks if not check.holds}
     unchanged = (
         each.name

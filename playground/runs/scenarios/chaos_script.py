@@ -15,7 +15,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.io.errors import BadInput
+from playground.io.errors import BadInput, together
 from playground.io.escaping import brief
 from playground.io.ranges import NODES, STEPS, WHOLE
 from playground.io.tables import Table
@@ -86,6 +86,7 @@ class ChaosScript(NamedTuple):
     cluster: str = FOR_SCRIPTS
     remarks: tuple[str, ...] = ()
     """Where its settings do less than they seem to."""
+    settings: tuple[str, ...] = ()
 
 
 def is_script(source: str, path: str) -> bool:
@@ -128,7 +129,8 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     spec = header.spec
     all_settings = (*header.settings.values(), *further)
     if all_settings:  # They depend on each other, as a ring's n and w do, so they are checked together.
-        spec = varied(spec, all_settings, place if further else _lines_of(header.settings, where))
+        places = {setting: f"{place}, line {number}" for number, setting in header.settings.items()}
+        spec = varied(spec, all_settings, place if further else _lines_of(header.settings, where), places)
     written = with_fault(tuple(read_steps(steps, spec, place)), spec, settings, where)
     lines = with_waits(tuple(with_time_to_follow(written, spec)), spec)
     _refuse_unknown_names(lines, spec, place)
@@ -145,6 +147,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
         alternatives=alternatives,
         cluster=asked_by(all_settings).get(USE, header.cluster),
         remarks=tuple(remarks_on(spec, all_settings)),
+        settings=all_settings,
     )
 
 
@@ -254,10 +257,7 @@ def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Nam
         if len(mistakes) == MOST_MISTAKES:
             break
     if mistakes:
-        first = BadInput(mistakes[0])
-        for later in mistakes[1:]:
-            first.add_note(later)
-        raise first
+        raise together(mistakes)
 
 
 def _steps_in(text: str, spec: Spec, where: str, number: int, names: Names) -> tuple[list[Step], Names]:

@@ -11,7 +11,8 @@ from algorithms.machine import Record
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import DESIGNS
-from playground.session.setting_names import IMITATIONS, plain, real_names_of
+from playground.session.plugin.catalogue import IMITATIONS
+from playground.session.setting_names import plain, real_names_of
 from playground.session.variation import key_of
 
 Design = tuple[str, ...]

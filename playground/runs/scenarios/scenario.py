@@ -28,6 +28,7 @@ from playground.io.notices import inform
 from playground.io.ranges import NODES, PERIOD, STEPS
 from playground.io.tables import Table, merged, read_toml
 from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
+from playground.runs.chaos.fitting import for_production, keeping
 from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos, profile_of, with_profile
 from playground.runs.chaos.subject import kinds_for, survived_kinds
 from playground.runs.scenarios.built_in import LABS, SUFFIX, built_in, lab_rules, source_of
@@ -53,12 +54,13 @@ from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, pro
 from playground.session.plugin.catalogue import HOSTS, INTRODUCTIONS, OWN_CODE, PROGRAM, other_names, system_called
 from playground.session.plugin.faults import write_list
 from playground.session.production import derived_settings
+from playground.session.real_tables import translate_table
 from playground.session.recording import FORMAT, cluster_table, workload_table
 from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
 from playground.session.spec_tables import read_names, read_spec, with_workloads
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import USE, asked_by, in_words, varied
+from playground.session.variation import USE, asked_by, in_words, key_of, varied
 
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
 
@@ -122,6 +124,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """Where its settings do less than they seem to."""
     is_script: bool = False
     """Whether it was read from a chaos script, so that advice must be lines of one."""
+    stated: tuple[str, ...] = ()
+    """The settings of a script, or those of a file that uses real names, as `--set` takes them."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
@@ -139,6 +143,9 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
         if self.chaos is None:
             kinds = kinds_for(self.spec) if profile_of(chaos).is_for_programs else survived_kinds(self.spec)
             chaos = with_profile(replace(profile_of(chaos).times, kinds=kinds), profile)
+            chaos = keeping(chaos, (each for each in self.stated if key_of(each) not in (USE, "services")))
+            if self.spec.production and not profile_of(chaos).is_for_programs:
+                chaos = for_production(chaos, self.spec, self.lines)
         if profile_of(chaos).is_for_programs and not _has_programs(self.spec):
             raise BadInput(f"{self.name}: {NO_PROGRAMS}")
         return replace(self, chaos=chaos, typed=f"{self.typed} --profile {profile}")
@@ -285,6 +292,7 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
         cluster=script.cluster,
         remarks=script.remarks,
         is_script=True,
+        stated=script.settings,
     )
 
 
@@ -294,7 +302,9 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
     title = root.line("title")
     story = visible_lines(root.text("story", "")).strip()
     seed = root.whole("seed", 1)
-    switches = _fill_in_cluster(root) if root.has("use") else []
+    base = named_cluster(root.one_of("use", CLUSTERS), where) if root.has("use") else None
+    stated = translate_table(root.table("cluster"), base)
+    switches = _fill_in_cluster(root, base, stated) if base else []
     spec = read_spec(root.table("cluster"))
     spec = hosting().with_defaults(spec) if is_hosted(spec) else spec
     if root.has("workload"):
@@ -320,6 +330,7 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
         expect=expect,
         compare=compare,
         cluster=root.text("use", ""),
+        stated=tuple(stated),
     )
 
 
@@ -327,14 +338,13 @@ def _usual_settle(spec: Spec, switches: Sequence[str]) -> int:
     return REAL_SETTLE if has_real_start(spec, switches) else time_to_settle(spec, SETTLE)
 
 
-def _fill_in_cluster(root: Table) -> list[str]:
+def _fill_in_cluster(root: Table, base: Spec, stated: Sequence[str]) -> list[str]:
     """Give [cluster] and [workload] the values of the cluster that `use` names, where they have none of their own.
 
     Returns the file's settings that have switched others. The named cluster states all its values, so these would have
     no effect if they only chose defaults: `nodes` changes the controllers, `services` the workloads, and `real_timings`
     the timeouts.
     """
-    base = named_cluster(root.one_of("use", CLUSTERS), root.where)
     cluster = root.table("cluster")
     switches = []
     if cluster.has("nodes"):
@@ -346,7 +356,9 @@ def _fill_in_cluster(root: Table) -> list[str]:
         switches += [f"{name}.kind={cluster.table(name).text('kind', name)}" for name in renamed]
     if cluster.flag("real_timings", False):
         switches.append("real_timings=true")
-    if switches:
+    try:
+        base = varied(base, [*switches, *stated], root.where) if switches or stated else base
+    except BadInput:  # They may need other keys of the file. If they are wrong, reading it finds their lines.
         base = varied(base, switches, root.where)
     workload = root.table("workload")
     if plain := next((key for key, value in workload.values.items() if not isinstance(value, dict)), None):

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
+from playground.runs.chaos.fitting import for_production, keeping
 from playground.runs.scenarios.chaos_script import after_real_start, has_real_start, names_after
 from playground.runs.scenarios.scenario import Scenario, ScriptSource, load, script_scenario
 from playground.runs.scenarios.single_fault import FAULT, ONLY_FAULT, with_fault, without_fault
@@ -20,15 +21,10 @@ from playground.session.language.resolve import concerned
 from playground.session.language.steps import Show, commands_in
 from playground.session.language.validity import checks_of
 from playground.session.language.values import AnyOf, Partition
+from playground.session.real_names import outline, relative_settings
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import USE, as_options, asked_by, in_words, key_of, remarks_on, varied
-
-CHOICES = {
-    "nodes": "nodes", "clients": "clients", "network": "network", "shuffle_ties": "network", "disk": "disk",
-    "workload": "workload", "zones": "nodes", "zone_aware": "nodes", "client_zones": "clients",
-}  # fmt: skip
-"""By the first word of a setting: the choice of a profile that would overrule it. For other words it is "settings"."""
+from playground.session.variation import USE, as_options, asked_by, in_words, remarks_on, varied
 
 
 def load_edited(name: str, settings: Sequence[str] = ()) -> Scenario:
@@ -51,7 +47,9 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
         _read_again(scenario, scenario.source, settings) if scenario.source else _varied(scenario, settings, where)
     )
     if (chaos := scenario.chaos) is not None:
-        chaos = replace(chaos, fixed=tuple(dict.fromkeys((*chaos.fixed, *map(_choice, settings)))))
+        if scenario.spec.production and chaos == for_production(chaos, scenario.spec, scenario.lines):
+            chaos = for_production(chaos, changed.spec, changed.lines)  # The timeouts may be others now.
+        chaos = keeping(chaos, settings)
     return replace(
         changed,
         # The sentence that states its point was written for its own settings.
@@ -71,7 +69,8 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
     if USE in asked_by(settings) and (scenario.lines or scenario.chaos):
         reason = "only a chaos script or the dashboard can move to another cluster"
         raise BadInput(f'{scenario.name} states its own cluster; {reason}. In TOML, write use = "production"')
-    spec = varied(scenario.spec, without_fault(settings), where)
+    again = relative_settings(outline(scenario.spec, asked_by(settings)), scenario.stated)
+    spec = varied(scenario.spec, [*again, *without_fault(settings)], where)
     told = in_words(settings)
     _check(scenario, spec, where)
     lines = with_fault(scenario.lines, spec, settings, scenario.where)
@@ -83,6 +82,7 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
     return replace(
         scenario,
         spec=spec,
+        stated=(*scenario.stated, *without_fault(settings)),
         lines=lines,
         expect=replace(scenario.expect, settle=settle),
         remarks=(*scenario.remarks, *remarks_on(spec, settings)) if spec.script_rules else (),
@@ -102,11 +102,6 @@ def refuse_too_few_nodes(scenario: Scenario, where: str) -> None:
             if any(isinstance(who, AnyOf) and who.number > servers for who in chain(*groups)):
                 step = f'the scenario\'s step "{write_step(line.step)}"'
                 raise BadInput(f"{where}: {step} is impossible then: it has only {counted(servers, 'node')}")
-
-
-def _choice(setting: str) -> str:
-    first = key_of(setting).partition(".")[0]
-    return CHOICES.get(first, "settings")
 
 
 def _check(scenario: Scenario, spec: Spec, where: str) -> None:

@@ -99,6 +99,11 @@ def _slips(word: str, other: str) -> int:
     return rows[-1][-1]
 
 
+def words_in(text: str) -> list[str]:
+    """All in a text that may be a node's name: each word, and words with hyphens between them, as in `kafka-1`."""
+    return [*re.findall(r"\w+", text), *re.findall(r"\b\w+(?:-\w+)+", text)]
+
+
 def next_name(last: str, taken: tuple[str, ...]) -> str:
     """The next free name after `last`: n6 after n5, D after C."""
     stem, number = re.fullmatch(r"(.*?)(\d*)", last).groups()  # type: ignore[union-attr]

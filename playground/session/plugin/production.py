@@ -46,6 +46,8 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     """Gives the settings that the real system computes from those that a user changes, as `--set` takes them."""
     differences: Mapping[str, str] = {}
     """By kind of fault, as scripts call it: a clause for reports on how the real system is known to differ."""
+    design: Callable[[Any, tuple[str, ...]], str] | None = None
+    """From the servers' settings and names: what a report says of the replicas, which are no real defaults."""
     spelling: Spelling = Spelling()
     """How its operators write the settings."""
 

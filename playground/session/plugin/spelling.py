@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 if TYPE_CHECKING:
@@ -19,6 +19,8 @@ class Notation(NamedTuple):
     """Our value for each text with a meaning of its own, such as `-1`. Case does not count."""
     unit: int = 0
     """What a time without a unit counts (us), if the setting's name does not end with that."""
+    least: int = 0
+    """A shorter time counts as this one (us). Our 0 often means "never", where the real system's means "at once"."""
     read: Callable[[str], Any] | None = None
     """Gives our value for any other text. Raises BadInput with the rest of a sentence: `must be ...`."""
     only_words: bool = False
@@ -31,8 +33,8 @@ class Changes(NamedTuple):
     """As it was before."""
     values: Mapping[str, Any]
     """The new values, by path. Times are microseconds."""
-    real: Collection[str]
-    """The paths that were given under their real names."""
+    real: Mapping[str, str]
+    """By path: the real name under which it was given, if any."""
     cluster: Mapping[str, Any]
     """The cluster's own settings afterwards, such as `zones`. They are not validated yet."""
 
@@ -59,5 +61,7 @@ class Spelling(NamedTuple):
     """The real system's other settings, with spaces between them. `*` stands for any text."""
     instead: Mapping[str, str] = {}
     """More such names, with a clause on what the playground has in their place."""
+    relative: tuple[str, ...] = ()
+    """The paths whose values, such as QUORUM, are read again when other settings change."""
     completed: Callable[[Changes], Mapping[str, Any]] | None = None
     """Gives the values that depend on other settings, by path. Raises BadInput."""

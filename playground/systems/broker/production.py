@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.tcp.channels import channel_of
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
 from playground.systems.broker.settings import REAL_TIMINGS
@@ -136,6 +136,16 @@ CLIENTS = {
     ),
 }
 
+
+def design(settings: BrokerSettings, nodes: tuple[str, ...]) -> str:
+    brokers = len(settings.brokers(nodes))
+    replicas = counted(min(settings.default_replication_factor, brokers), "replica")
+    words = f"{replicas}, min. ISR {settings.min_insync_replicas}"
+    if settings.separate_controllers:
+        return f"{words}, {counted(brokers, 'broker')} and {counted(len(settings.voters(nodes)), 'controller')}"
+    return words
+
+
 PRODUCTION = Production(
     product="Kafka 4.3",
     longest_reaction=60 * SECOND,
@@ -143,6 +153,7 @@ PRODUCTION = Production(
     settings=SERVERS,
     client=CLIENTS,
     channel_of=channel_of,
+    design=design,
     spelling=SPELLING,
     differences={
         "lose": "under heavy packet loss, real Kafka can stall twice as long",

@@ -13,7 +13,7 @@ from algorithms.broker.transactions.transaction import LAST_EPOCH
 from algorithms.machine import Record, counted
 from algorithms.units import MS, SECOND
 from playground.io.escaping import brief
-from playground.io.ranges import COUNT, NODES, SOME, TIME_OR_NONE, Range, Ranges
+from playground.io.ranges import COUNT, NODES, SOME, TIME_OR_NONE, WHOLE, Range, Ranges
 from playground.session.plugin.machines import Variable
 from playground.session.plugin.timings import RealTimings
 from playground.systems.broker.workload import BrokerWorkload
@@ -34,6 +34,7 @@ RANGES: Ranges = {
     ),
     **dict.fromkeys((*FACTORS, "controllers"), NODES),
     "min_insync_replicas": SOME,
+    "retention_bytes": Range(0, WHOLE.most),
     "initial_producer_epoch": Range(0, LAST_EPOCH),
     **dict.fromkeys(("segment_bytes", "max_message_bytes", "replica_fetch_max_bytes"), Range(64, COUNT.most)),
     **dict.fromkeys(("retention_time", "segment_time", "delete_retention_time"), TIME_OR_NONE),

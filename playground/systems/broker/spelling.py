@@ -10,6 +10,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import CENTURY, COUNT, WHOLE
 from playground.session.plugin.spelling import Changes, Notation, Spelling
+from playground.systems.broker.settings import CLIENT_RANGES
 
 SYNONYMS = {
     "log.retention.minutes": "retention_time",
@@ -41,7 +42,9 @@ SYNONYMS = {
     "max.in.flight": "client.max_in_flight",
     "fetch.wait.max.ms": "client.fetch_max_wait",
     "topic.metadata.refresh.interval.ms": "client.metadata_max_age",
-    "auto.commit.enable": "client.enable_auto_commit",
+    # As our flags and reports abbreviate them.
+    "replicas": "default_replication_factor",
+    "min-isr": "min_insync_replicas",
     # aiokafka.
     "max_batch_size": "client.batch_size",
 }
@@ -88,10 +91,18 @@ def _not_zero(text: str) -> int:
     return min(int(text), int(COUNT.most))
 
 
+NEVER_ZERO = (
+    "segment_time", "offsets_commit_timeout", "producer_id_expiration", "replica_fetch_backoff",
+    "client.retry_backoff", "client.retry_backoff_max", "client.reconnect_backoff", "client.reconnect_backoff_max",
+    "client.fetch_max_wait", "client.metadata_max_age",
+)  # fmt: skip
+"""Times for which our 0 is invalid, or means "no limit"."""
+
 NOTATIONS = {
     # For Kafka -1 is no limit, and 0 the lowest one.
-    "retention_time": Notation({"-1": 0, "0": MS}),
+    "retention_time": Notation({"-1": 0}, least=MS),
     "retention_bytes": Notation({"-1": 0, "0": 1}),
+    **dict.fromkeys(NEVER_ZERO, Notation(least=MS)),
     "flush_messages": Notation({str(WHOLE.most): 0}, read=_not_zero),
     "cleanup_policy": Notation(read=_cleanup_policy),
     "controller.quorum.voters": Notation(read=_voters),
@@ -104,7 +115,8 @@ NOTATIONS = {
         },
         only_words=True,
     ),
-    "client.acks": Notation({"all": "all", "-1": "all"}),
+    "client.acks": Notation({"0": "0", "1": "1", "all": "all", "-1": "all"}, only_words=True),
+    "client.batch_size": Notation({"0": CLIENT_RANGES["batch_size"].least}),
     "client.retries": Notation(dict.fromkeys((str(COUNT.most), "Integer.MAX_VALUE", "inf"), COUNT.most)),
     "client.auto_offset_reset": Notation(
         {
@@ -123,7 +135,7 @@ NOTATIONS = {
         read=_assignor,
     ),
     "group.instance.id": Notation({"NAME": True, "null": False, "None": False, "false": False}, read=bool),
-    "transactional.id": Notation({"null": "", "None": ""}),
+    **dict.fromkeys(("transactional.id", "group.remote.assignor"), Notation({"null": "", "None": ""})),
     "message.timeout.ms": Notation({"0": CENTURY}),
     "topic.metadata.refresh.interval.ms": Notation({"-1": CENTURY}),
 }
@@ -141,6 +153,12 @@ def completed(changes: Changes) -> dict[str, Any]:
     attempt = changes.after("client.linger") + changes.after("client.request_timeout")
     if changes.real and attempt > changes.before("client.delivery_timeout"):
         found["client.delivery_timeout"] = attempt  # As in KafkaProducer.configureDeliveryTimeout.
+    delivery = changes.after("client.delivery_timeout")
+    if changes.real.get("client.delivery_timeout") == "message.timeout.ms" and attempt > delivery:
+        # librdkafka gives a request no more time than its records have left.
+        found["client.request_timeout"] = max(MS, delivery - changes.after("client.linger"))
+    if "client.retry_backoff" in changes.real and changes.before("client.rejoin_backoff"):
+        found["client.rejoin_backoff"] = changes.after("client.retry_backoff")
     return {path: time for path, time in found.items() if path not in changes.values and time != changes.before(path)}
 
 
@@ -155,13 +173,29 @@ INSTEAD = {
     "log.flush.interval.ms flush.ms": "it has log.flush.interval.messages",
     "controller.quorum.election.*": "it has controller.quorum.fetch.timeout.ms",
     "max.partition.fetch.bytes fetch.message.max.bytes": "it has fetch.max.bytes",
+    "socket.timeout.ms": "a client waits for request.timeout.ms",
+    "replica.socket.timeout.ms": "a follower waits for broker.request.timeout.ms",
+    "auto.commit.enable": "it has enable.auto.commit",
     "group.id": "each consumer has its own group, as in broker.client.c1.group.id=billing",
 }
 
 UNMODELLED = """
-    ssl.* sasl.* security.* *listener* bootstrap.* socket.* connection.* connections.* max.connection* *.threads
-    *.class *.classes *.class.name *serializer compression.* metric* *quota* *.throttled.* remote.* *share.* *streams.*
-    delegation.* queued.* *.buffer.bytes *.purgatory.* client.id buffer.memory max.block.ms
+    ssl.* sasl.* security.* super.users allow.* delegation.* *listener* bootstrap.* socket.* connection.* connections.*
+    max.connection* *.threads num.recovery.* num.replica.* queued.* *.buffer.bytes *.buffer.size *.purgatory.*
+    *.class *.classes *.class.name *serializer *compression.* metric* *quota* *.throttled.* confluent.* jmx.* *.opts
+    remote.* *local.retention.* group.share.* share.coordinator.* *streams.* inter.broker.* cluster.id
+    log.dir* log.cleaner.enable log.cleaner.io.* *compaction.lag.ms *min.cleanable.* *preallocate *.delete.delay.ms
+    log.flush.*.interval.ms *index.*bytes *message.timestamp.* *message.format.version *.jitter.* delete.topic.enable
+    metadata.log.* metadata.max.idle.* metadata.max.retention.* metadata.recovery.* metadata.broker.list
+    controller.quorum.append.* controller.quorum.retry.* controller.quorum.*.bytes initial.broker.*
+    leader.imbalance.per.broker.percentage replica.fetch.min.bytes replica.fetch.response.max.bytes
+    group.coordinator.* group.consumer.min.* group.consumer.max.* group.consumer.assign* group.max.size offset.*
+    offsets.retention.check.* offsets.commit.required.acks offsets.topic.segment.bytes transactional.id.expiration.ms
+    transaction.state.log.segment.bytes transaction.remove.* transaction.*.enable
+    client.id client.dns.lookup buffer.memory max.block.ms partitioner* check.crcs exclude.internal.topics
+    api.version* batch.num.messages queue.buffering.max.messages queue.buffering.max.kbytes sticky.partitioning.*
+    enable.auto.offset.store enable.partition.eof enable.gapless.guarantee fetch.*.backoff.ms statistics.interval.ms
+    topic.metadata.refresh.fast.* coordinator.query.* receive.message.max.bytes consumer_timeout_ms rebalance.*
 """
 
 SPELLING = Spelling(

@@ -2,12 +2,27 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from algorithms.units import MS
-from playground.session.plugin.spelling import Notation, Spelling
+from playground.session.plugin.spelling import Changes, Notation, Spelling
 
 UNMODELLED = """
-    name data-dir wal-dir *-urls quota-backend-bytes
+    data-dir wal-dir *-urls initial-cluster-* discovery* force-new-cluster strict-reconfig-check max-learners
+    quota-backend-bytes backend-* auto-compaction-* compaction-batch-* compaction-sleep-* *-check-time unsafe-no-fsync
+    max-snapshots max-wals max-txn-ops max-request-bytes max-concurrent-streams grpc-keepalive-* keepalive-*
+    raft-read-timeout raft-write-timeout watch-progress-* warning-* experimental-* feature-gates
+    auth-token* *-file *-cert-auth *auto-tls tls-* cipher-suites logger log-level log-outputs log-format enable-pprof
 """
+
+
+def completed(changes: Changes) -> dict[str, Any]:
+    """etcd waits for up to twice its election timeout. In production, `Production.derived` sees to that."""
+    shortest, longest = "election_timeout_shortest", "election_timeout_longest"
+    if shortest not in changes.real or longest in changes.values or changes.cluster.get("production"):
+        return {}
+    return {longest: 2 * changes.after(shortest)}
+
 
 SPELLING = Spelling(
     prefixes=("etcd",),
@@ -27,4 +42,5 @@ SPELLING = Spelling(
         "initial-cluster": "write the number of members, as in nodes=3",
         "command-timeout dial-timeout": "a client waits for raft.client.request_timeout",
     },
+    completed=completed,
 )

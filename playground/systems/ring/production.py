@@ -6,7 +6,9 @@ driver's `reference.conf`.
 
 from __future__ import annotations
 
+from algorithms.machine import counted
 from algorithms.ring.connections import channel_of
+from algorithms.ring.settings import RingSettings
 from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
 from playground.session.plugin.timings import RealTimings
@@ -15,6 +17,11 @@ from playground.systems.ring.workload import RingWorkload
 
 KEYS = 240
 HOUR = 3_600 * SECOND
+
+
+def design(settings: RingSettings, nodes: tuple[str, ...]) -> str:
+    return f"{counted(settings.n, 'replica')}, R={settings.r}, W={settings.w}"
+
 
 PRODUCTION = Production(
     product="Cassandra 5.0",
@@ -60,6 +67,7 @@ PRODUCTION = Production(
         "avoid_down_nodes": Default(True),
     },
     channel_of=channel_of,
+    design=design,
     spelling=SPELLING,
 )
 

@@ -95,15 +95,16 @@ NOTATIONS = {
     "phi_convict_threshold": Notation(
         {str(phi): _suspicion_time(str(phi)) for phi in range(5, 17)}, read=_suspicion_time
     ),
-    "stream_throughput_outbound": Notation(read=_rate),
+    "stream_throughput_outbound": Notation({"24MiB/s": _rate("24MiB/s")}, read=_rate),
     "stream_throughput_outbound_megabits_per_sec": Notation(read=_megabits),
+    **dict.fromkeys(("operation_timeout", "read_timeout"), Notation(least=10 * MS)),  # LOWEST_ACCEPTED_TIMEOUT
     "basic.request.timeout": Notation(unit=MS),
     "advanced.retry-policy.class": Notation({"DefaultRetryPolicy": "driver"}, only_words=True),
 }
 
 
 def completed(changes: Changes) -> dict[str, Any]:
-    """The replicas that each consistency level needs. A QUORUM stays one when `replication_factor` changes."""
+    """What QUORUM, ALL and NONE amount to. A quorum stays one when `replication_factor` changes."""
     is_simple = "rack_repeats" in changes.real and not changes.after("rack_repeats")
     if is_simple and changes.cluster.get("zones") and changes.cluster.get("zone_aware", True):
         raise BadInput("SimpleStrategy ignores racks; to place replicas so, also set zone_aware=false")
@@ -115,16 +116,31 @@ def completed(changes: Changes) -> dict[str, Any]:
             found[path] = replicas.get(changes.values[path], changes.values[path])
         elif "n" in changes.real and was_quorum and changes.before(path) != replicas[QUORUM]:
             found[path] = replicas[QUORUM]
+    if "speculative_retry" in changes.real:  # A read looks at its deadline only after this wait.
+        timeout = changes.after("read_timeout") or changes.after("operation_timeout")
+        found["speculative_retry"] = min(changes.after("speculative_retry"), timeout)
     return found
 
 
 UNMODELLED = """
-    cluster_name concurrent_* memtable_*
+    cluster_name seed_provider seeds listen_* broadcast_* rpc_* *storage_port *native_transport* internode_* inter_dc_*
+    *_directory *_directories concurrent_* memtable* commitlog_* compaction* *_cache_* cdc* *sstable* trickle_fsync*
+    *_failure_policy disk_access_mode disk_optimization_* auto_bootstrap auto_snapshot* snapshot_before_compaction
+    incremental_backups allocate_tokens_* default_keyspace_rf dynamic_snitch* cross_node_timeout streaming_* repair_*
+    hinted_handoff_throttle* hinted_handoff_disabled_* max_hints_* hints_compression hint_window_* batchlog_*
+    range_request_* counter_* truncate_* cas_* paxos_variant slow_query_* *_warn_threshold* *_fail*_threshold*
+    authenticator authorizer role_manager roles_* permissions_* credentials_* *_encryption_options column_index_*
+    index_summary_* materialized_views_* user_defined_* transient_* storage_compatibility_mode max_mutation_size*
+    auth_*_level ideal_consistency_level *_consistency_levels_* *serial_consistency* ring_delay* max_heap_size
+    durable_writes default_time_to_live bloom_filter_* caching compression crc_check_chance *_index_interval
+    additional_write_policy advanced.* basic.contact-points basic.load-balancing-policy.* basic.request.page-size
+    basic.request.default-idempotence
 """
 
 SPELLING = Spelling(
     prefixes=("cassandra", "datastax-java-driver"),
     synonyms={
+        "replicas": "n",
         "replication": "n",
         "replication.replication_factor": "n",
         **dict.fromkeys(BOTH_LEVELS, "w"),
@@ -148,5 +164,6 @@ SPELLING = Spelling(
         "*read_repair_chance": "Cassandra 4.0 removed it, and has read_repair=BLOCKING or NONE",
         "initial_token": 'it takes percentages of the ring, as in ring.initial_tokens=["n1=0 50"]',
     },
+    relative=("r", "w", "speculative_retry"),
     completed=completed,
 )

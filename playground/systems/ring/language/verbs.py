@@ -81,8 +81,6 @@ class Verbs(Words):
             return AddNode("", 1.0 if weight is None else _weight(weight))
         if self._names is not None and name not in self._names.nodes:
             self._names = self._names.and_nodes([str(name)])
-        if not str(name).isidentifier():
-            raise GrammarError(name, f'"{name}" is not a name for a node; use letters and digits')
         return AddNode(str(name), 1.0 if weight is None else _weight(weight))
 
     def remove_node(self, node: Who, force: Token | None = None) -> Record:

@@ -59,7 +59,6 @@ def mistake_in(text: str) -> str | None:
         ("weight n1 0", "column 11: a weight must be above 0 (from 0.001 to 1000), not 0"),
         ("weight n1 -2", "column 11: a weight must be above 0"),
         ("add node n6 --weight 0", "column 22: a weight must be above 0"),
-        ("add node n-6", 'column 10: "n-6" is not a name for a node'),
         ("remove node n9", 'column 13: there is no node "n9"; did you mean "n3"?'),
         ("remove nod n1", 'column 8: "nod" does not fit here; did you mean "node"?'),
         ("kill replica(x)", "column 6: replica takes other arguments; write replica(KEY, NUMBER)"),

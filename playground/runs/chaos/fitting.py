@@ -1,0 +1,43 @@
+"""Fits the random faults that `--profile` adds to what a user has stated about the cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from msgspec.structs import replace
+
+from playground.runs.chaos.profiles import CHOICES, Chaos
+from playground.runs.chaos.subject import failover_time
+from playground.runs.steps.line import Line
+from playground.session.language.steps import Wait
+from playground.session.spec import Spec
+from playground.session.variation import key_of
+
+OVERRULING = {
+    "nodes": "nodes", "clients": "clients", "network": "network", "shuffle_ties": "network", "disk": "disk",
+    "workload": "workload", "zones": "nodes", "zone_aware": "nodes", "client_zones": "clients",
+}  # fmt: skip
+"""By the first word of a setting: the choice of a profile that would overrule it. For other words it is "settings"."""
+ALL_BUT_FAULTS = tuple(each for each in CHOICES if each not in ("kinds", "victims"))
+"""With these fixed, a seed chooses the faults, but neither the cluster nor their pace."""
+LONGEST_FAULT, SHORTEST_RUN = 4, 6
+"""In the time that the servers need to notice a dead one. Most faults then cause a failover, and a run has several."""
+
+
+def keeping(chaos: Chaos, settings: Iterable[str]) -> Chaos:
+    """The same faults, with no draw that could overrule one of these settings."""
+    choices = (OVERRULING.get(key_of(setting).partition(".")[0], "settings") for setting in settings)
+    return replace(chaos, fixed=tuple(dict.fromkeys((*chaos.fixed, *choices))))
+
+
+def for_production(chaos: Chaos, spec: Spec, lines: Sequence[Line]) -> Chaos:
+    """Faults that leave the cluster as it is, suit its timeouts, and go on for as long as the steps wait."""
+    failover = failover_time(spec) or chaos.gap
+    waited = sum(line.step.duration for line in lines if isinstance(line.step, Wait))
+    return replace(
+        chaos,
+        duration=max(waited - chaos.start, SHORTEST_RUN * failover),
+        gap=failover,
+        longest=LONGEST_FAULT * failover,
+        fixed=tuple(dict.fromkeys((*chaos.fixed, *ALL_BUT_FAULTS))),
+    )

@@ -1,0 +1,110 @@
+"""Reads the real systems' names in the table [cluster] of a scenario, as dotted or as quoted keys."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from playground.io.errors import BadInput, together
+from playground.io.tables import DEEPEST, Table
+from playground.session.real_names import Reading, as_setting, outline, read_setting, translated
+from playground.session.recording import cluster_table
+from playground.session.setting_names import real_names_of, why_no_setting
+from playground.session.spec import Spec
+
+
+class _Entry(NamedTuple):
+    """A value, and the keys that lead to it from [cluster]."""
+
+    parts: tuple[str, ...]
+    value: Any
+
+    @property
+    def key(self) -> str:
+        return ".".join(self.parts)
+
+
+def translate_table(cluster: Table, base: Spec | None = None) -> list[str]:
+    """Replace the real spellings in the table with ours. `base` has what the table leaves out.
+
+    Returns the services' settings as `--set` takes them, or none if all were ours. Raises BadInput.
+    """
+    entries = list(_entries(cluster.values))
+    asked = {entry.key: entry.value for entry in entries}
+    if base is None:
+        base = Spec(services=()) if "services" in asked else Spec()  # No system is loaded in vain.
+    spec = outline(base, asked)
+    unread = {*cluster.texts("services", ())} - {each.name for each in spec.services if real_names_of(each.kind)}
+    read: list[tuple[_Entry, Reading]] = []
+    mistakes = []
+    for entry in (each for each in entries if each.parts[0] not in unread):
+        try:
+            if reading := _reading(cluster, entry, spec):
+                read.append((entry, reading))
+        except BadInput as error:
+            table, key = _place(cluster, entry)
+            mistakes.append(str(table.wrong(key, str(error))))
+    if mistakes:
+        raise together(mistakes)
+    if not any(reading.is_translated for _, reading in read):
+        return []
+    # Keys have no order. Ours come first, since they may be those of the cluster that a marker changes.
+    read.sort(key=lambda pair: pair[1].is_translated)
+    try:
+        values = translated(spec, [reading for _, reading in read], cluster_table(base) | asked)
+    except BadInput as error:
+        raise BadInput(f"{cluster.where}: {error}") from None
+    for entry, reading in read:
+        if reading.is_translated:
+            _remove(cluster.values, entry.parts)
+    for key, value in values.items():
+        _put(cluster, key, value)
+    return [as_setting(reading.meaning.full_name, entry.value) for entry, reading in read]
+
+
+def _entries(values: dict[str, Any], above: tuple[str, ...] = ()) -> Iterator[_Entry]:
+    for key, value in values.items():
+        # A map of CQL, such as {class = "SimpleStrategy", replication_factor = 3}, is one value.
+        is_table = isinstance(value, dict) and not ("class" in value and len(value) > 1)
+        if is_table and len(above) < DEEPEST:
+            yield from _entries(value, (*above, key))
+        else:
+            yield _Entry((*above, key), value)
+
+
+def _reading(cluster: Table, entry: _Entry, spec: Spec) -> Reading | None:
+    is_quoted = any("." in part for part in entry.parts)
+    in_service = False
+    if entry.parts[1:] and any(entry.parts[0] == each.name for each in spec.services):
+        # `session.timeout.ms` below the heading [cluster.broker] is not `broker.session.timeout.ms`.
+        in_service = is_quoted or len(entry.parts) == 2 or _place(cluster, entry)[0].path != cluster.path
+    reading = read_setting(spec, entry.key, entry.value, in_service)
+    if reading is None and (reason := why_no_setting(entry.key, spec)):
+        raise BadInput(reason)
+    return reading._replace(is_translated=True) if reading and is_quoted else reading
+
+
+def _place(cluster: Table, entry: _Entry) -> tuple[Table, str]:
+    """The table under whose heading the entry stands, and its key there."""
+    for depth in reversed(range(len(entry.parts))):
+        table = Table({}, cluster.where, cluster.source, (*cluster.path, *entry.parts[:depth]))
+        if table.line_of(key := ".".join(entry.parts[depth:])):
+            return table, key
+    return cluster, entry.parts[0]
+
+
+def _remove(values: dict[str, Any], parts: tuple[str, ...]) -> None:
+    """Take a value out, with the tables that it leaves empty."""
+    first, rest = parts[0], parts[1:]
+    if rest:
+        _remove(values[first], rest)
+    if not rest or not values[first]:
+        del values[first]
+
+
+def _put(table: Table, key: str, value: Any) -> None:
+    *path, name = key.split(".")
+    for part in path:
+        table.values.setdefault(part, {})
+        table = table.table(part)
+    table.values[name] = value
