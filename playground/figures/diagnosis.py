@@ -37,6 +37,8 @@ class Symptom(NamedTuple):
     """For the main symptom of a stretch: its causes in order, if it had several."""
     is_aftermath: bool = False
     """Whether it only follows from a fault that has ended. That fault stays the main cause."""
+    share_timeout: int = 0
+    """If clients ask all servers in turn, and only some cannot serve them: how long they wait for those (us)."""
 
 
 class Diagnosis:
@@ -49,7 +51,7 @@ class Diagnosis:
         """The shards whose reads or writes are down."""
         self._shards = {is_read: () if WHOLE in down else tuple(down) for is_read, down in self._down.items()}
         self._gaps: dict[str, str] = {}
-        self._circumstances: dict[tuple[str, ...], Symptom] = {}
+        self._circumstances: dict[tuple[tuple[str, ...], str], Symptom] = {}
         self.shard_count = len(state.shards)
 
     def down_for(self, is_read: bool) -> Collection[str]:
@@ -80,13 +82,21 @@ class Diagnosis:
         return symptom
 
     def _of_clients(self, clients: Collection[str], shard: str) -> Symptom:
-        gaps = [self._gap(client) for client in clients]
+        state = self._state
+        # The wait of several clients ends with that of the least patient.
+        client = min(clients, key=state.timeout_of, default="")
+        gaps = [self._gap(each) for each in clients]
         if gaps and all(gaps):
-            return Symptom(gaps[0], is_cut_off=True)
-        needed = tuple(self._state.servers_of(shard))
-        if needed not in self._circumstances:
-            self._circumstances[needed] = self._circumstance(needed)
-        return self._circumstances[needed]
+            symptom = Symptom(gaps[0], is_cut_off=True)
+        else:
+            key = tuple(state.servers_of(shard)), client
+            if key not in self._circumstances:
+                self._circumstances[key] = self._circumstance(*key)
+            symptom = self._circumstances[key]
+        is_share = state.clients_take_turns and symptom.cause and not symptom.is_hindered
+        if is_share and state.servers.reached(client, state.servers.names):
+            return symptom._replace(share_timeout=state.timeout_of(client))
+        return symptom
 
     def _gap(self, client: str) -> str:
         """Which of the servers that run are out of the client's reach; empty if none is."""
@@ -105,7 +115,7 @@ class Diagnosis:
                 self._gaps[client] = servers.gap(client, *beyond)
         return self._gaps[client]
 
-    def _circumstance(self, needed: Sequence[str]) -> Symptom:
+    def _circumstance(self, needed: Sequence[str], client: str) -> Symptom:
         """The fault that is in force, where the state does not say that the service must be down.
 
         A server that is slow matters only if it is `needed`. One that is missing may be needed no longer, and clients
@@ -114,18 +124,18 @@ class Diagnosis:
         state = self._state
         servers = state.servers
         late = hindrances(servers, needed, servers.clients)
-        missing = absences(servers, servers.missing(servers.names))
+        gone = servers.missing(servers.names)
+        missing = absences(servers, gone)
         if full := servers.full_disks(servers.names):
             return Symptom(together([full, *late, *missing]))
         if not late and (busy := overloads(servers, needed, state.timeline.patience)):
-            return Symptom(self._with_retries(together([*busy, *missing]), needed), is_hindered=True)
+            return Symptom(self._with_retries(together([*busy, *missing]), needed, client), is_hindered=True)
         if late:
             is_queued = any(queue_time(state.world.node(name)) >= state.timeline.patience for name in needed)
             faults = [*late, *missing]
             return Symptom(so(faults, "requests queue up") if is_queued else together(faults), is_hindered=True)
         if missing:  # The others could serve, so that alone is not the cause.
-            cause = f"{together(missing)}, and clients have yet to turn to another server"
-            return Symptom(state.timeline.decided_by(cause, state.client_timeout), is_clients_turn=True)
+            return Symptom(f"{together(missing)}, and {self._habit(gone, client)}", is_clients_turn=True)
         if broken := servers.broken_link(servers.names):
             return Symptom(broken)
         transport = state.world.transport
@@ -133,14 +143,24 @@ class Diagnosis:
             return Symptom(BACKING_OFF, is_aftermath=True)
         return Symptom("")
 
-    def _with_retries(self, cause: str, needed: Sequence[str]) -> str:
+    def _habit(self, gone: Sequence[str], client: str) -> str:
+        """What clients do about missing servers. No timeout runs for one that refuses connections."""
+        state = self._state
+        habit = "clients have yet to turn to another server"
+        if all(map(state.servers.refuses, gone)):
+            return habit
+        if state.clients_take_turns:
+            return f"clients still send {'them' if gone[1:] else 'it'} a share of the requests"
+        return state.timeline.decided_by(habit, state.client_timeout, client)
+
+    def _with_retries(self, cause: str, needed: Sequence[str], client: str) -> str:
         """Once a queue is longer than the clients wait, each request in it comes again, and the queue feeds itself."""
         state = self._state
         longest = max(queue_time(state.world.node(name)) for name in needed)
-        if state.retry_time is None or longest < state.retry_time:
+        if state.retry_time is None or longest < (state.timeout_of(client) or state.retry_time):
             return cause
         cause = f"{cause}, and kept so by retries: requests queue for longer than clients wait"
-        return state.timeline.decided_by(cause, state.client_timeout)
+        return state.timeline.decided_by(cause, state.client_timeout, client)
 
 
 class Symptoms:

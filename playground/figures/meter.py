@@ -24,6 +24,7 @@ from playground.figures.latencies import Latencies, Percentile
 from playground.figures.outages import Outages
 from playground.figures.record import GroupFigures, ServiceFigures
 from playground.figures.requests import DEADLINE, End, Kind, OpenRequest, Request
+from playground.figures.setbacks import Setbacks
 from playground.figures.stoppages import Stoppages
 from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
@@ -103,6 +104,7 @@ class ServiceMeter:
         self._hindrances = Symptoms()
         """The faults that were in force while requests were slow."""
         self._hindered_for = 0
+        self._setbacks = Setbacks(self.patience)
         self._in_time = 0
         self._too_late = 0
         self._longest_plain_wait = 0
@@ -163,13 +165,14 @@ class ServiceMeter:
         oldest = next(iter(self.open.values()), None)
         slow = oldest if oldest is not None and now - oldest.began >= self.patience else None
         # Asking that is cheap, so ask again soon. Only a diagnosis is costly.
-        if not (troubled or slow or self._is_disturbed or self._downtimes):
+        if not (troubled or slow or self._is_disturbed or self._downtimes or self._setbacks.unexplained):
             self._next_look = now + LOOK // 5
             return
         self._next_look = now + LOOK
         self._is_disturbed = False
         diagnosis = Diagnosis(self._timeline.state())
         self._downtimes.look(diagnosis, now)
+        self._setbacks.look(diagnosis, self.open.values(), now)
         for outages in troubled:
             outages.look(diagnosis, now)
         if slow is not None:
@@ -254,6 +257,7 @@ class ServiceMeter:
         if opened.kind is Kind.PLAIN:
             outage = self.outages.end(opened, at, end)
             self.client_outages[opened.client].end(opened, at, end)
+            self._setbacks.end(opened, end)
             self._longest_plain_wait = max(self._longest_plain_wait, at - opened.began)
         request = Request(
             client=opened.client,
@@ -387,7 +391,10 @@ class ServiceMeter:
         waits += [own.length for own in of_clients.values() if own and own.is_open]
         longest_ended = max([self._longest_wait, *(own.length for own in of_clients.values() if own)])
         unread = self.backlog.waits(now) if self.backlog else []
-        groups = self._groups(unread)
+        groups = self._groups(unread, now)
+        held_back = [group.held_back for group in groups.values() if group.held_back]
+        stayed_down = self._stoppages.present(now)
+        wider = outages.widest(now)
         decided = self._in_time + self._too_late + sum(one.meets(DEADLINE) is False for one in overdue)
         figures = replace(
             counts,
@@ -398,12 +405,17 @@ class ServiceMeter:
             error=max(self._errors, key=self._errors.__getitem__, default=""),
             longest_wait=max([longest_ended, *waits]) if counts.requests or waits else None,
             longest_full_outage=full if counts.requests else None,
-            wider_outage=outages.widest(now),
+            wider_outage=wider,
+            further_outages=outages.further(now, self._ready_at, beside=[counts.outage, wider]),
             client_outages=of_clients,
             peak_lag=max((group.peak_lag for group in groups.values()), default=None),
             groups=groups,
             served_in_time=100 * self._in_time / decided if decided else None,
-            stayed_down=self._stoppages.present(now),
+            why_slow=self._setbacks.why_slow,
+            why_failed=self._setbacks.why_failed,
+            held_back_for=max((wait.length for wait in held_back), default=0) if groups else None,
+            stayed_down=stayed_down,
+            stayed_down_for=max((stoppage.length for stoppage in stayed_down), default=0),
             came_back=tuple(self._stoppages.ended),
         )
         is_lower_bound = {
@@ -413,16 +425,21 @@ class ServiceMeter:
             "latency_p50": p50 and p50.is_lower_bound,
             "latency_p99": p99 and p99.is_lower_bound,
             "longest_wait": waits and max(waits) >= longest_ended,
+            "held_back_for": any(wait.is_open for wait in held_back),
             "unread_for": any(
                 wait.is_open and (wait == figures.unread or wait.length >= LONG_UNREAD) for wait in unread
             ),
         }
         return replace(figures, at_least=tuple(name for name, is_so in is_lower_bound.items() if is_so))
 
-    def _groups(self, unread: Sequence[Unread]) -> dict[str, GroupFigures]:
+    def _groups(self, unread: Sequence[Unread], now: int) -> dict[str, GroupFigures]:
         if self.backlog is None:
             return {}
         longest = {wait.group: wait for wait in sorted(unread, key=lambda wait: wait.length)}
         behind = {group: time_behind(wait, unread) for group, wait in longest.items()}
         peaks = self.backlog.peak_lags.items()
-        return {group: GroupFigures(lag, longest.get(group), behind.get(group)) for group, lag in peaks}
+        withheld = self.backlog.held_back(now) if hasattr(self.backlog, "held_back") else []
+        held = {wait.group: wait for wait in sorted(withheld, key=lambda wait: wait.length)}
+        return {
+            group: GroupFigures(lag, longest.get(group), behind.get(group), held.get(group)) for group, lag in peaks
+        }

@@ -10,7 +10,8 @@ cut off. A stretch is therefore an outage only if it lasts as long as a slow req
 - several requests have failed or waited very long, and these came from all clients.
 
 `full_outages` adds the times in which nothing at all was served. Behind slow or lossy links, such a time must be very
-long to count: a service whose answers come late is slow, and not down.
+long to count: a service whose answers come late is slow, and not down. Nor is one whose clients ask all servers in
+turn, when a few requests in a row happen to go to one that is missing.
 
 An outage ends with its last request if no client asks for more than a second, unless the servers' state shows that the
 shard stays down. If the shard is asked rarely, `downtimes` give the beginning and the end.
@@ -34,6 +35,9 @@ from playground.status.state import WHOLE
 
 SEVERAL = 3
 """So many bad requests in a row are no accident of a lossy link."""
+MANY = 10
+"""So many requests in a row do not go to a minority of the servers by chance."""
+MOST_FURTHER = 2
 MOST_OUTAGES = 2_000
 """Beyond that, the shorter half is forgotten."""
 
@@ -99,6 +103,8 @@ class Outages:
         self.full = FullOutages(patience, regulars)
         self._full_symptoms = Symptoms()
         self._has_full_symptoms = False
+        self._share_timeout = 0
+        """That of the latest symptom. It stands in until a look has seen the present time without a success."""
         self._stretches: dict[Part, Stretch] = {}
         """Oldest first."""
         self._ended: list[Found] = []
@@ -188,6 +194,7 @@ class Outages:
             symptom = diagnosis.of_service(self.full.unserved)
             self._full_symptoms.add(symptom, diagnosis, now)
             self._has_full_symptoms = True
+            self._share_timeout = symptom.share_timeout
             if symptom.is_down:
                 self.full.confirm()
         for part, stretch in list(self._stretches.items()):
@@ -282,8 +289,10 @@ class Outages:
 
     def _fails_all_clients(self, stretch: Stretch, until: int) -> bool:
         overdue = [client for (client, _), began in stretch.open.items() if until - began >= VERY_LONG * self._patience]
-        is_several = sum(stretch.bad.values()) + len(overdue) >= SEVERAL
-        return is_several and {*self.full.users(until)} <= {*stretch.bad, *overdue}
+        unserved = sum(stretch.bad.values()) + len(overdue)
+        if unserved < SEVERAL or not {*self.full.users(until)} <= {*stretch.bad, *overdue}:
+            return False
+        return unserved >= MANY or not stretch.symptoms.main.share_timeout
 
     def _full_outage(self, time: range, asked: int) -> Found | None:
         """The outage for a time without any success, in which so many requests were `asked`."""
@@ -296,6 +305,10 @@ class Outages:
     def _shortest_full(self, asked: int) -> int:
         """In units of the patience. Among the requests to many shards, two slow ones in a row are common."""
         symptom = self._full_symptoms.main
+        timeout = symptom.share_timeout if self._has_full_symptoms else self._share_timeout
+        if timeout:
+            # A few requests prove an outage only if their clients were stuck until they timed out.
+            return VERY_LONG if asked >= MANY else max(VERY_LONG, timeout // self._patience)
         if symptom.is_down or not (symptom.is_hindered or self._is_sharded):
             return 1
         if symptom.is_hindered or asked < 2:
@@ -397,6 +410,18 @@ class Outages:
         most = max((_width(one.outage) for one in wider), default=0)
         return _longest_of([one for one in wider if _width(one.outage) == most])
 
+    def further(self, now: int, ready_at: int, beside: Iterable[Outage | None]) -> tuple[Outage, ...]:
+        """The longest few of the long outages that overlap neither each other nor those `beside`, in order of time."""
+        after_start = (one for one in self._found(now) if one.outage.since >= max(ready_at, self._patience))
+        found = [one for one in after_start if one.outage.length >= LONG * self._patience]
+        for outage in filter(None, beside):
+            found = _outside(outage, found)
+        further: list[Outage] = []
+        while len(further) < MOST_FURTHER and (longest := _longest_of(found)):
+            further.append(longest)
+            found = _outside(longest, found)
+        return tuple(sorted(further, key=lambda outage: outage.since))
+
     def not_shared_with(self, service: Outages, now: int, since: int = 0) -> Outage | None:
         """The longest of these outages of one client, among those that the service's own do not explain."""
         explained = service.all(now)
@@ -433,6 +458,10 @@ def _covered(since: int, until: int, outages: Iterable[Outage]) -> int:
         covered += outage.overlap(reached, until)
         reached = max(reached, outage.until)
     return covered
+
+
+def _outside(outage: Outage, found: Iterable[Found]) -> list[Found]:
+    return [one for one in found if not one.outage.overlap(outage.since, outage.until)]
 
 
 def _from(since: int, found: Found) -> Found:

@@ -51,6 +51,8 @@ class GroupFigures(Record, frozen=True):
     """The longest time for which it left a record unread; None if it was never behind."""
     behind: Unread | None
     """The whole time around `longest` in which some record lay unread for long."""
+    held_back: Unread | None = None
+    """The longest time in which an acknowledged record was not readable for it, if any was long."""
 
     @property
     def unread_for(self) -> int:
@@ -123,6 +125,21 @@ class ServiceFigures(Record, frozen=True):
     """What the servers could not do at the last step, whether or not a client asked for it."""
     came_back: tuple[Stoppage, ...] = ()
     """What they could not do earlier, for lack of a majority or of replicas."""
+    stayed_down_for: int = 0
+    """How long the oldest of `stayed_down` had lasted."""
+    held_back_for: int | None = None
+    """The longest time for which an acknowledged record was not readable; 0 if that is less than a second."""
+    further_outages: tuple[Outage, ...] = ()
+    """The next longest outages, at other times than `outage` and `wider_outage`."""
+    why_slow: str = ""
+    """What most of the slow and waiting requests met, of any kind of fault; empty if the servers were down."""
+    why_failed: str = ""
+    """The same for the failed requests."""
+
+    @property
+    def told_outages(self) -> list[Outage]:
+        """The outages that have a sentence."""
+        return [outage for outage in (self.outage, self.wider_outage, *self.further_outages) if outage]
 
     @property
     def unread(self) -> Unread | None:

@@ -51,7 +51,10 @@ class Stoppages:
         self._down_since = {part: self._since(part, now) for each in seen for part in _parts(each)}
         lacking = {(each.lack, *_parts(each)): each for each in seen if each.lack}
         for key, first in self._lacking.items():
-            if key not in lacking and now - first.until >= SHORTEST:
+            if key in lacking:
+                # While a server shuts down or starts again, the cause names no fault. The fullest one does.
+                self._lacking[key] = replace(first, cause=max(first.cause, lacking[key].cause, key=len))
+            elif now - first.until >= SHORTEST:
                 self.ended.append(replace(first, until=now))
         self._lacking = {key: self._lacking.get(key) or self._dated(each, now) for key, each in lacking.items()}
         self._next_look = now + LOOK

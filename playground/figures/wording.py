@@ -8,17 +8,20 @@ from typing import Any, NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
+from playground.figures.diagnosis import NEARLY_ALL
 from playground.figures.record import Outage, ServiceFigures
 from playground.io.escaping import brief, visible
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
+from playground.status.phases import SHORTEST
 from playground.status.stoppage import Stoppage, Work
-from playground.status.words import lasting
+from playground.status.words import lasting, listed
 
 AT_LEAST = "≥ "
 LONGEST_ERROR = 100
 FURTHER = 1.5
 """The outages are worth counting if together they last so many times as long as the longest."""
 MOST_CAUSES = 2
+MOST_STOPPAGES = 3
 
 
 class Measure(NamedTuple):
@@ -44,10 +47,12 @@ MEASURES = {
     "longest_outage": Measure("longest outage", _time_or_none),
     "outage_count": Measure("outages", "{:,}".format),
     "total_outage": Measure("total outage", _time_or_none),
+    "stayed_down_for": Measure("stayed down for", _time_or_none),
     "latency_p50": Measure("latency p50", lasting),
     "latency_p99": Measure("latency p99", lasting),
     "unread_for": Measure("unread for", _time_or_none),
     "peak_lag": Measure("peak lag", "{:,}".format),
+    "held_back_for": Measure("held back for", _time_or_none),
     "lost_writes": Measure("lost writes", "{:,}".format),
     "stale_reads": Measure("stale reads", "{:,}".format),
     NEVER_READ: Measure("never read", "{:,}".format),
@@ -79,7 +84,9 @@ def adds_nothing(numbers: Mapping[str, float], name: str) -> bool:
         return is_single or numbers["total_outage"] < FURTHER * numbers["longest_outage"]
     if name == "served_in_time":
         return name not in numbers or int(numbers[name]) >= int(numbers.get("availability", 0))
-    return name in (NEVER_READ, READ_TWICE) and not numbers.get(name)
+    if name == "stayed_down_for":
+        return numbers.get(name, 0) < max(SHORTEST, FURTHER * numbers.get("longest_outage", 0))
+    return name in (NEVER_READ, READ_TWICE, "held_back_for") and not numbers.get(name)
 
 
 def written(name: str, value: float | None, is_lower_bound: bool = False) -> str:
@@ -124,7 +131,9 @@ def what_stopped(stoppage: Stoppage, noun: str) -> str:
 def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
     """What a service that has suffered went through, and why. Clients and consumers that fared worse follow."""
     yield from of_requests(service, figures)
+    yield from (of_stoppage(service, stoppage, figures) for stoppage in untold_stoppages(figures))
     yield from of_lag(service, figures)
+    yield from of_held_back(service, figures)
     for kind in (NEVER_READ, READ_TWICE):
         yield from of_misread(service, figures, kind)
 
@@ -150,15 +159,81 @@ def troubles(service: str, figures: ServiceFigures) -> Iterator[Trouble]:
         times += (f"{extent_of(each, figures.shard_noun) or 'all'} {_time_of(each)}" for each in later)
         longest = max((first, *later), key=lambda one: one.length)
         yield Trouble(f"{service}: {', and '.join(times)}{_because(_causes(first), figures)}", longest)
-    is_troubled = figures.failed or figures.waiting or (figures.slow and figures.hindrance)
+    told = {_causes(outage) for outage in outages}
+    for outage in figures.further_outages:
+        why = ", for the same reason." if _causes(outage) in told else _because(_causes(outage), figures)
+        yield Trouble(f"{service}: also {what_is_down(outage, figures.shard_noun)} {_time_of(outage)}{why}", outage)
+        told = {_causes(outage)}
+    has_waited_long = figures.why_slow and (figures.longest_wait or 0) >= SECOND
+    is_troubled = figures.failed or figures.waiting or (figures.slow and (figures.hindrance or has_waited_long))
+    is_long_hindered = figures.hindered_for >= max(SECOND, 2 * (figures.total_outage or 0))
     if is_troubled and not outages and not figures.cut_off:
-        yield Trouble(f"{service}: no outage, but {_troubled(figures)}{_because(figures.hindrance, figures)}")
-    elif is_troubled and outages and figures.hindered_for >= max(SECOND, 2 * (figures.total_outage or 0)):
-        yield Trouble(f"{service}: also, {_troubled(figures)}{_because(figures.hindrance, figures)}")
+        yield Trouble(f"{service}: no outage, but {_setbacks(figures)}")
+    elif figures.why_failed and figures.why_failed not in _told_causes(figures):
+        yield Trouble(f"{service}: also, {_setbacks(figures)}")
+    elif figures.slow + figures.waiting and outages and is_long_hindered:
+        yield Trouble(f"{service}: also, {_late(figures)}{_because(figures.hindrance, figures)}")
     for client, own in figures.cut_off.items():
         extent = extent_of(own, figures.shard_noun)
         what = f"unserved ({extent})" if extent else "unserved"
         yield Trouble(f"{service}: {client} {what} {_time_of(own)}{_because(_causes(own), figures)}", own)
+
+
+def _told_causes(figures: ServiceFigures) -> set[str]:
+    outages = (*figures.told_outages, *figures.cut_off.values())
+    return {outage.cause for outage in outages} | {phase.cause for outage in outages for phase in outage.phases}
+
+
+def _setbacks(figures: ServiceFigures) -> str:
+    """The failed and the slow requests, apart if their causes differ."""
+    why_slow = figures.why_slow or figures.hindrance
+    if not figures.failed:
+        return _troubled(figures) + _because(why_slow, figures)
+    if why_slow in ("", figures.why_failed) or not figures.slow + figures.waiting:
+        return _troubled(figures) + _because(figures.why_failed, figures)
+    failed = f"{counted(figures.failed, 'request')} failed{_because(figures.why_failed, figures)}"
+    return f"{failed} Also, {_late(figures)}: {visible(why_slow)}."
+
+
+def untold_stoppages(figures: ServiceFigures) -> list[Stoppage]:
+    """The few longest that no timeout ends and no other sentence tells of, with those that stayed first."""
+    ended = sorted(figures.came_back, key=lambda stoppage: -stoppage.length)
+    long = (each for each in (*figures.stayed_down, *ended) if each.lack and each.length >= SHORTEST)
+    told = {group.held_back.cause for group in figures.groups.values() if group.held_back}
+    return [each for each in long if each.cause not in told and not is_told_as_outage(each, figures)][:MOST_STOPPAGES]
+
+
+def is_told_as_outage(stoppage: Stoppage, figures: ServiceFigures) -> bool:
+    """Whether requests have met it for nearly all of its time, and up to the last step if it stayed."""
+    if stoppage.work not in (Work.WRITES, Work.READS):
+        return False
+    outages = (each for each in figures.told_outages if each.is_open or stoppage not in figures.stayed_down)
+    return any(each.overlap(stoppage.since, stoppage.until) >= NEARLY_ALL * stoppage.length for each in outages)
+
+
+def of_stoppage(service: str, stoppage: Stoppage, figures: ServiceFigures) -> str:
+    """What the servers could not do, when, and why."""
+    what = f"no {what_stopped(stoppage, figures.shard_noun)}"
+    if stoppage.work is Work.COMMITS:
+        what = f'the group "{visible(stoppage.group)}" cannot commit or rebalance'
+    elif stoppage.shards and figures.shard_noun == "partition":  # The name of a ring's range tells a reader nothing.
+        what += f" ({visible(listed(stoppage.shards))})"
+    until = "on" if stoppage in figures.stayed_down else f"for {lasting(stoppage.length)}"
+    return f"{service}: {what} from {_instant(stoppage.since)} {until}: {visible(stoppage.cause)}."
+
+
+def of_stayed_down(service: str, figures: ServiceFigures) -> Iterator[str]:
+    """All that was down at the last step."""
+    return (of_stoppage(service, stoppage, figures) for stoppage in figures.stayed_down)
+
+
+def of_held_back(service: str, figures: ServiceFigures) -> Iterator[str]:
+    """For each group: the longest time in which acknowledged records were not readable."""
+    for name, group in figures.groups.items():
+        if wait := group.held_back:
+            what = f'acknowledged records of {visible(wait.shard)} are held back from the group "{visible(name)}"'
+            why = f": {visible(wait.cause)}." if wait.cause else "."
+            yield f"{service}: {what} {_time_of(wait)}{why}"
 
 
 def of_lag(service: str, figures: ServiceFigures) -> Iterator[str]:
@@ -192,7 +267,7 @@ def _instant(at: int) -> str:
     return f"{at / SECOND:,.1f} s"
 
 
-def _time_of(stretch: Outage) -> str:
+def _time_of(stretch: Outage | Unread) -> str:
     since = f"from {_instant(stretch.since)}"
     return f"{since} on" if stretch.is_open else f"{since} for {lasting(stretch.length)}"
 
@@ -216,14 +291,16 @@ def _error(figures: ServiceFigures) -> str:
 
 
 def _troubled(figures: ServiceFigures) -> str:
-    failed = f"{counted(figures.failed, 'request')} failed"
+    if not figures.slow + figures.waiting:
+        return f"{counted(figures.failed, 'request')} failed"
+    return f"{_late(figures)} and {figures.failed:,} failed" if figures.failed else _late(figures)
+
+
+def _late(figures: ServiceFigures) -> str:
     late = figures.slow + figures.waiting
-    if not late:
-        return failed
     verb = "was" if late == 1 else "were"
     state = "slow" if figures.slow else "not answered"
-    slow = f"{counted(late, 'request')} {verb} {state}"
-    return f"{slow} and {figures.failed:,} failed" if figures.failed else slow
+    return f"{counted(late, 'request')} {verb} {state}"
 
 
 def _is_news(unread: Unread, outage: Outage | None) -> bool:

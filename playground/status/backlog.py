@@ -65,7 +65,10 @@ def _with_trigger(whole: Unread, earliest: Unread) -> Unread:
 
 
 class Backlog(Protocol):
-    """Follows the consumer groups of one service."""
+    """Follows the consumer groups of one service.
+
+    It may also have `held_back(now)`: the long `waits` of records that were acknowledged, but not yet readable.
+    """
 
     def observe(self, turn: Turn) -> None:
         """Take a turn of one of the service's clients."""

@@ -67,6 +67,14 @@ class Servers:
         node = self.world.nodes.get(name)
         return node is not None and self.service in node.machines and not node.paused
 
+    def refuses(self, name: str) -> bool:
+        """Whether the server's process has ended, and its operating system tells that to whoever connects."""
+        node = self.world.nodes.get(name)
+        transport = self.world.transport
+        if node is None or transport is None or self.service in node.machines or self.service not in transport.services:
+            return False
+        return node.has_power and transport.services[self.service].resets
+
     def hears(self, listener: str, speaker: str) -> bool:
         """Whether both run, and messages pass in this direction."""
         return self.runs(listener) and self.runs(speaker) and self.world.network.carries(speaker, listener)

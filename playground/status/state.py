@@ -248,6 +248,15 @@ class ServiceState:
         """The setting that says how long a client waits for a silent server."""
         return "client.try_timeout"
 
+    def timeout_of(self, client: str) -> int:
+        """This client's own value of the `client_timeout` (us); 0 if it has none."""
+        return getattr(self.timeline.spec.client_settings(client), self.client_timeout.removeprefix("client."), 0)
+
+    @property
+    def clients_take_turns(self) -> bool:
+        """Whether clients spread their requests over the servers, so that a missing one costs only a share."""
+        return False
+
     # ------------------------------------------------------------ progress and health
 
     @property

@@ -46,6 +46,8 @@ class Stoppage(Record, frozen=True):
     """How many servers keep that data, or vote if a majority is lacking; 0 if that is not known."""
     needed: int = 0
     """How many of them the work needs."""
+    design: str = ""
+    """These numbers under the names of their settings, if the `cause` ends with such a clause."""
     since: int = 0
     """From when to when all of it was seen to be down (true us). The figures add these times."""
     until: int = 0

@@ -36,6 +36,7 @@ from playground.runs.scenarios.compared_designs import designs_of, first_design,
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.runs.scenarios.single_fault import FAULT, KILL, NO_FAULT, SingleFault
 from playground.runs.scenarios.what_if import edited
+from playground.runs.steps.length import length_of
 from playground.session.debugging import before_each_stop, debugging_on_a_terminal
 from playground.session.own_code import OPTIONS, node_of
 from playground.session.recording import save
@@ -277,24 +278,29 @@ def _play(running: Run, name: str) -> bool:
             if move is not None:
                 move(now)
             elif time.perf_counter() > bar_is_due:
-                move = shown.enter_context(_bar(name))
+                move = shown.enter_context(_bar(name, running.scenario))
             if interrupted():
                 return True
     return False
 
 
 @contextlib.contextmanager
-def _bar(name: str) -> Iterator[Move]:
+def _bar(name: str, scenario: Scenario) -> Iterator[Move]:
+    """It shows the share that is done, if the steps say how long they take."""
     console = Console(stderr=True)
     if not console.is_terminal:
         yield lambda now: None
         return
-    from rich.progress import BarColumn, Progress, TextColumn, TimeElapsedColumn
+    from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn, TimeElapsedColumn
 
-    columns = (TextColumn("{task.description}"), BarColumn(), TextColumn("{task.fields[virtual]}"), TimeElapsedColumn())
+    length = length_of(line.step for line in scenario.lines)
+    if length is not None and scenario.chaos:
+        length = max(length, scenario.chaos.start + scenario.chaos.duration)
+    virtual = TextColumn("{task.fields[virtual]}")
+    columns = (TextColumn("{task.description}"), BarColumn(), TaskProgressColumn(), virtual, TimeElapsedColumn())
     with Progress(*columns, console=console, transient=True) as progress:
-        task = progress.add_task(name, total=None, virtual="")
-        yield lambda now: progress.update(task, virtual=f"{now / SECOND:.1f} s of virtual time")
+        task = progress.add_task(name, total=length or None, virtual="")
+        yield lambda now: progress.update(task, completed=now, virtual=f"{now / SECOND:.1f} s of virtual time")
 
 
 def _hand_out(

@@ -22,7 +22,7 @@ from playground.debug.travel.differences import (
     differences,
 )
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import MEASURES, of_misread, sentences_of
+from playground.figures.wording import MEASURES, of_held_back, of_misread, of_stayed_down, sentences_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.reports.figure_table import table_lines
@@ -148,7 +148,14 @@ class ComparisonTable:
         hidden = (row for row in self.all_rows if row.differs and row.figure in MEASURES and row not in self.rows)
         if labels := list(dict.fromkeys(row.label for row in hidden)):
             yield f"Left out of the table: {', '.join(labels)}."
-        reasons = (*self._causes(), *self._causes_of_lag(), *self._misread(), *self._weaknesses(), *self._shortfalls())
+        reasons = (
+            *self._causes(),
+            *self._causes_of_lag(),
+            *self._unasked(),
+            *self._misread(),
+            *self._weaknesses(),
+            *self._shortfalls(),
+        )
         yield from map(visible, dict.fromkeys(reasons))
 
     def same_in_all(self) -> list[str]:
@@ -191,6 +198,13 @@ class ComparisonTable:
             heading, figures = max(self._median_runs(row), key=lambda run: run[1].unread_for or 0)
             if (unread := figures.unread) and unread.cause and not figures.outage:
                 yield _under(heading, f"{row.service}: records lie unread while {unread.cause}.")
+
+    def _unasked(self) -> Iterator[str]:
+        """What stayed down or was held back, in the median run of the worst design, if the table has that row."""
+        for row in (row for row in self.rows if row.figure in ("stayed_down_for", "held_back_for")):
+            heading, figures = max(self._median_runs(row), key=lambda run: getattr(run[1], row.figure) or 0)
+            words = of_held_back if row.figure == "held_back_for" else of_stayed_down
+            yield from (_under(heading, sentence) for sentence in words(row.service, figures))
 
     def _misread(self) -> Iterator[str]:
         """Why a group never got records, or got them twice, in the run in which they were most."""

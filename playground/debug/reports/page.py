@@ -36,6 +36,7 @@ from playground.runs.reports.sentences import (
     why_lines,
 )
 from playground.runs.reports.terminal import MARKS
+from playground.runs.reports.unrecovered import unrecovered_line
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.events.explanation import explanation
 from playground.session.events.sentences import sentence
@@ -85,6 +86,7 @@ def chapter(
         caveat=caveat(result),
         rows=as_texts(run_rows(overview)) if overview else (),
         remarks=[
+            *filter(None, [unrecovered_line(result.figures)]),
             *(idle_lines(overview) if overview else ()),
             *(why_lines(result) if overview else ()),
             *(line for found in result.by_design for line in found.lines()),

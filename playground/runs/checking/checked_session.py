@@ -218,6 +218,7 @@ class CheckedSession:
             longest_full_outage=None,
             outage=None,
             wider_outage=None,
+            further_outages=(),
             outage_count=None,
             total_outage=None,
         )

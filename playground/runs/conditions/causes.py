@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import of_misread, of_requests, of_unread
+from playground.figures.wording import of_held_back, of_misread, of_requests, of_stayed_down, of_unread
 from playground.runs.checking.checked_session import CheckedSession
 from playground.session.language.conditions import Call, Word
 from playground.status.backlog import NEVER_READ, READ_TWICE
@@ -15,6 +15,10 @@ if TYPE_CHECKING:
     from playground.session.session import Session
 
 OF_REQUESTS = ("availability", "served-within", "outage", "outages", "total-outage", "full-outage", "latency")
+OF_SERVICE = dict.fromkeys(OF_REQUESTS, of_requests) | {
+    "stayed-down-for": of_stayed_down,
+    "held-back-for": of_held_back,
+}
 OF_UNREAD = ("unread-for", "peak-lag")
 OF_MISREAD = {"never-read": NEVER_READ, "read-twice": READ_TWICE}
 
@@ -32,10 +36,10 @@ def _behind(call: Call, run: CheckedSession) -> Iterator[str]:
     if call.function in OF_MISREAD:
         for service, figures in run.figures(*run.misread(*services)).items():
             yield from of_misread(service, figures, OF_MISREAD[call.function])
-    elif call.function in (*OF_REQUESTS, *OF_UNREAD):
+    elif call.function in (*OF_SERVICE, *OF_UNREAD):
         for service, experience in run.experiences(*services).items():
-            if call.function in OF_REQUESTS:
-                yield from of_requests(service, experience.figures)
+            if call.function in OF_SERVICE:
+                yield from OF_SERVICE[call.function](service, experience.figures)
             else:
                 yield from _of_groups(service, experience.figures, words)
 

@@ -119,6 +119,10 @@ def _full_outage(inquiry: Subjects, service: str = "") -> float | None:
     return _longest([figures.longest_full_outage for figures in _figures(inquiry, service)])
 
 
+def _stayed_down(inquiry: Subjects, service: str = "") -> float | None:
+    return _longest([figures.stayed_down_for for figures in _figures(inquiry, service)])
+
+
 def _groups(inquiry: Subjects, name: str) -> list[GroupFigures]:
     """The consumer groups of a service, those with this name, or all."""
     is_service = name in inquiry.services()
@@ -128,6 +132,10 @@ def _groups(inquiry: Subjects, name: str) -> list[GroupFigures]:
 
 def _unread_for(inquiry: Subjects, name: str = "") -> float | None:
     return _longest([group.unread_for for group in _groups(inquiry, name)])
+
+
+def _held_back(inquiry: Subjects, name: str = "") -> float | None:
+    return _longest([group.held_back.length if group.held_back else 0 for group in _groups(inquiry, name)])
 
 
 def _peak_lag(inquiry: Subjects, name: str = "") -> int | None:
@@ -207,6 +215,8 @@ ANSWERS: dict[str, Answer] = {
     "total-outage": partial(_sampled, _total_outage),
     "full-outage": partial(_sampled, _full_outage),
     "unread-for": partial(_sampled, _unread_for),
+    "held-back-for": partial(_sampled, _held_back),
+    "stayed-down-for": partial(_sampled, _stayed_down),
     "peak-lag": partial(_sampled, _peak_lag),
     "never-read": partial(_sampled, partial(_misread, NEVER_READ)),
     "read-twice": partial(_sampled, partial(_misread, READ_TWICE)),

@@ -22,6 +22,7 @@ from playground.session.spec import Spec
 UNITS = {
     **dict.fromkeys(("availability", "served-within"), "%"),
     **dict.fromkeys(("outage", "total-outage", "full-outage", "unread-for", "latency"), "ms"),
+    **dict.fromkeys(("stayed-down-for", "held-back-for"), "ms"),
 }
 """By question: the unit of its answer."""
 

@@ -13,6 +13,11 @@ from playground.figures.record import ServiceFigures
 Measured = float | Any
 Counted = int | Any
 
+TIMES = (
+    "longest_outage", "longest_full_outage", "total_outage", "latency_p50", "latency_p99", "unread_for",
+    "stayed_down_for", "held_back_for",
+)  # fmt: skip
+
 
 class _ReleasedFigures(NamedTuple):
     requests: int
@@ -42,13 +47,15 @@ class Figures(_ReleasedFigures):
     served_in_time: Measured = None
     never_read: Counted = None
     read_twice: Counted = None
+    stayed_down_for: Measured = None
+    held_back_for: Measured = None
     at_least: tuple[str, ...] = ()
 
 
 def in_seconds(measured: ServiceFigures) -> Figures:
     """The same figures, of which the times were in microseconds."""
     values = asdict(measured)
-    for time in ("longest_outage", "longest_full_outage", "total_outage", "latency_p50", "latency_p99", "unread_for"):
+    for time in TIMES:
         values[time] = values[time] and values[time] / SECOND
     figures = Figures(*(values[name] for name in Figures._fields))
     vars(figures).update({name: values[name] for name in Figures.__annotations__})

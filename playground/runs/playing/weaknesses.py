@@ -142,8 +142,13 @@ def _suspects(
     """The weaknesses that the checkers do not rule out. If they rule out all, the check is excused all the same."""
     checking = system_of(next(each.kind for each in spec.services if each.name == service)).checking
     shown = [found for weakness in weaknesses if (found := checking.as_shown(weakness, checkers))] or weaknesses
-    suspects = (Suspect(each.explanation, each.prevention and f"{service}.{each.prevention}") for each in shown)
-    return tuple(dict.fromkeys(suspects))
+    return tuple(dict.fromkeys(_suspect(spec, service, weakness) for weakness in shown))
+
+
+def _suspect(spec: Spec, service: str, weakness: Weakness) -> Suspect:
+    if spec.production and weakness.real_remedy:
+        return Suspect(f"{weakness.explanation}; {weakness.real_remedy}", "")
+    return Suspect(weakness.explanation, weakness.prevention and f"{service}.{weakness.prevention}")
 
 
 def with_weaknesses(claim: Claim, findings: Sequence[DesignFinding]) -> Claim:

@@ -21,7 +21,8 @@ Row = Sequence[str | Cell]
 OUTAGE, UNREAD = MEASURES["longest_outage"].label, MEASURES["unread_for"].label
 IN_TIME, OUTAGES = MEASURES["served_in_time"].label, MEASURES["outage_count"].label
 NEVER, TWICE = MEASURES[NEVER_READ].label, MEASURES[READ_TWICE].label
-ROWS = ("served", IN_TIME, OUTAGE, OUTAGES, "latency p50/p99", UNREAD, "lost writes", NEVER, TWICE, "stale reads")
+HELD = MEASURES["held_back_for"].label
+ROWS = ("served", IN_TIME, OUTAGE, OUTAGES, "latency p50/p99", UNREAD, HELD, "lost writes", NEVER, TWICE, "stale reads")
 MANY_OUTAGES = 3
 NEARLY_ALL_IN_TIME = 99
 MOST_CLIENTS = 2
@@ -58,6 +59,8 @@ def _needs_row(figures: ServiceFigures, label: str, with_quiet_rows: bool) -> bo
     if label == OUTAGES:
         are_many = (figures.outage_count or 0) >= MANY_OUTAGES
         return not adds_nothing(numbers, "outage_count") and (with_quiet_rows or are_many)
+    if label == HELD:
+        return bool(figures.held_back_for)
     if label == NEVER:
         return bool(figures.never_read)
     return bool(figures.read_twice) if label == TWICE else True
@@ -91,6 +94,7 @@ def _cells(overview: Overview, service: str) -> dict[str, Cell]:
         OUTAGES: _outages(figures),
         "latency p50/p99": ("-" if figures.latency_p50 is None else latency,),
         UNREAD: unread if figures.groups else ("-",),
+        HELD: (value_of(figures, "held_back_for"),),
         "lost writes": (lost,),
         NEVER: (value_of(figures, NEVER_READ),),
         TWICE: (value_of(figures, READ_TWICE),),

@@ -11,7 +11,16 @@ from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import CheckResult, in_total
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import of_lag, of_misread, troubles, value_of
+from playground.figures.wording import (
+    FURTHER,
+    of_held_back,
+    of_lag,
+    of_misread,
+    of_stoppage,
+    troubles,
+    untold_stoppages,
+    value_of,
+)
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.chaos.drawing import AT_THE_BUDGET
@@ -137,6 +146,10 @@ def ranked_causes(result: RunResult) -> Iterator[tuple[Urgency, str]]:
     """The `why_lines`, each with its urgency."""
     for service, figures in result.figures.items():
         yield from _ranked_troubles(service, figures)
+        for stoppage in untold_stoppages(figures):
+            is_worst = stoppage.length > FURTHER * (figures.longest_outage or 0)
+            yield Urgency.MAIN if is_worst else Urgency.DETAIL, of_stoppage(service, stoppage, figures)
+        yield from ((Urgency.MAIN, sentence) for sentence in of_held_back(service, figures))
         for sentence in of_lag(service, figures):
             is_worst = (figures.unread_for or 0) > (figures.longest_outage or 0)
             yield Urgency.MAIN if is_worst else Urgency.DETAIL, sentence

@@ -12,6 +12,7 @@ from rich.text import Text
 from playground.figures.experience import Experience
 from playground.figures.record import Outage
 from playground.figures.requests import Request
+from playground.figures.wording import untold_stoppages
 from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
 from playground.runs.commands.fault_spans import FaultSpan
@@ -29,6 +30,8 @@ SIGNS = {
     OUTAGE: ("down", "bold red"),
     QUIET: ("nobody asked", "dim"),
 }
+Span = tuple[str, int, int]
+"""A sign, and from when to when it is drawn."""
 LONG_LABEL, SHORT_LABEL, LONGEST_NAME = 32, 12, 18
 PAUSE = 500_000
 """A shorter time between two requests that fared alike is drawn as they are (us). Every workload has such pauses."""
@@ -106,21 +109,25 @@ class Strips:
     def _strips(self, experience: Experience) -> Iterator[str]:
         """That of the service, and one for each client that was cut off."""
         patience = experience.patience
-        unread = [(wait.since, wait.until) for wait in experience.unread if wait.length >= LONG_UNREAD]
-        yield self._strip(experience.requests, experience.outages, unread, patience)
+        figures = experience.figures
+        held_back = (group.held_back for group in figures.groups.values() if group.held_back)
+        waits = (wait for wait in (*experience.unread, *held_back) if wait.length >= LONG_UNREAD)
+        unasked = [(UNREAD, wait.since, wait.until) for wait in waits]
+        unasked += [(PARTLY_DOWN, stoppage.since, stoppage.until) for stoppage in untold_stoppages(figures)]
+        yield self._strip(experience.requests, experience.outages, unasked, patience)
         for client, outages in experience.client_outages.items():
             yield self._strip([one for one in experience.requests if one.client == client], outages, (), patience)
 
     def _strip(
-        self, requests: Sequence[Request], outages: Sequence[Outage], unread: Sequence[tuple[int, int]], patience: int
+        self, requests: Sequence[Request], outages: Sequence[Outage], unasked: Sequence[Span], patience: int
     ) -> str:
-        """A worse sign covers a milder one."""
+        """A worse sign covers a milder one. `unasked` is the harm that no request shows."""
         signs: dict[int, str] = {}
         for request in sorted(requests, key=lambda request: request.is_troubled(patience)):
             sign = TROUBLE if request.is_troubled(patience) else FINE
             signs |= dict.fromkeys(self._covered(request.began, request.ended), sign)
-        for since, until in unread:
-            signs |= dict.fromkeys(self._covered(since, until), UNREAD)
+        for sign, since, until in unasked:
+            signs |= dict.fromkeys(self._covered(since, until), sign)
         served = {self._cell(request.ended) for request in requests if request.is_served}
         # While some shards are down, chance brings short times without any success. They are part of that outage.
         for outage in sorted(outages, key=lambda one: (one.length >= VERY_LONG * patience, not one.is_partial)):

@@ -14,14 +14,18 @@ from playground.runs.steps.line import Claim, Line
 from playground.runs.steps.request_outcomes import complaint
 from playground.runs.steps.state import LONGEST_WAIT, ScriptState
 from playground.session.language import write_duration, write_step
-from playground.session.language.conditions import Call, Condition, asks
+from playground.session.language.conditions import Both, Call, Condition, Either, ValueComparison, asks
 from playground.session.language.steps import Expect, ExpectFor, Wait, WaitUntil, introduced
+from playground.session.language.table import FIGURES
 
 MOST_NAMED = 1_000
 """How many failed steps a report names. The limit is only for generated scenarios."""
 
 OF_THE_NEWEST = ("answer", "reason")
 """Questions about the outcome of the newest request."""
+SHARES = ("availability", "served-within")
+GROWING = tuple(name for name in FIGURES if name not in (*SHARES, "stayed-down-for"))
+"""The figures that never fall."""
 
 
 def claim(script: ScriptState, line: Line, held: bool, detail: str) -> None:
@@ -37,7 +41,9 @@ def claim(script: ScriptState, line: Line, held: bool, detail: str) -> None:
         if mistake := why_impossible(script, step.condition):
             held = False
             detail = mistake
-        elif not held and isinstance(step, Expect) and _has_just_acted(script):
+        elif (
+            not held and isinstance(step, Expect) and _has_just_acted(script) and _may_come_true(script, step.condition)
+        ):
             patient = write_step(WaitUntil(step.condition, LONGEST_WAIT))
             detail += f"; no time has passed since the last command, so try: {patient}"
     if isinstance(step, Expect) and script.session.spec.script_rules:
@@ -54,6 +60,18 @@ def why_impossible(script: ScriptState, condition: Condition) -> str:
     """Why no state can change the outcome; empty if one can. Ask when the step ends, since it may add nodes."""
     later = (name for line in script.left for name in introduced(line.step))
     return impossible(condition, script.session, (*script.names, *later))
+
+
+def _may_come_true(script: ScriptState, condition: Condition) -> bool:
+    """Whether waiting can help a condition that is false. A figure sums up the run, so waiting undoes no harm."""
+    match condition:
+        case Both(parts):
+            return all(script.holds(part) or _may_come_true(script, part) for part in parts)
+        case Either(parts):
+            return any(_may_come_true(script, part) for part in parts)
+        case ValueComparison(operator, Call(function) as figure, limit) if function in GROWING:
+            return operator in (">", ">=", "!=") or script.holds(ValueComparison("<", figure, limit))
+    return not asks(condition, (*SHARES, *GROWING))
 
 
 def _has_just_acted(script: ScriptState) -> bool:

@@ -88,10 +88,22 @@ FIGURES = {
             "full-outage(raft) < 1s",
         ),
         _figure(
+            "stayed-down-for([SERVICE])",
+            0,
+            "how long something has been down that still is, even if no client asks for it; 0 if nothing is",
+            "stayed-down-for(raft) == 0",
+        ),
+        _figure(
             "unread-for([SERVICE | GROUP])",
             0,
             "the longest time so far for which a consumer group has left a record unread",
             "unread-for() < 2s",
+        ),
+        _figure(
+            "held-back-for([SERVICE | GROUP])",
+            0,
+            "the longest time so far for which an acknowledged record was not readable; 0 below a second",
+            "held-back-for() < 5s",
         ),
         _figure(
             "peak-lag([SERVICE | GROUP])",

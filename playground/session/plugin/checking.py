@@ -106,6 +106,8 @@ class Weakness(NamedTuple):
     """By which `Checking.as_shown` knows it."""
     is_accepted: bool = False
     """Whether the settings say that it fails no run. In a script, no weakness does."""
+    real_remedy: str = ""
+    """If the real system has no such `prevention`: a clause on what its operators do. Production advises only that."""
 
 
 def injects(commands: Iterable[Command], fault: str) -> bool:

@@ -33,9 +33,12 @@ class RaftState(ElectionState):
         return Heading("Raft", "etcd") if cls.title_with(settings) == cls.title else None
 
     @property
+    def clients_take_turns(self) -> bool:
+        return getattr(self.timeline.spec.client, "round_robin", False)  # A user's Raft has other clients.
+
+    @property
     def client_timeout(self) -> str:
-        asks_once = getattr(self.timeline.spec.client, "round_robin", False)  # A user's Raft has other clients.
-        return "client.request_timeout" if asks_once else super().client_timeout
+        return "client.request_timeout" if self.clients_take_turns else super().client_timeout
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:

@@ -158,9 +158,12 @@ class RingState(ServiceState):
         return Stoppage(work, Lack.REPLICAS, cause, replicas=self.settings.n, needed=needed)
 
     @property
+    def clients_take_turns(self) -> bool:
+        return bool(self.timeline.spec.client.retry_policy == "driver")
+
+    @property
     def client_timeout(self) -> str:
-        is_driver = self.timeline.spec.client.retry_policy == "driver"
-        return "client.request_timeout" if is_driver else super().client_timeout
+        return "client.request_timeout" if self.clients_take_turns else super().client_timeout
 
     @property
     def retry_time(self) -> int | None:

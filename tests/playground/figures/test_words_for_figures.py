@@ -97,6 +97,7 @@ def test_a_figure_needs_no_row_if_the_others_say_the_same(name, numbers, is_need
 
 def test_the_numbers_are_the_measures_that_were_taken_and_the_work_of_recovery():
     assert numbers_of(replace(CALM, recovery={"hints": 0}, longest_wait=5)) == {
+        "stayed_down_for": 0,
         "availability": 100,
         "longest_outage": 0,
         "latency_p50": 2 * MS,

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Mapping
+from functools import partial
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.commands import Polled
@@ -20,9 +21,11 @@ from playground.status.faults import absences, hindrances, so, together
 from playground.status.patience import LONG
 from playground.status.phases import Phases
 from playground.status.state import WHOLE, Past
-from playground.status.words import listed
+from playground.status.words import listed, they
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of, leading_replica
+from playground.systems.broker.state.groups import GroupState
+from playground.systems.broker.state.held_back import HeldBack
 from playground.systems.broker.state.service import BrokerState
 
 SAMPLE, LOOK = 50_000, 100_000
@@ -73,6 +76,7 @@ class GroupBacklog:
         self._peaks: dict[str, int] = {}
         self._longest: dict[str, Unread] = {}
         self._long: deque[Unread] = deque(maxlen=MOST_WAITS)
+        self._held_back = HeldBack(timeline)
         self._next_sample = self._next_look = 0
 
     @property
@@ -82,6 +86,9 @@ class GroupBacklog:
     def waits(self, now: int) -> list[Unread]:
         unfinished = (self._wait(key, reader, now, True) for key, reader in self._readers.items() if reader.marks)
         return [*self._long, *self._longest.values(), *unfinished]
+
+    def held_back(self, now: int) -> list[Unread]:
+        return self._held_back.waits(now)
 
     def observe(self, turn: Turn) -> None:
         """Records become readable just before they are acknowledged, and are read in polls. Both end with an answer."""
@@ -93,6 +100,7 @@ class GroupBacklog:
         for name, client in consumers.items():
             self._subscribe(name, client)
         self._follow_logs(turn.at)
+        self._held_back.observe(turn.node, consumers, turn.at)
         if turn.node in consumers:
             self._note_repeats(turn, consumers[turn.node].consumer.group)
         for client in consumers.values():
@@ -207,21 +215,36 @@ class GroupBacklog:
         owners = [name for name in running if partition in members[name].consumer.reading()]
         if owners:
             return self._why_slow(state, owners[0], members[owners[0]], partition)
-        if group not in state.groups:
+        if group not in state.groups or state.groups[group].coordinator in state.gone:
             return so(absences(servers, state.gone), "the group has no coordinator")
         known = state.groups[group]
-        if known.absent:
-            stopped = [name for name in known.absent if not servers.runs(name)]
-            faults = absences(servers, stopped) or [servers.gap(known.coordinator, *known.absent)]
-            cause = so(faults, f"the group waits for {listed(known.absent, 3)}")
-            if self._timeline.spec.client_settings(known.absent[0]).group_protocol == "consumer":
-                return self._timeline.decided_by(cause, "group_consumer_session_timeout")
-            return self._timeline.decided_by(cause, "client.session_timeout", known.absent[0])
+        if cause := self._awaited_session(state, known):
+            return cause
         if known.cannot_rebalance:
             mechanism = "the group's own log lacks the in-sync replicas for a rebalance"
             return so(absences(servers, state.gone) or hindrances(servers, servers.names), mechanism)
+        if known.group.is_writing and (faults := absences(servers, state.unfenced)):
+            cause = so(faults, "the group waits until its new assignment is replicated")
+            return self._timeline.decided_by(cause, "broker_session_timeout")
+        if known.group.join_opens > state.states[known.coordinator].now:
+            return self._timeline.decided_by("the empty group waits for more members", "group_initial_rebalance_delay")
         member = running[0]
         return self._timeline.decided_by("the group is rebalancing", _pace_of_rebalance(members[member]), member)
+
+    def _awaited_session(self, state: BrokerState, known: GroupState) -> str:
+        """The cause if the group counts on a member that is gone, until its session ends; otherwise empty."""
+        servers = state.servers
+        if awaited := known.absent:
+            stopped = [name for name in awaited if not servers.runs(name)]
+            faults = absences(servers, stopped) or [servers.gap(known.coordinator, *awaited)]
+            cause = so(faults, f"the group waits for {listed(awaited, 3)}")
+        elif awaited := known.restarted:
+            cause = f"{they(awaited, 'has', 'have', 3)} restarted, and the group waits for {listed(known.former, 3)}"
+        else:
+            return ""
+        if self._timeline.spec.client_settings(awaited[0]).group_protocol == "consumer":
+            return self._timeline.decided_by(cause, "group_consumer_session_timeout")
+        return self._timeline.decided_by(cause, "client.session_timeout", awaited[0])
 
     def _why_slow(self, state: BrokerState, name: str, client: BrokerClient, partition: TopicPartition) -> str:
         record = state.image.partitions.get(partition)
@@ -234,15 +257,38 @@ class GroupBacklog:
                 cause = f"{state.servers.absence([asked])}, and {name} still takes it for the leader"
             elif asked in state.states and not state.servers.talk(asked, leader):
                 cause = f"{state.servers.gap(asked, leader)}, and {cause}"
-            is_silent = not state.servers.talk(name, asked)
-            return self._timeline.decided_by(cause, "client.request_timeout", name) if is_silent else cause
+            return self._until_redirected(state, cause, name, asked)
         if not client.consumer.is_busy:
-            return so(hindrances(state.servers, [leader, name]), f"{name} waits for its fetch")
+            return self._why_unfetched(state, name, leader)
         settings = client.session.settings
         if settings.process_time * settings.max_poll_records > settings.max_poll_interval:
             return "a full poll takes longer than max_poll_interval, which ends the membership"
         which = "records that were read before" if name in self._repeating else "earlier records"
         return self._timeline.decided_by(f"{name} is busy with {which}", "client.process_time", name)
+
+    def _until_redirected(self, state: BrokerState, cause: str, name: str, asked: str) -> str:
+        """The cause, with what makes a consumer leave a broker that no longer leads."""
+        if state.servers.refuses(asked):
+            return self._timeline.decided_by(cause, "client.retry_backoff_max", name)
+        if not state.servers.talk(name, asked):
+            return self._timeline.decided_by(cause, "client.request_timeout", name)
+        if asked not in state.gone:
+            return cause
+        # Its fetches get no error, so it asks only when its metadata are old. It then picks the least loaded of the
+        # brokers that it is connected to (NetworkClient.leastLoadedNode), which may be this one again.
+        cause += " until it happens to ask another broker for metadata"
+        return self._timeline.decided_by(cause, "client.metadata_max_age", name)
+
+    def _why_unfetched(self, state: BrokerState, name: str, leader: str) -> str:
+        settings = self._timeline.spec.client_settings(name)
+        decided_by = partial(self._timeline.decided_by, client=name)
+        if settings.request_timeout <= settings.fetch_max_wait:
+            gives_up = decided_by(f"{name} gives up a fetch", "client.request_timeout")
+            return decided_by(f"{gives_up} before an idle broker answers it", "client.fetch_max_wait")
+        faults = hindrances(state.servers, [leader, name])
+        if settings.fetch_min_bytes > 1 and not faults:
+            return decided_by(f"{name}'s fetch waits for fetch.min.bytes", "client.fetch_max_wait")
+        return so(faults, f"{name} waits for its fetch")
 
 
 def _pace_of_rebalance(member: BrokerClient) -> str:

@@ -60,7 +60,8 @@ def why_no_broker(state: PartitionState) -> str:
 def why_down(state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequence[PartitionRecord]) -> str:
     """The gravest cause for these partitions. What lasts only until a timeout is told if there is nothing worse."""
     if stuck and not state.can_fail_over:
-        faults = absences(state.servers, state.servers.missing(state.voters))
+        missing = {*state.servers.missing(state.voters), *state.unfenced}
+        faults = absences(state.servers, [name for name in state.world.names if name in missing])
         return so(faults, "no controller has the majority to replace lost brokers")
     lacks = [lack for lack in _lacks(state, stuck, thin) if lack.records]
     if not lacks:
@@ -89,9 +90,9 @@ def _lacks(
     yield Shortage(behind, needs, alone="no in-sync replica is left to lead", having="no in-sync replica left to lead")
 
     too_few = f"fewer than {max(map(state.needed, thin), default=0)} replicas"
-    error = Error.NOT_ENOUGH_REPLICAS.name
+    error = f" ({Error.NOT_ENOUGH_REPLICAS.name})" if state.timeline.spec.client.acks == "all" else ""
     needs = [Need(state.out_of_sync([record]), record.leader) for record in thin]
-    yield Shortage(thin, needs, alone=f"{too_few} are in sync ({error})", having=f"{too_few} in sync ({error})")
+    yield Shortage(thin, needs, alone=f"{too_few} are in sync{error}", having=f"{too_few} in sync{error}")
 
 
 def _faults(state: PartitionState, needs: Sequence[Need]) -> list[str]:

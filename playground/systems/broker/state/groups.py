@@ -54,6 +54,11 @@ class GroupState:
         return sorted({*map(self.called, self.group.members.values())} - {*self.members})
 
     @property
+    def restarted(self) -> list[str]:
+        """The clients of the `former` members."""
+        return sorted({each.client for each in self.group.members.values() if self.called(each) != each.client})
+
+    @property
     def cannot_rebalance(self) -> bool:
         """Whether a rebalance cannot end, because the `home` refuses writes."""
         return self.group.state in REBALANCING and not self._coordinator.enough_in_sync(self.home)

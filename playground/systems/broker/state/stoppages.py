@@ -93,12 +93,12 @@ class AllPartitions(PartitionState):
     def _filled_in(self, outline: Stoppage, records: Sequence[PartitionRecord], shard_count: int) -> Stoppage:
         stuck = list(filter(self._is_blocked, records))
         cause = why_down(self, stuck, thin=() if stuck else records)
-        if outline.lack:
-            cause = f"{cause}; {_design(outline)}"
+        design = _design(outline) if outline.lack else ""
+        stoppage = replace(outline, cause=f"{cause}; {design}" if design else cause, design=design)
         if outline.work in FACTORS:
-            return replace(outline, cause=cause)
+            return stoppage
         shards = tuple(write_partition(record.partition) for record in records)
-        return replace(outline, cause=cause, shards=shards, shard_count=shard_count)
+        return replace(stoppage, shards=shards, shard_count=shard_count)
 
 
 def _design(stoppage: Stoppage) -> str:

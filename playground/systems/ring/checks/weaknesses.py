@@ -21,6 +21,7 @@ LOST_UPDATE, WRONG_CLOCK = "lost update", "wrong clock"
 
 def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterator[Weakness]:
     settings: Any = service.settings
+    checks: tuple[str, ...]
     if settings.r + settings.w <= settings.n:
         yield Weakness((), "unless R + W > N, a read can miss an acknowledged write")
     if any(map(_removes_by_force, commands)):
@@ -32,13 +33,16 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         yield Weakness(("fresh-reads",), explanation, "sloppy_quorum=false", is_accepted=is_accepted)
     if settings.conflicts == "last_write_wins" and not settings.blind_writes:
         explanation = "last-write-wins drops one of two concurrent writes"
-        yield Weakness(LOSS, explanation, "conflicts=vector_clocks", name=LOST_UPDATE)
+        remedy = "in Cassandra, such an update needs a lightweight transaction"
+        yield Weakness(LOSS, explanation, "conflicts=vector_clocks", name=LOST_UPDATE, real_remedy=remedy)
     if settings.conflicts == "last_write_wins" and any(injects(commands, fault) for fault in CLOCK_FAULTS):
         explanation = "a wrong clock lets an earlier write win over a later one"
-        yield Weakness(LOSS, explanation, "conflicts=vector_clocks", name=WRONG_CLOCK)
+        remedy = "keep the clients' clocks in step, as with NTP"
+        yield Weakness(LOSS, explanation, "conflicts=vector_clocks", name=WRONG_CLOCK, real_remedy=remedy)
     if waits_for_an_operator(settings):
         explanation = "a replica that misses a write and its hint stays behind until a read or an operator repairs it"
-        yield Weakness(("replicas-converge", "replicas-placed"), explanation, "anti_entropy=true")
+        checks = ("replicas-converge", "replicas-placed")
+        yield Weakness(checks, explanation, "anti_entropy=true", real_remedy="run `nodetool repair` regularly")
     if erases_disks(commands):
         yield Weakness((*LOSS, "durable-copies"), "a quorum's copies are gone if disks lose synced data")
     if settings.membership == "gossip":

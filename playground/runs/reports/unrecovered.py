@@ -1,0 +1,56 @@
+"""The line above a report's verdict. Checks pass once the faults are healed, so they hide what stayed down."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from playground.figures.record import ServiceFigures
+from playground.figures.wording import extent_of, is_told_as_outage, what_stopped
+from playground.io.escaping import visible
+from playground.status.backlog import LONG_UNREAD
+from playground.status.phases import SHORTEST
+from playground.status.words import lasting, listed
+
+MOST_NAMED = 3
+
+
+def unrecovered_line(services: Mapping[str, ServiceFigures]) -> str:
+    """What was down at the last step, or else the groups that were behind; empty if all had recovered."""
+    for state, find in (("down", _down), ("behind", _behind)):
+        found = {service: harms for service, figures in services.items() if (harms := find(figures))}
+        if len(found) > 1:  # Each has its sentence below the table.
+            return f"Still {state} at the last step, wholly or in part: {listed(list(found))}."
+        for service, harms in found.items():
+            where = f" ({service})" if len(services) > 1 else ""
+            return f"Still {state} at the last step{where}: {listed(harms, MOST_NAMED)}."
+    return ""
+
+
+def unrecovered_services(services: Mapping[str, ServiceFigures]) -> str:
+    """The same in a few words, for a report that has no line to spare."""
+    names = [service for service, figures in services.items() if _down(figures) or _behind(figures)]
+    return f"Not recovered: {listed(names)}." if names else ""
+
+
+def _down(figures: ServiceFigures) -> list[str]:
+    found = []
+    for stoppage in figures.stayed_down:
+        if stoppage.length >= SHORTEST:
+            text = f"{what_stopped(stoppage, figures.shard_noun)} for {lasting(stoppage.length)}"
+            # An outage's sentence lacks the numbers that one would change.
+            has_news = stoppage.design and is_told_as_outage(stoppage, figures)
+            found.append(f"{text} ({stoppage.design})" if has_news else text)
+    # The servers' state does not show an overload, nor clients that wait for a server that has been replaced.
+    outages = (outage for outage in figures.told_outages if outage.is_open and outage.length >= SHORTEST)
+    if not found and (outage := next(outages, None)) and figures.waiting:
+        return [f"{extent_of(outage, figures.shard_noun) or 'all requests'} for {lasting(outage.length)}"]
+    return found
+
+
+def _behind(figures: ServiceFigures) -> list[str]:
+    found = []
+    for name, group in figures.groups.items():
+        waits = (wait.length for wait in (group.longest, group.held_back) if wait and wait.is_open)
+        if (longest := max(waits, default=0)) >= LONG_UNREAD:
+            found.append(f'the group "{visible(name)}" by {lasting(longest)}')
+    return found

@@ -1,0 +1,141 @@
+"""How long leaders keep acknowledged records from consumers. Times are microseconds of true time.
+
+A consumer with `read_committed` gets nothing beyond the first open transaction. And with acks=1, a record is
+acknowledged before the high watermark passes it. Such records are not readable, so they are no lag.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from collections.abc import Mapping
+
+from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.replica import Replica
+from algorithms.broker.topics import TopicPartition
+from playground.status.backlog import LONG_UNREAD, Unread
+from playground.status.faults import absences, hindrances, so
+from playground.status.state import Past
+from playground.status.stoppage import Work
+from playground.systems.broker.language.verbs import write_partition
+from playground.systems.broker.lookup import client_of, leading_replica
+from playground.systems.broker.state.stoppages import AllPartitions
+
+SAMPLE = 100_000
+LOOK = LONG_UNREAD // 2
+"""The time between two searches for the cause in one partition."""
+MOST_MARKS = 2_000
+
+
+class _Held:
+    """The records of one partition that one group cannot get yet."""
+
+    def __init__(self, group: str, shard: str, now: int) -> None:
+        self._group = group
+        self._shard = shard
+        self.seen = 0
+        """The end of the acknowledged records at the last sample."""
+        self.marks: deque[tuple[int, int]] = deque()
+        """Offsets of such records, each with the sample that found it."""
+        self.causes: Counter[str] = Counter()
+        self.next_look = now + LOOK
+
+    def follow_log(self, replica: Replica, readable: int, acknowledged: int, now: int) -> None:
+        log = replica.log
+        for batch in log.batches[log.place_of(max(self.seen, readable)) :]:
+            # A transaction's own records are owed to nobody until it commits.
+            is_owed = batch.control == "COMMIT" or not (batch.is_transactional or batch.control)
+            if is_owed and batch.base_offset < acknowledged and len(self.marks) < MOST_MARKS:
+                self.marks.append((batch.base_offset, now))
+                break
+        self.seen = acknowledged
+
+    def wait(self, now: int, is_open: bool) -> Unread:
+        cause = max(self.causes, key=self.causes.__getitem__, default="")
+        return Unread(self._group, self._shard, self.marks[0][1], now, is_open, cause)
+
+
+class HeldBack:
+    """It reads no log while producers wait for all replicas and no consumer has `read_committed`."""
+
+    def __init__(self, timeline: Past) -> None:
+        self._timeline = timeline
+        self._servers = timeline.servers
+        self._awaits_replicas = timeline.spec.client.acks == "all"
+        self._held: dict[tuple[str, TopicPartition], _Held] = {}
+        self._longest: dict[str, Unread] = {}
+        self._producers: dict[int, str] = {}
+        """The transactional clients by producer id. A client that is killed no longer knows its own."""
+        self._next_sample = 0
+
+    def waits(self, now: int) -> list[Unread]:
+        """Each group's longest that has ended, and those that have not. All last `LONG_UNREAD` or more."""
+        unfinished = (held.wait(now, is_open=True) for held in self._held.values() if held.marks)
+        return [wait for wait in (*self._longest.values(), *unfinished) if wait.length >= LONG_UNREAD]
+
+    def observe(self, name: str, consumers: Mapping[str, BrokerClient], now: int) -> None:
+        """Call it after a turn of this client, at least whenever one has an answer."""
+        client = client_of(self._servers.world, name, self._servers.service)
+        if client and client.session.settings.transactional_id:
+            self._producers[client.producer.identity.producer_id] = name
+        if now >= self._next_sample and self._timeline.memory is not None:
+            self._next_sample = now + SAMPLE
+            self._sample(consumers, now)
+
+    def _sample(self, consumers: Mapping[str, BrokerClient], now: int) -> None:
+        image = self._timeline.memory
+        wanted: dict[tuple[str, TopicPartition], bool] = {}
+        for client in consumers.values():
+            reads_committed = client.session.settings.isolation_level == "read_committed"
+            if reads_committed or not self._awaits_replicas:
+                records = (record for topic in client.consumer.topics for record in image.of_topic(topic))
+                wanted |= {(client.consumer.group, record.partition): reads_committed for record in records}
+        for key in [key for key in self._held if key not in wanted]:
+            self._end_wait(self._held.pop(key), now)
+        for key, reads_committed in wanted.items():
+            if replica := leading_replica(self._servers.world, self._servers.service, key[1], image):
+                self._follow(key, replica, reads_committed, now)
+
+    def _follow(self, key: tuple[str, TopicPartition], replica: Replica, reads_committed: bool, now: int) -> None:
+        group, partition = key
+        readable = replica.last_stable_offset if reads_committed else replica.high_watermark
+        acknowledged = replica.high_watermark if self._awaits_replicas else replica.log.end_offset
+        if key in self._held:
+            self._release(self._held[key], readable, replica.log.end_offset, now)
+        if readable >= acknowledged:
+            self._held.pop(key, None)
+            return
+        held = self._held.setdefault(key, _Held(group, write_partition(partition), now))
+        held.follow_log(replica, readable, acknowledged, now)
+        if held.marks and now >= held.next_look:
+            held.next_look = now + LOOK
+            held.causes[self._why(partition, replica, readable)] += 1
+
+    def _release(self, held: _Held, readable: int, log_end: int, now: int) -> None:
+        while held.marks and held.marks[-1][0] >= log_end:  # A new leader lacks these records, so they are lost.
+            held.marks.pop()
+        if held.marks and held.marks[0][0] < readable:
+            self._end_wait(held, now)
+            held.marks = deque(mark for mark in held.marks if mark[0] >= readable)
+
+    def _end_wait(self, held: _Held, now: int) -> None:
+        if not held.marks:
+            return
+        wait = held.wait(now, is_open=False)
+        if wait.group not in self._longest or wait.length > self._longest[wait.group].length:
+            self._longest[wait.group] = wait
+
+    def _why(self, partition: TopicPartition, replica: Replica, readable: int) -> str:
+        state = AllPartitions(self._timeline)
+        unfinished = replica.producers.open_transactions() if readable < replica.high_watermark else ()
+        for stoppage in state.stoppages():
+            if write_partition(partition) in stoppage.shards or (unfinished and stoppage.work is Work.TRANSACTIONS):
+                return stoppage.cause
+        if not unfinished:
+            faults = hindrances(state.servers, state.image.partitions[partition].in_sync_replicas)
+            return so(faults, "the high watermark waits for the in-sync replicas")
+        name = self._producers.get(unfinished[0].producer_id)
+        if name is None:
+            return "read_committed stops at an open transaction"
+        faults = [] if state.servers.runs(name) else absences(state.servers, [name])
+        cause = so(faults, f"read_committed stops at {name}'s open transaction")
+        return self._timeline.decided_by(cause, "client.transaction_timeout", name)
