@@ -62,7 +62,7 @@ OF_GROUPS = ("group_consumer_heartbeat_interval", "group_consumer_session_timeou
 
 def metadata(state: State, source: str, request: MetadataRequest) -> None:
     """Answer with the brokers that are up, the controller, and the topics."""
-    if not state.is_registered:
+    if not _knows_cluster(state):
         state.send(source, MetadataResponse(request.client_id, request.correlation_id, Error.BROKER_NOT_AVAILABLE))
         return
     if state.settings.auto_create_topics_enable:
@@ -77,7 +77,7 @@ def metadata(state: State, source: str, request: MetadataRequest) -> None:
 def describe_cluster(state: State, source: str, request: DescribeClusterRequest | DescribeSettingsRequest) -> None:
     """Answer with all brokers and topics, their settings, and the reassignments that are under way."""
     header, image, settings = (request.client_id, request.correlation_id), state.image, state.settings
-    if not state.is_registered:
+    if not _knows_cluster(state):
         state.send(source, DescribeClusterResponse(*header, Error.BROKER_NOT_AVAILABLE))
         return
     names = (*DESCRIBED, *OF_GROUPS) if isinstance(request, DescribeSettingsRequest) else DESCRIBED
@@ -100,6 +100,11 @@ def describe_log_dirs(state: State, source: str, request: DescribeLogDirsRequest
     """Answer with the size of each replica on this broker."""
     replicas = tuple(StoredReplica(partition, each.log.size) for partition, each in state.replicas.items())
     state.send(source, DescribeLogDirsResponse(request.client_id, request.correlation_id, replicas=replicas))
+
+
+def _knows_cluster(state: State) -> bool:
+    """Unlike Kafka's, a separate controller names the brokers too: users' programs may bootstrap from any node."""
+    return state.is_registered if state.is_broker else bool(state.image.brokers)
 
 
 def _unfenced(state: State) -> tuple[str, ...]:
@@ -155,7 +160,7 @@ def partition_of(state: State, key_type: str, key: str) -> TopicPartition | None
 def find_coordinator(state: State, source: str, request: FindCoordinatorRequest) -> None:
     """Answer with the leader of the key's partition."""
     partition = partition_of(state, request.key_type, request.key)
-    if partition is None and state.is_registered:
+    if partition is None and _knows_cluster(state):
         _create_internal_topic(state, request.key_type)
     known = state.image.partitions.get(partition) if partition is not None else None
     leader = known.leader if known is not None else ""

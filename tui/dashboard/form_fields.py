@@ -56,6 +56,8 @@ class Field:
         is_of_clients = path[1:] == ["client"]
         record = service.client if is_of_clients else spec.work(self.service) if path[1:] else service.settings
         value: Value = getattr(record, name)
+        if isinstance(value, bool):
+            return "true" if value else "false"
         is_time = self.variable.choices and get_type_hints(type(record), include_extras=True)[name] == Microseconds
         return write_duration(int(value)) if is_time else value
 

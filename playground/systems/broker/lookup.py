@@ -155,6 +155,12 @@ def controllers(world: World, service: str) -> tuple[str, ...]:
     return tuple(sorted(active, key=lambda name: -active[name]))
 
 
+def separate_controllers(world: World, service: str) -> tuple[str, ...]:
+    """The controllers that are no brokers, also those that are down, as long as any server is up."""
+    state = next(iter(brokers(world, service).values()), None)
+    return state.settings.voters(state.nodes) if state is not None and state.settings.separate_controllers else ()
+
+
 def _at_newest_coordinators(
     world: World, service: str, coordinated: Callable[[State], Mapping[TopicPartition, Mapping[str, T]]]
 ) -> dict[str, tuple[T, str]]:

@@ -151,6 +151,10 @@ VARIABLES = (
         flag="--min-isr",
     ),
     Variable("controllers", "voters", "The first machines elect the controller.", one_per_machine=True),
+    Variable(
+        "separate_controllers", "separate controllers", "If true, the voters are no brokers, and hold no replicas.",
+        choices=("false", "true"),
+    ),
 )  # fmt: skip
 """The settings that the form "what if" offers."""
 

@@ -77,7 +77,7 @@ GLOSSARY = {
     "in-sync replicas": "The replicas that must have a record before it is committed.",
     "ISR": "The in-sync replicas: a partition's leader, and the followers that keep up with it.",
     "leader epoch": "A number that grows with each new leader of a partition, and is stored with its records.",
-    "controller": "The broker that decides who leads each partition.",
+    "controller": "The node that decides who leads each partition.",
     "metadata log": "The log of the controller's decisions, which every broker reads.",
     "fenced": "Shut out. Of a broker: the controller takes it for dead. Of a producer: a successor has its id.",
     "coordinator": "The broker that manages a group, or a transactional id.",
@@ -160,6 +160,8 @@ class BrokerInspection(Inspection):
         return tuple(
             f"{name}: leads {sum(each.leading is not None for each in state.replicas.values())} of "
             f"{len(state.replicas)} partitions{', fenced' if state.is_fenced else ''}"
+            if state.is_broker
+            else f"{name}: {'active' if state.active.epoch else 'standby'} controller"
             for name, state in brokers(world, service).items()
         )
 

@@ -80,6 +80,8 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
             return Ask(commands.Consume(_topics_of(group, name, world), group), ask.client, ask.service, ask.reach)
         case Reassign(_, replicas, _, 0) if any(name_of(each) not in lookup.brokers(world, name) for each in replicas):
             _must_be_brokers(replicas, name, world)
+        case ShutDown(who) if name_of(who) in lookup.separate_controllers(world, name):
+            raise BadInput(f"{name_of(who)} is a controller without a broker; use: shut down {name_of(who)} --whole")
         case ShutDown(who):
             _must_be_brokers((who,), name, world)
         case commands.AbortHangingTransaction(partition):

@@ -107,6 +107,8 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
     member = Member(name, f"leads {which}" if led else "")
     if broker.is_shut_down:
         member = Member(name, "shut down")
+    elif not broker.is_broker:
+        member = Member(name, "standby")
     elif known is None or known.is_fenced:
         member = Member(name, "fenced" if known else "starting", ill=known is not None)
     elif known.is_shutting_down:

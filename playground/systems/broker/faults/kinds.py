@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from msgspec.structs import replace
 
 from algorithms.broker.commands import Consume, CreateTopic, ElectLeader, StopConsuming
+from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Record
 from playground.io.keywords import old_keywords
@@ -21,7 +22,7 @@ from playground.systems.servers.language.verbs import ShutDown
 
 if TYPE_CHECKING:
     from playground.session.plugin.faults import FaultDraws
-    from playground.session.spec import ServiceSpec
+    from playground.session.spec import ServiceSpec, Spec
 
 
 class Drawn(NamedTuple):
@@ -44,6 +45,10 @@ class BrokerFaults(Record, frozen=True, tag="BrokerStorm"):
     replicas: int = 3
     group: str = "g"
     consumers: tuple[str, ...] = ()
+    members: tuple[str, ...] = ()
+    """The nodes that the service begins with; empty for all."""
+    separate_controllers: int = 0
+    """How many of the first of them are no brokers."""
 
     @property
     def kinds(self) -> tuple[str, ...]:
@@ -74,11 +79,16 @@ class BrokerFaults(Record, frozen=True, tag="BrokerStorm"):
             case _:
                 return self._of_a_member(kind, drawn)
 
+    def brokers(self, draws: FaultDraws) -> tuple[str, ...]:
+        """The servers that can hold replicas."""
+        controllers = (self.members or draws.servers)[: self.separate_controllers]
+        return tuple(name for name in draws.servers if name not in controllers)
+
     def _draw(self, lasts: int, draws: FaultDraws) -> Drawn:
         return Drawn(
             TopicPartition(self.topic, draws.between(0, self.partitions - 1)),
-            draws.any(draws.servers),
-            draws.shuffled(draws.servers)[: self.replicas],
+            draws.any(self.brokers(draws)),
+            draws.shuffled(self.brokers(draws))[: self.replicas],
             draws.any(draws.clients) if draws.clients else None,
             draws.any(self.consumers or draws.clients),
             lasts,
@@ -106,9 +116,16 @@ def _killed(who: Who, lasts: int) -> StepActions:
     return StepAction(OnNodes("kill", (who,))), StepAction(OnNodes("restart", it), lasts)
 
 
+def brokers_in(spec: Spec, service: str, draws: FaultDraws) -> tuple[str, ...]:
+    """The servers that can hold replicas of this service."""
+    return next(faults_for(each, (), ()).brokers(draws) for each in spec.services if each.name == service)
+
+
 def faults_for(service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> BrokerFaults:
     """The faults of this service. They disturb the topic and the group that the scenario's requests create."""
     found = BrokerFaults(service.name)
+    if isinstance(service.settings, BrokerSettings) and service.settings.separate_controllers:
+        found = replace(found, members=service.members, separate_controllers=service.settings.controllers)
     for ask in asked:
         match ask.request:
             case CreateTopic(topic, partitions, replicas):

@@ -11,6 +11,7 @@ from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Named, OnNodes
 from playground.session.plugin.catalogue import HOSTS
 from playground.systems.broker import lookup
+from playground.systems.broker.faults.kinds import brokers_in
 from playground.systems.broker.language.verbs import Reassign
 from playground.systems.servers.language.verbs import ShutDown
 
@@ -40,8 +41,9 @@ class LiveBrokerFaults:
         if session is None:
             return ()
         world, service = session.world, self._service
+        brokers = brokers_in(session.spec, service, draws)
         if kind == "shut-down":
-            node = Named(draws.any(draws.servers))
+            node = Named(draws.any(brokers))
             return self._asked(ShutDown(node)), StepAction(OnNodes("restart", (node,)), lasts)
         if kind == "kill-coordinator":
             found = (lookup.group_and_coordinator(world, service, each) for each in lookup.groups(world, service))
@@ -56,7 +58,7 @@ class LiveBrokerFaults:
             return _killed(record.leader, lasts) if record.leader else ()
         if kind == "elect":
             return (self._asked(ElectLeader(record.partition)),)
-        replicas = draws.shuffled(draws.servers)[: len(record.replicas) - len(record.removing)]
+        replicas = draws.shuffled(brokers)[: len(record.replicas) - len(record.removing)]
         return (self._asked(Reassign(record.partition, tuple(map(Named, replicas)))),)
 
     def _asked(self, request: Record) -> StepAction:

@@ -21,6 +21,7 @@ from algorithms.units import MS
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Command, Named, OnLinks, OnNodes
 from playground.systems.broker import lookup
+from playground.systems.broker.faults.kinds import BrokerFaults, brokers_in
 from playground.systems.broker.language.verbs import Reassign
 from playground.systems.broker.workload import BrokerWorkload
 
@@ -28,7 +29,6 @@ if TYPE_CHECKING:
     from nodes.world import World
     from playground.session.plugin.faults import FaultDraws
     from playground.session.session import Session
-    from playground.systems.broker.faults.kinds import BrokerFaults
 
 Names = tuple[str, ...]
 
@@ -49,6 +49,7 @@ class FaultSequence:
     def __init__(self, session: Session, service: str, draws: FaultDraws, record: PartitionRecord, clients: Names):
         self._world, self._service, self._draws = session.world, service, draws
         self._record, self._clients = record, clients
+        self._brokers = brokers_in(session.spec, service, draws)
         self._name = f"drill{self._world.now}.{draws.between(0, 999_999)}"
         self._delay = 0
         self.actions: list[StepAction] = []
@@ -68,7 +69,7 @@ class FaultSequence:
     def change_a_move(self) -> None:
         """A slow move of the partition is cancelled, or replaced by another."""
         draws, record = self._draws, self._record
-        first, second = (tuple(map(Named, draws.shuffled(draws.servers)[: _factor(record)])) for _ in range(2))
+        first, second = (tuple(map(Named, draws.shuffled(self._brokers)[: _factor(record)])) for _ in range(2))
         self._ask(Reassign(record.partition, first, 2_000))
         self._produce(record.partition, 2)
         self._wait(10, 200)
@@ -80,20 +81,20 @@ class FaultSequence:
         self._links("hold", servers, servers, "AlterPartitionRequest")
         self._do(OnNodes("restart", (Named(laggard),)))
         self._wait(300, 500)
-        partner = self._draws.any([each for each in servers if each != laggard])
+        partner = self._draws.any([each for each in self._brokers if each != laggard])
         self._ask(Reassign(MOVED, (Named(laggard), Named(partner))))
         self._produce(MOVED, 2)
         self._wait(50, 150)
         self._links("release", servers, servers, "AlterPartitionRequest")
         self._wait(50, 150)
-        self._ask(Reassign(MOVED, tuple(map(Named, servers))))
+        self._ask(Reassign(MOVED, tuple(map(Named, self._brokers))))
 
     def create_again(self) -> None:
         """A topic is deleted and created again while one of its brokers is down."""
         away = self._leave(RECREATED, SAFE)
         self._ask(DeleteTopic(RECREATED.topic))
         self._wait(80, 150)
-        self._ask(CreateTopic(RECREATED.topic, 1, len(self._draws.servers), SAFE))
+        self._ask(CreateTopic(RECREATED.topic, 1, len(self._brokers), SAFE))
         self._wait(50, 100)
         self._produce(RECREATED, 4)
         self._come_back(RECREATED, away)
@@ -119,14 +120,14 @@ class FaultSequence:
 
     def _leave(self, partition: TopicPartition, config: TopicConfig) -> str:
         """Fill a topic that is on every broker, and kill one of its followers. Returns that one."""
-        servers, known = self._draws.servers, lookup.record_of(self._world, self._service, partition)
+        known = lookup.record_of(self._world, self._service, partition)
         if known is None:
-            self._ask(CreateTopic(partition.topic, 1, len(servers), config))
+            self._ask(CreateTopic(partition.topic, 1, len(self._brokers), config))
             self._wait(50, 100)
         self._produce(partition, 2, self._clients[0])
         self._wait(100, 200)
         needed = (*lookup.controllers(self._world, self._service), known.leader if known else "")
-        away = self._draws.any([each for each in servers if each not in needed] or servers)
+        away = self._draws.any([each for each in self._brokers if each not in needed] or self._brokers)
         self._do(OnNodes("kill", (Named(away),)))
         return away
 
@@ -135,7 +136,7 @@ class FaultSequence:
         self._wait(50, 300)
         self._do(OnNodes("restart", (Named(away),)))
         self._wait(500, 900)
-        self._elect(partition, away, self._draws.servers)
+        self._elect(partition, away, self._brokers)
 
     def _elect(self, partition: TopicPartition, leader: str, replicas: Names) -> None:
         self._ask(Reassign(partition, tuple(map(Named, sorted(replicas, key=lambda each: each != leader)))))
@@ -207,7 +208,7 @@ class FaultsWithSequences:
         """
         draws, service = self._schedule, self.faults.service
         session: Session | None = getattr(draws, "session", None)
-        if draws is None or session is None or session.spec.gateways or len(draws.servers) < 3:
+        if draws is None or session is None or session.spec.gateways or len(self.faults.brokers(draws)) < 3:
             return ()
         work = session.spec.work(service)
         if not isinstance(work, BrokerWorkload) or not work.drills or not draws.sometimes(work.drills / 100):

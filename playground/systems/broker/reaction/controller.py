@@ -134,7 +134,7 @@ class ControllerSteps:
 
         def is_complete() -> bool:
             states, known = lookup.brokers(self._trail.world, self._trail.service), self._image.brokers
-            near = [each for each in states.values() if self._trail.can_talk(name, each.name)]
+            near = [each for each in states.values() if each.is_broker and self._trail.can_talk(name, each.name)]
             return all(each.name in known and is_done(each, known[each.name]) for each in near)
 
         if self._trail.is_first(rule, name):

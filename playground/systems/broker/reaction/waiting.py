@@ -60,7 +60,7 @@ def of_brokers(trail: Trail, failed_over: PartitionRecord | None) -> Iterator[st
     silent = overdue(controller)
     if lost := [name for name in image.active_brokers() if name in silent or not trail.can_talk(controller.name, name)]:
         yield f"Controller {controller.name} fences {listed(lost)} only after a whole session without a heartbeat."
-    if fenced := [each.name for each in near if _is_starting(each, image)]:
+    if fenced := [each.name for each in near if each.is_broker and _is_starting(each, image)]:
         yield _why_fenced(trail, fenced)
     if stopping := [each.name for each in near if each.is_shutting_down and not each.is_shut_down]:
         yield f"{they(stopping, 'has', 'have')} not finished shutting down."

@@ -57,7 +57,8 @@ class BrokerState(PartitionState):
                 return Status(Health.DOWN, "no broker can write", f"{self.servers.absence(full)}.")
             return Status(Health.DOWN, "no broker runs", "No broker is running.")
         if not self.image.active_brokers() and not self.partitions and any(map(self.reaches_majority, self.states)):
-            return Status(Health.DOWN, "starting", "The brokers elect a controller and register with it.", "start")
+            verb = "wait for" if self.settings.separate_controllers else "elect"
+            return Status(Health.DOWN, "starting", f"The brokers {verb} a controller and register with it.", "start")
         if self.diverged:
             sentence = f"{they(self.diverged, 'has', 'have', 3)} metadata that the controller {self.leader} has lost."
             return Status(Health.DEGRADED, "metadata differ", sentence)
@@ -211,6 +212,10 @@ class BrokerState(PartitionState):
             return Status(Health.DEGRADED, headline, f"Enough replicas are in sync, but {absence}.")
         if self.gone:
             return Status(Health.DEGRADED, self.servers.short_absence(self.gone), f"{self.servers.absence(self.gone)}.")
+        controllers = self.voters if self.settings.separate_controllers else ()
+        if absent := [name for name in controllers if name not in self._served_by(self.leader, controllers)]:
+            sentence = f"The controllers have a majority, but {self.servers.absence(absent)}."
+            return Status(Health.DEGRADED, self.servers.short_absence(absent), sentence)
         return None
 
     def _calm(self) -> str:

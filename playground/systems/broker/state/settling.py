@@ -114,7 +114,16 @@ def unrest(world: World, service: str) -> str:
             return f"{record.partition} has {len(record.in_sync_replicas)} of {len(record.replicas)} replicas in sync"
     moving = (each for each in lookup.groups(world, service).values() if _moves(world, service, each))
     unsettled = (f"group {each.name} is {each.state}" for each in moving)
-    return next(unsettled, "") or _apart(world, service, image)
+    return next(unsettled, "") or _apart(world, service, image) or _lagging_controller(world, service, image)
+
+
+def _lagging_controller(world: World, service: str, image: Image) -> str:
+    """A separate controller is in no ISR and is never fenced, so nothing else shows that it is not back yet."""
+    states = lookup.brokers(world, service)
+    for name in lookup.separate_controllers(world, service):
+        if name not in states or states[name].image.offset < image.offset:
+            return f"the controller {name} {'lags behind' if name in states else 'is down'}"
+    return ""
 
 
 def _moves(world: World, service: str, group: Group) -> bool:

@@ -104,12 +104,17 @@ class BrokerNarrator(Narrator):
 
     def _tell_controller(self, state: BrokerState) -> None:
         epoch = state.states[state.leader].active.epoch if state.leader else 0
+        elected = f"The brokers elect {state.leader} as their controller."
+        frozen = "The brokers can no longer elect a controller, which replaces leaders."
+        if self.settings.separate_controllers:
+            elected = f"{state.leader} is elected as the active controller."
+            frozen = "No controller has a majority, so no leader can be replaced."
         if 0 < self._epoch < epoch:
-            self.say(f"The brokers elect {state.leader} as their controller.", (state.leader,))
+            self.say(elected, (state.leader,))
             self.last_outcome = self.world.now  # Clients that still wait are about to be served.
         is_frozen = not state.leader and not any(map(state.reaches_majority, state.states))
         if is_frozen and not self._is_frozen:
-            self.say("The brokers can no longer elect a controller, which replaces leaders.", (), Health.DOWN)
+            self.say(frozen, (), Health.DOWN)
         self._epoch, self._is_frozen = max(self._epoch, epoch), is_frozen
         self._fencing = self._fencing and bool(state.leader and state.states[state.leader].active.deciding)
 
