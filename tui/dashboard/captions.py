@@ -6,6 +6,7 @@ from nodes.node import KILLED, SHUT_DOWN
 from playground.status.servers import hindrance
 from playground.status.words import lasting, listed
 from tui.dashboard.picture import Picture
+from tui.systems.registry import display_of
 
 
 def fault_of(picture: Picture, name: str) -> tuple[str, ...]:
@@ -32,10 +33,15 @@ def hindrance_of(picture: Picture, name: str) -> tuple[str, ...]:
 
 
 def role_of(picture: Picture, name: str) -> tuple[str, ...]:
-    """What a server leads, or that it is new."""
+    """What a server leads, its special job, or that it is new."""
+    session = picture.run.session
     if led := [picture.called(each) for each in picture.view.tiles if _leads(picture, name, each)]:
         return f"leads {listed(led)}", f"leads {led[0]}", "leader"
-    if name not in picture.run.session.spec.nodes:
+    for service in (each for each in session.spec.services if each.name in picture.view.tiles):
+        machine = session.world.machine(name, service.name)
+        if machine is not None and (caption := display_of(service.kind).caption(machine)):
+            return caption
+    if name not in session.spec.nodes:
         return "new node", "new"
     return ()
 

@@ -121,6 +121,8 @@ class Display:
     """A message's content as its sender would say it, for a lesson that speaks of it; empty for its usual words."""
     unwrap: Callable[[Record], Record | None] = lambda message: message
     """The message inside a packet, in a system that sends them through channels of its own."""
+    caption: Callable[[Any], tuple[str, ...]] = lambda machine: ()
+    """What stands below the name of a server with a special job, from long to short."""
 
     def kind(self, message: Record) -> Kind:
         """The message's kind, which decides its glyph and colour."""

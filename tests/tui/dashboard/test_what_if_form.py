@@ -36,6 +36,13 @@ def test_the_form_writes_the_fewest_settings():
     )
 
 
+def test_the_form_separates_controllers_from_brokers_and_joins_them_again():
+    form = filled(showcase(), broker__controllers=1, broker__separate_controllers="t")
+    assert form.result.settings == ("broker.controllers=1", "broker.separate_controllers=true")
+    again = filled(showcase(), form.result.settings, broker__separate_controllers="f")
+    assert again.result.settings == ("broker.controllers=1",)
+
+
 def test_fields_that_the_user_has_left_alone_follow_the_machines():
     form = filled(showcase(), nodes=3)
     assert {form.value(each) for each in form.fields if each.variable.label == "voters"} == {3}

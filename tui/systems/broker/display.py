@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from algorithms.broker.machine import BrokerMachine
 from algorithms.machine import Ok, Record
 from tui.systems.broker.questions import questions
 from tui.systems.broker.tile import draw_tile
@@ -17,6 +18,15 @@ def outcome(request: str, outcome: Record) -> tuple[str, bool] | None:
     return (f"{request}: {words}", True) if words else None
 
 
+def caption(machine: object) -> tuple[str, ...]:
+    """A separate controller appears in no partition's row, so nothing else says what it is for."""
+    if not isinstance(machine, BrokerMachine) or machine.state.is_broker:
+        return ()
+    if machine.state.active.epoch:
+        return "active controller", "controller", "active"
+    return "standby controller", "standby"
+
+
 DISPLAY = Display(
     name="broker",
     help="Producers write to a topic, which is split into logs, its partitions. Each has a leader, followers that copy "
@@ -28,4 +38,5 @@ DISPLAY = Display(
     says=says,
     outcome=outcome,
     questions=questions,
+    caption=caption,
 )

@@ -125,6 +125,14 @@ class PartitionState(ServiceState):
         """The brokers that are gone, and that the metadata still count on."""
         return [name for name in self.gone if self.image.is_active(name)]
 
+    @property
+    def absent_controllers(self) -> list[str]:
+        """The separate controllers that the active one cannot talk to."""
+        if not self.settings.separate_controllers or not self.leader:
+            return []
+        served = self._served_by(self.leader, self.voters)
+        return [name for name in self.voters if name not in served]
+
     def blocked_moves(self) -> tuple[str, ...]:
         """A reassignment ends when all the replicas that it adds are in sync (KIP-455)."""
         waiting: dict[tuple[str, ...], list[str]] = {}

@@ -70,6 +70,7 @@ class BrokerState(PartitionState):
             or self._reassignment()
             or self.hindered_consumers()
             or self._at_risk()
+            or self._missing_controller()
             or next(filter(None, (each.backlog() for each in self.groups.values())), None)
             or Status(Health.OK, "healthy", self._calm())
         )
@@ -212,10 +213,15 @@ class BrokerState(PartitionState):
             return Status(Health.DEGRADED, headline, f"Enough replicas are in sync, but {absence}.")
         if self.gone:
             return Status(Health.DEGRADED, self.servers.short_absence(self.gone), f"{self.servers.absence(self.gone)}.")
-        controllers = self.voters if self.settings.separate_controllers else ()
-        if absent := [name for name in controllers if name not in self._served_by(self.leader, controllers)]:
+        return None
+
+    def _missing_controller(self) -> Status | None:
+        if absent := self.absent_controllers:
             sentence = f"The controllers have a majority, but {self.servers.absence(absent)}."
             return Status(Health.DEGRADED, self.servers.short_absence(absent), sentence)
+        if new := [name for name, state in self.states.items() if not state.is_broker and not state.controller]:
+            sentence = f"{they(new, 'has', 'have', 3)} not heard from the active controller yet."
+            return Status(Health.DEGRADED, "a controller joins", sentence, "repair")
         return None
 
     def _calm(self) -> str:

@@ -46,7 +46,8 @@ def broker_response(state: BrokerState, status: Status, before: Duties | None) -
         return _held_up(state, status, len(down))
     if under_way := _under_way(state, status):
         return under_way
-    is_known_trouble = status.episode or state.under_replicated() or state.gone or state.behind
+    absent = state.gone or state.absent_controllers
+    is_known_trouble = status.episode or state.under_replicated() or absent or state.behind
     if status.health is not Health.OK and not is_known_trouble:
         return response_of(status)
     if before is None:
@@ -93,6 +94,8 @@ def _awaited(state: BrokerState, record: PartitionRecord) -> list[str]:
 
 def _under_way(state: BrokerState, status: Status) -> Response | None:
     """Trouble of the consumers or of a reassignment. Writes succeed meanwhile."""
+    if not state.can_fail_over and state.settings.separate_controllers:
+        return stuck("Writes go on, but no controller could replace a broker.", "No controller works.")
     if not state.can_fail_over:
         return stuck("No majority is left to replace nodes.", "No majority is left.")
     for group in state.groups.values():

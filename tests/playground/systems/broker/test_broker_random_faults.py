@@ -62,6 +62,12 @@ def test_partitions_move_to_as_many_brokers_as_they_have_replicas() -> None:
     assert {each.partition.partition for each in found} == set(range(6))
 
 
+def test_no_partition_moves_to_a_separate_controller() -> None:
+    spec = cluster("broker", controllers=1, separate_controllers=True)
+    found = moves(drawn(spec, 1, "reassign"))
+    assert {who.name for each in found for who in each.replicas} == {*spec.nodes[1:]}
+
+
 def test_the_topic_is_the_one_that_the_steps_create() -> None:
     found = moves(alone("reassign", Ask(CreateTopic("payments", 2, 4))))
     assert {len(set(each.replicas)) for each in found} == {4}
