@@ -71,9 +71,9 @@ class Link:
     """
 
     __slots__ = (
-        "_floor", "_lanes", "_mean", "_seed", "_span", "cut", "duplicate", "extra", "held", "kinds", "latency", "limit",
-        "loss", "met_at", "parted", "plain", "queue", "reorder", "sent_until", "source", "target", "tcp",
-        "usual", "window",
+        "_floor", "_lanes", "_mean", "_seed", "_span", "cut", "duplicate", "extra", "held", "is_disturbed", "kinds",
+        "latency", "limit", "loss", "met_at", "parted", "plain", "queue", "reorder", "sent_until", "source", "target",
+        "tcp", "usual", "window",
     )  # fmt: skip
 
     def __init__(self, source: str, target: str, usual: Latency, seed: int | str, tcp: bool = False) -> None:
@@ -161,13 +161,15 @@ class Link:
         self.update_plain()
 
     def update_plain(self) -> None:
-        """Update `plain`. Call it after every change."""
+        """Update `plain` and `is_disturbed`. Call it after every change."""
         self.plain = not (self.blocked or self.disordered or self._mean)
+        self.is_disturbed = self.disordered or self.latency != self.usual
+        """Whether a fault is active, other than a cut or a partition."""
 
     @property
     def disordered(self) -> bool:
         """Whether a fault is active, other than a cut, a partition or another latency."""
-        return any((self.extra, self.loss, self.duplicate, self.reorder, self.limit, self.held, self.kinds))
+        return bool(self.extra or self.loss or self.duplicate or self.reorder or self.limit or self.held or self.kinds)
 
     @property
     def undelivered(self) -> float:
@@ -176,11 +178,6 @@ class Link:
         It leaves out what depends on the traffic: `kinds`, a full queue, and that TCP sends again.
         """
         return 1.0 if self.blocked or self.held else self.loss
-
-    @property
-    def is_disturbed(self) -> bool:
-        """Whether a fault is active, other than a cut or a partition."""
-        return self.disordered or self.latency != self.usual
 
     @property
     def blocked(self) -> bool:

@@ -21,7 +21,7 @@ LONGEST_NAME = 249
 """Maximum characters of a topic name, as in Kafka."""
 
 
-class TopicPartition(Record, frozen=True, order=True):
+class TopicPartition(Record, frozen=True, order=True, cache_hash=True):
     """One partition. `str` gives the name of its directory in Kafka, `orders-0`."""
 
     topic: str

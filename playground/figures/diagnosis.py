@@ -50,7 +50,10 @@ class Diagnosis:
         self.down = (*dict.fromkeys((*self._down[False], *self._down[True])),)
         """The shards whose reads or writes are down."""
         self._shards = {is_read: () if WHOLE in down else tuple(down) for is_read, down in self._down.items()}
+        self._of_servers: dict[tuple[str, bool], Symptom] = {}
         self._gaps: dict[str, str] = {}
+        self._needed: dict[str, tuple[str, ...]] = {}
+        """By shard: the servers that its requests wait for."""
         self._circumstances: dict[tuple[tuple[str, ...], str], Symptom] = {}
         self.shard_count = len(state.shards)
 
@@ -61,40 +64,74 @@ class Diagnosis:
     @cached_property
     def faults(self) -> Hashable:
         """A value that changes when a server goes missing or returns, or when links begin or cease to be weak."""
+        return tuple(self._missing), self._state.servers.weak_links()
+
+    @cached_property
+    def _running(self) -> list[str]:
         servers = self._state.servers
-        return tuple(servers.missing(servers.names)), servers.weak_links()
+        return list(filter(servers.runs, servers.names))
+
+    @cached_property
+    def _missing(self) -> list[str]:
+        servers = self._state.servers
+        return servers.missing(servers.names)
+
+    @cached_property
+    def _absences(self) -> list[str]:
+        return absences(self._state.servers, self._missing)
+
+    @cached_property
+    def _full_disks(self) -> str:
+        return self._state.servers.full_disks(self._running)
 
     def of_shard(self, shard: str, is_read: bool, clients: Collection[str]) -> Symptom:
         """Why the reads or the writes of these clients to one shard are not served."""
+        return self.of_servers(shard, is_read) or self.of_clients(clients, shard)
+
+    def of_servers(self, shard: str, is_read: bool) -> Symptom | None:
+        """Why the reads or the writes of a shard are down for every client; None if they are not."""
         down = self._down[is_read]
-        if cause := down.get(WHOLE) or down.get(shard):
-            return Symptom(cause, is_down=True, shards=self._shards[is_read])
-        return self._of_clients(clients, shard)
+        cause = down.get(WHOLE) or down.get(shard)
+        if not cause:
+            return None
+        if (cause, is_read) not in self._of_servers:
+            self._of_servers[cause, is_read] = Symptom(cause, is_down=True, shards=self._shards[is_read])
+        return self._of_servers[cause, is_read]
 
     def of_service(self, clients: Collection[str]) -> Symptom:
         """Why these clients get no answer at all."""
         down = self._down[False] or self._down[True]
         if WHOLE in down:
             return Symptom(down[WHOLE], is_down=WHOLE in self._down[True])
-        symptom = self._of_clients(clients, WHOLE)
-        if down and not symptom.is_cut_off:  # Clients that wait for each answer get stuck on one shard.
-            return Symptom(commonest(down.values()), shards=tuple(down))
-        return symptom
+        if down and not self._are_cut_off(clients):
+            return self._stuck
+        return self.of_clients(clients, WHOLE)
 
-    def _of_clients(self, clients: Collection[str], shard: str) -> Symptom:
+    @cached_property
+    def _stuck(self) -> Symptom:
+        """Clients that wait for each answer get stuck on one shard."""
+        down = self._down[False] or self._down[True]
+        return Symptom(commonest(down.values()), shards=tuple(down))
+
+    def _are_cut_off(self, clients: Collection[str]) -> bool:
+        return bool(clients) and all(map(self._gap, clients))
+
+    def of_clients(self, clients: Collection[str], shard: str) -> Symptom:
+        """Why these clients are not served by a shard that is not down."""
         state = self._state
         # The wait of several clients ends with that of the least patient.
         client = min(clients, key=state.timeout_of, default="")
-        gaps = [self._gap(each) for each in clients]
-        if gaps and all(gaps):
-            symptom = Symptom(gaps[0], is_cut_off=True)
+        if self._are_cut_off(clients):
+            symptom = Symptom(self._gap(next(iter(clients))), is_cut_off=True)
         else:
-            key = tuple(state.servers_of(shard)), client
+            if shard not in self._needed:
+                self._needed[shard] = tuple(state.servers_of(shard))
+            key = self._needed[shard], client
             if key not in self._circumstances:
                 self._circumstances[key] = self._circumstance(*key)
             symptom = self._circumstances[key]
         is_share = state.clients_take_turns and symptom.cause and not symptom.is_hindered
-        if is_share and state.servers.reached(client, state.servers.names):
+        if is_share and state.servers.reached(client, self._running):
             return symptom._replace(share_timeout=state.timeout_of(client))
         return symptom
 
@@ -103,8 +140,9 @@ class Diagnosis:
         if client not in self._gaps:
             state = self._state
             servers = self._state.servers
-            running = list(filter(servers.runs, servers.names))
-            beyond = [name for name in running if not servers.talk(client, name)] if servers.runs(client) else []
+            running = self._running
+            reached = set(servers.reached(client, running))
+            beyond = [name for name in running if name not in reached] if servers.runs(client) else []
             if not beyond:
                 self._gaps[client] = ""
             elif beyond == running:
@@ -124,10 +162,9 @@ class Diagnosis:
         state = self._state
         servers = state.servers
         late = hindrances(servers, needed, servers.clients)
-        gone = servers.missing(servers.names)
-        missing = absences(servers, gone)
-        if full := servers.full_disks(servers.names):
-            return Symptom(together([full, *late, *missing]))
+        missing = self._absences
+        if self._full_disks:
+            return Symptom(together([self._full_disks, *late, *missing]))
         if not late and (busy := overloads(servers, needed, state.timeline.patience)):
             return Symptom(self._with_retries(together([*busy, *missing]), needed, client), is_hindered=True)
         if late:
@@ -135,7 +172,7 @@ class Diagnosis:
             faults = [*late, *missing]
             return Symptom(so(faults, "requests queue up") if is_queued else together(faults), is_hindered=True)
         if missing:  # The others could serve, so that alone is not the cause.
-            return Symptom(f"{together(missing)}, and {self._habit(gone, client)}", is_clients_turn=True)
+            return Symptom(f"{together(missing)}, and {self._habit(self._missing, client)}", is_clients_turn=True)
         if broken := servers.broken_link(servers.names):
             return Symptom(broken)
         transport = state.world.transport
@@ -234,4 +271,5 @@ class Symptoms:
 
 def commonest(texts: Iterable[str]) -> str:
     """The text that occurs most often, and the first of several; empty if there is none."""
-    return next((text for text, _ in Counter(texts).most_common(1)), "")
+    counts = Counter(texts)
+    return max(counts, key=counts.__getitem__, default="")

@@ -12,6 +12,8 @@ from collections.abc import Collection
 
 from playground.status.patience import PATIENCE, SILENCE
 
+NO_OUTAGE = range(0)
+
 
 class FullOutages:
     """Tell it of each request's beginning and end, in the order of time (us).
@@ -41,7 +43,7 @@ class FullOutages:
 
     def begin(self, client: str, at: int) -> range:
         """A request begins. Returns the outage that turns out to be over, which is usually empty."""
-        ended = range(0)
+        ended = NO_OUTAGE
         if self._is_forgotten(at):
             ended = self._close(self._last_end, has_waited=False)
         self._open += 1
@@ -55,7 +57,7 @@ class FullOutages:
         has_waited = at - began >= self.patience
         if not is_served:
             self._has_given_up |= has_waited
-            return range(0)
+            return NO_OUTAGE
         if self.asked == 2 and not (has_waited or self._has_given_up):  # The very next request was served at once.
             self._unserved = {}
         return self._close(at, has_waited)
@@ -79,12 +81,12 @@ class FullOutages:
 
     def present(self, now: int) -> range:
         """The outage that is under way; empty if there is none."""
-        return range(0) if self._is_forgotten(now) else self.unfinished(now)
+        return NO_OUTAGE if self._is_forgotten(now) else self.unfinished(now)
 
     def unfinished(self, now: int) -> range:
         """The outage that no success has ended, even if the clients have given up since."""
         stretch = self._stretch(now)
-        return stretch if len(stretch) >= self.patience and self._affects_all(stretch.stop) else range(0)
+        return stretch if len(stretch) >= self.patience and self._affects_all(stretch.stop) else NO_OUTAGE
 
     def longest(self, now: int) -> int:
         """The length of the longest outage so far."""
@@ -105,7 +107,7 @@ class FullOutages:
     def _stretch(self, now: int) -> range:
         """The time since the first unserved request. While none is open, nothing was seen after the last failure."""
         if not self._unserved:
-            return range(0)
+            return NO_OUTAGE
         return range(self._since, now if self._open else self._last_end)
 
     def _is_forgotten(self, now: int) -> bool:
@@ -129,9 +131,9 @@ class FullOutages:
 
     def _close(self, at: int, has_waited: bool) -> range:
         is_long = bool(self._unserved) and at - self._since >= self.patience
-        outage = range(0)
+        outage = NO_OUTAGE
         if is_long and (has_waited or self._affects_all(at)):
             outage = range(self._since, at)
-        self._longest = max(self._longest, len(outage))
+            self._longest = max(self._longest, len(outage))
         self._unserved = {}
         return outage

@@ -285,8 +285,9 @@ class ServiceMeter:
     def _count(self, request: Request) -> None:
         self.ends[request.end] += 1
         self._longest_wait = max(self._longest_wait, request.took)
-        self._in_time += request.meets(DEADLINE) is True
-        self._too_late += request.meets(DEADLINE) is False
+        is_in_time = request.meets(DEADLINE)
+        self._in_time += is_in_time is True
+        self._too_late += is_in_time is False
         if request.has_latency(self.patience):
             self._latencies.add(request.took, request.is_served)
         if request.is_served:

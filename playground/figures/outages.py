@@ -84,7 +84,7 @@ class Stretch:
 
     @property
     def clients(self) -> list[str]:
-        return sorted({*self.bad, *(client for client, _ in self.open)})
+        return sorted({client for client, _ in self.open}.union(self.bad))
 
 
 class Outages:
@@ -133,11 +133,13 @@ class Outages:
             self._full_symptoms = Symptoms()
             self._has_full_symptoms = False
         for part in _parts_of(request):
-            if part in self._stretches and self._is_forgotten(self._stretches[part], at):
+            stretch = self._stretches.get(part)
+            if stretch is not None and self._is_forgotten(stretch, at):
                 self._close(part, at)
-            if part not in self._stretches:
-                self._stretches[part] = Stretch(at, self._down_since(part, at))
-            self._stretches[part].open[request.client, request.number] = at
+                stretch = None
+            if stretch is None:
+                stretch = self._stretches[part] = Stretch(at, self._down_since(part, at))
+            stretch.open[request.client, request.number] = at
 
     def _down_since(self, part: Part, now: int) -> int:
         """Without shards, the first request of either kind has met the outage, so only that one looks back."""
@@ -198,7 +200,9 @@ class Outages:
             if symptom.is_down:
                 self.full.confirm()
         for part, stretch in list(self._stretches.items()):
-            symptom = diagnosis.of_shard(*part, stretch.clients)
+            shard, is_read = part
+            # In a long outage the open requests pile up, so their clients are listed only if they matter.
+            symptom = diagnosis.of_servers(shard, is_read) or diagnosis.of_clients(stretch.clients, shard)
             has_recovered = stretch.is_down_now and not symptom.is_down
             stretch.is_down_now = symptom.is_down
             if symptom.is_down:
@@ -217,6 +221,8 @@ class Outages:
 
     def _close(self, part: Part, now: int) -> None:
         stretch = self._stretches.pop(part)
+        if now - stretch.down_since < self._patience:  # Nearly all are too short for an outage.
+            return
         if found := self._outage_of(part, stretch, now):
             self._keep(found)
         elif stretch.had_witness:

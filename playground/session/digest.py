@@ -28,17 +28,18 @@ class Digest:
         self._batch: list[Observation] = []
 
     def observe(self, observation: Observation) -> None:
-        if type(observation) is Turn:
-            for effect in observation.effects:
-                if type(effect) is Note:
-                    observation = without_notes(observation)
-                    break
         self._batch.append(observation)
         if len(self._batch) == BATCH:
             self._flush()
 
     def _flush(self) -> None:
         batch, self._batch = self._batch, []
+        for place, observation in enumerate(batch):
+            if type(observation) is Turn:
+                for effect in observation.effects:
+                    if type(effect) is Note:
+                        batch[place] = without_notes(observation)
+                        break
         self._encode(batch, self._buffer)
         later = later_fields()
         if later.occur_in(self._buffer):

@@ -81,6 +81,8 @@ def weak_links(servers: Servers, among: Sequence[str]) -> list[str]:
             lossy.append(link)
         elif is_slow_link(link):
             slow.append(link)
+    if not (lossy or slow):
+        return []
     own = [name for name in among if name in servers]
     return [_links_in_words(links, quality, own) for quality, links in (("lossy", lossy), ("slow", slow)) if links]
 

@@ -35,7 +35,10 @@ class Phases:
         if not cause:
             return
         phases = self._all
-        if len(phases) > 1 and phases[-1].cause != cause and phases[-1].length < SHORTEST:
+        if phases and phases[-1].cause == cause:
+            phases[-1] = Phase(cause, phases[-1].since, at)
+            return
+        if len(phases) > 1 and phases[-1].length < SHORTEST:
             phases.pop()
         since = phases.pop().since if phases and phases[-1].cause == cause else at
         phases.append(Phase(cause, since, at))

@@ -171,8 +171,8 @@ class Servers:
 
     def disturbed_links(self) -> list[Link]:
         """The links from and to servers that have a fault, but are not cut."""
-        links = (link for own in self.world.network.links_from.values() for link in own.values())
-        disturbed = [link for link in links if link.is_disturbed and not link.blocked]
+        by_source = self.world.network.links_from.values()
+        disturbed = [link for own in by_source for link in own.values() if link.is_disturbed and not link.blocked]
         return [link for link in disturbed if link.source in self or link.target in self]
 
     def weak_links(self) -> str:

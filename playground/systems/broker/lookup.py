@@ -38,8 +38,7 @@ def brokers(world: World, service: str) -> dict[str, State]:
 
 def clients(world: World, service: str) -> dict[str, BrokerClient]:
     """Each client machine that is up."""
-    found = ((name, client_of(world, name, service)) for name in world.names)
-    return {name: client for name, client in found if client is not None}
+    return {name: it for name in world.nodes if isinstance(it := calls.client_of(world, name, service), BrokerClient)}
 
 
 def client_views(world: World, service: str) -> dict[str, BrokerClientView]:
@@ -98,7 +97,9 @@ def leading_replica(
     A caller that asks about many partitions passes the `newest_image`.
     """
     record = record_of(world, service, partition) if image is None else image.partitions.get(partition)
-    machine = world.machine(record.leader, service) if record is not None and record.leader in world.nodes else None
+    if record is None or record.leader not in world.nodes:
+        return None
+    machine = world.nodes[record.leader].machines.get(service)
     return machine.state.leading(partition) if isinstance(machine, BrokerMachine) else None
 
 

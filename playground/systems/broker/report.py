@@ -183,7 +183,7 @@ class BrokerLedger:
     def _watch_group(self, turn: Turn) -> None:
         """A member that had partitions and has none while its group rebalances is stopped."""
         machine = client_of(self._world, turn.node, self._service)
-        if machine is None:
+        if machine is None or not (turn.node in self._had or machine.consumer.group):
             return
         consumer, client = machine.consumer, turn.node
         self._unread.look(client, consumer, turn.at)

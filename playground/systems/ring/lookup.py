@@ -24,8 +24,8 @@ from playground.systems.ring.checks.reading import told
 
 def servers(world: World, service: str) -> dict[str, State]:
     """The state of each running ring server, in the order of the world's nodes."""
-    machines = ((name, world.machine(name, service)) for name in world.names)
-    return {name: machine.state for name, machine in machines if isinstance(machine, RingMachine)}
+    nodes = world.nodes.items()
+    return {name: it.state for name, node in nodes if isinstance(it := node.machines.get(service), RingMachine)}
 
 
 def ring_services(world: World) -> tuple[str, ...]:

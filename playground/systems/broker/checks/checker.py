@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import FetchRequest, ProduceRequest
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import Received
@@ -54,6 +55,7 @@ class BrokerChecker:
 
     def __init__(self, world: World, service: str, settings: BrokerSettings, clients: tuple[str, ...]) -> None:
         self._service, self._settings, self._clients = service, settings, clients
+        self._nodes = world.nodes
         self.findings = Findings(world)
         self.collector = Collector(world, service, clients)
         self.replication = Replication(world, service, self.findings)
@@ -79,8 +81,10 @@ class BrokerChecker:
                 self.joiners.observe(observation)
             elif type(message) is ProduceRequest:
                 self._written.produced(observation, message)
-            self.replication.observe(observation)
-            self.groups.observe(observation)
+            machine = self._nodes[observation.node].machines.get(self._service)
+            if isinstance(machine, BrokerMachine):
+                self.replication.turn(observation, machine.state)
+                self.groups.broker_turn(observation, machine.state)
 
     def look(self, world: World) -> None:
         """Compare logs and groups, at most every `LOOK`."""

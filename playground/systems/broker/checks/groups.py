@@ -28,6 +28,7 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.messages.external import CONSUMER, ExternalOffset, ExternalSubscription
 from algorithms.broker.messages.group import NO_GENERATION, CommittedOffset
+from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer, Asked, Invoke, Received, Record, Send
 from algorithms.units import SECOND
@@ -142,10 +143,15 @@ class GroupRules:
             self._client_turn(observation)
         else:
             machine = self._world.nodes[observation.node].machines.get(self._service)
-            if isinstance(machine, BrokerMachine) and machine.state.groups.coordinated:
-                if type(observation.event) is Received:
-                    self._hear(observation.event)
-                self._look_at_coordinator(machine)
+            if isinstance(machine, BrokerMachine):
+                self.broker_turn(observation, machine.state)
+
+    def broker_turn(self, turn: Turn, state: State) -> None:
+        """Check a turn of a broker; `state` is its state afterwards."""
+        if state.groups.coordinated:
+            if type(turn.event) is Received:
+                self._hear(turn.event)
+            self._look_at_coordinator(state)
 
     def _client_turn(self, turn: Turn) -> None:
         if type(turn.event) is Asked and type(seek := turn.event.command) is Seek:
@@ -259,10 +265,8 @@ class GroupRules:
 
     def look(self) -> None:
         """Check which client owns each partition."""
-        for name in self._world.names:
-            client = lookup.client_of(self._world, name, self._service)
-            if client is not None:
-                self._look_at_member(name, client)
+        for name, client in lookup.clients(self._world, self._service).items():
+            self._look_at_member(name, client)
         groups = lookup.groups(self._world, self._service)
         for group in groups.values():
             if group.consumer is None:
@@ -354,8 +358,7 @@ class GroupRules:
         settings = client.session.settings if client is not None else BrokerClientSettings()
         return settings.metadata_max_age + max(leader.session_timeout, settings.default_api_timeout)
 
-    def _look_at_coordinator(self, machine: BrokerMachine) -> None:
-        state = machine.state
+    def _look_at_coordinator(self, state: State) -> None:
         for partition, groups in state.groups.coordinated.items():
             replica = state.leading(partition)
             if replica is None or replica.leader_epoch < self._epochs.get(partition, -1):

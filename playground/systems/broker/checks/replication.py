@@ -18,7 +18,7 @@ from nodes.world import World
 from playground.checks.findings import Findings
 from playground.systems.broker.checks import retained
 from playground.systems.broker.checks.retained import BatchIndex, Log, RetainedLogs, cause, log_of, words
-from playground.systems.broker.lookup import cleanup_policies
+from playground.systems.broker.lookup import brokers, cleanup_policies
 
 ONE_LEADER = "one-leader-an-epoch"
 ONE_CONTROLLER = "one-controller-an-epoch"
@@ -79,8 +79,7 @@ class Replication:
             if observation.service == self._service:
                 machine = self._world.nodes[observation.node].machines.get(self._service)
                 if isinstance(machine, BrokerMachine):
-                    self._held.observe(observation, machine.state)
-                    self._turn(observation, machine.state)
+                    self.turn(observation, machine.state)
         elif isinstance(observation, Booted):
             self._forget(observation.node)
 
@@ -120,7 +119,9 @@ class Replication:
             for record in batch.records
         }
 
-    def _turn(self, turn: Turn, state: State) -> None:
+    def turn(self, turn: Turn, state: State) -> None:
+        """Check a turn of a broker; `state` is its state afterwards."""
+        self._held.observe(turn, state)
         node, epoch = turn.node, state.active.epoch
         if epoch and self._controllers.setdefault(epoch, node) != node:
             other = self._controllers[epoch]
@@ -167,12 +168,14 @@ class Replication:
     def look(self) -> None:
         """Compare the new batches in every log."""
         policies = cleanup_policies(self._world, self._service)
-        for name in self._world.names:
-            machine = self._world.machine(name, self._service)
-            if isinstance(machine, BrokerMachine):
-                for partition, replica in machine.state.replicas.items():
-                    if policies.get(partition.topic) == "delete" and not self.was_compacted(log_of(replica)):
-                        self._compare(name, replica)
+        for name, state in brokers(self._world, self._service).items():
+            for partition, replica in state.replicas.items():
+                if policies.get(partition.topic) != "delete":
+                    continue
+                where = log_of(replica)
+                is_compared = self._compared.get((name, where)) == replica.log.first + len(replica.log.batches)
+                if not is_compared and not self.was_compacted(where):
+                    self._compare(name, replica)
 
     def forget_deleted(self) -> None:
         """Forget the batches that all replicas have deleted. Afterwards `producers` is incomplete."""

@@ -7,7 +7,7 @@ A record that is delivered again after a rebalance has been read already. Times 
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from functools import partial
 
 from algorithms.broker.client.machine import BrokerClient
@@ -49,8 +49,6 @@ class _Reader:
         return self.marks[-1][0] - self.position if self.marks else 0
 
     def follow_log(self, replica: Replica, now: int) -> None:
-        if not self.marks and self.position == replica.log.end_offset:  # Most partitions have nothing new.
-            return
         while self.marks and self.marks[-1][0] > replica.log.end_offset:  # A new leader lacks these records.
             self.marks.pop()
         self.position = max(min(self.position, replica.log.end_offset), replica.log.start_offset)
@@ -68,8 +66,8 @@ class GroupBacklog:
         """By group and topic: whether it begins with the oldest record."""
         self._members: dict[str, dict[str, None]] = {}
         """By group: the clients that have been in it."""
-        self._groupless: set[str] = set()
-        """The clients that were in no group at the last reading, and have had no turn since."""
+        self._changed = set(self._servers.clients)
+        """The clients that have had a turn since the last reading."""
         self._readers: dict[tuple[str, TopicPartition], _Reader] = {}
         self._repeating: set[str] = set()
         """The members whose last poll had mostly records that their group had read already."""
@@ -92,15 +90,17 @@ class GroupBacklog:
 
     def observe(self, turn: Turn) -> None:
         """Records become readable just before they are acknowledged, and are read in polls. Both end with an answer."""
-        self._groupless.discard(turn.node)
+        self._changed.add(turn.node)
         if turn.at < self._next_sample and Answer not in map(type, turn.effects):
             return
         self._next_sample = turn.at + SAMPLE
-        consumers = self._consumers()
+        consumers = self._consumers(name for name in self._servers.clients if name in self._changed)
+        self._changed.clear()
         for name, client in consumers.items():
             self._subscribe(name, client)
-        self._follow_logs(turn.at)
-        self._held_back.observe(turn.node, consumers, turn.at)
+        if self._follow_logs(turn.at):
+            consumers = self._consumers(self._servers.clients)
+        self._held_back.observe(turn.node, turn.at)
         if turn.node in consumers:
             self._note_repeats(turn, consumers[turn.node].consumer.group)
         for client in consumers.values():
@@ -128,14 +128,12 @@ class GroupBacklog:
                 else:
                     self._repeating.discard(turn.node)
 
-    def _consumers(self) -> dict[str, BrokerClient]:
+    def _consumers(self, names: Iterable[str]) -> dict[str, BrokerClient]:
         consumers = {}
-        for name in [name for name in self._servers.clients if name not in self._groupless]:
+        for name in names:
             client = client_of(self._servers.world, name, self._servers.service)
             if client and client.consumer.group:
                 consumers[name] = client
-            else:
-                self._groupless.add(name)
         return consumers
 
     def _subscribe(self, name: str, client: BrokerClient) -> None:
@@ -145,20 +143,28 @@ class GroupBacklog:
         for topic in client.consumer.topics:
             self._topics.setdefault((group, topic), client.session.settings.auto_offset_reset == "earliest")
 
-    def _follow_logs(self, now: int) -> None:
+    def _follow_logs(self, now: int) -> bool:
+        """Returns whether a reader is new or was set back, so that it needs the positions of all members again."""
         if (image := self._timeline.memory) is None:
-            return
+            return False
+        needs_positions = False
         for key in [key for key, reader in self._readers.items() if image.is_deleted(key[1].topic, reader.topic_id)]:
             del self._readers[key]
         for (group, topic), is_from_start in self._topics.items():
-            for partition in [record.partition for record in image.of_topic(topic)]:
+            for record in image.of_topic(topic):
+                partition = record.partition
                 replica = leading_replica(self._servers.world, self._servers.service, partition, image)
                 if replica is None:
                     continue
-                if (group, partition) not in self._readers:
+                reader = self._readers.get((group, partition))
+                if reader is None:
                     position = 0 if is_from_start else replica.last_stable_offset
-                    self._readers[group, partition] = _Reader(replica.topic_id, position)
-                self._readers[group, partition].follow_log(replica, now)
+                    reader = self._readers[group, partition] = _Reader(replica.topic_id, position)
+                    needs_positions = True
+                if reader.marks or reader.position != replica.log.end_offset:  # Most partitions have nothing new.
+                    needs_positions |= reader.position > replica.log.end_offset
+                    reader.follow_log(replica, now)
+        return needs_positions
 
     def _end_waits(self, key: tuple[str, TopicPartition], reader: _Reader, now: int) -> None:
         if reader.marks[0][0] > reader.position:
@@ -207,7 +213,8 @@ class GroupBacklog:
     def _why_unread(self, state: BrokerState, group: str, partition: TopicPartition) -> str:
         """What keeps the group from a partition that has a leader."""
         servers = state.servers
-        members = {name: client for name, client in self._consumers().items() if client.consumer.group == group}
+        consumers = self._consumers(servers.clients)
+        members = {name: client for name, client in consumers.items() if client.consumer.group == group}
         running = [name for name in members if servers.runs(name)]
         absent = [name for name in self._members[group] if not servers.runs(name)]
         if not running:

@@ -7,9 +7,7 @@ acknowledged before the high watermark passes it. Such records are not readable,
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Mapping
 
-from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from playground.status.backlog import LONG_UNREAD, Unread
@@ -72,19 +70,22 @@ class HeldBack:
         unfinished = (held.wait(now, is_open=True) for held in self._held.values() if held.marks)
         return [wait for wait in (*self._longest.values(), *unfinished) if wait.length >= LONG_UNREAD]
 
-    def observe(self, name: str, consumers: Mapping[str, BrokerClient], now: int) -> None:
+    def observe(self, name: str, now: int) -> None:
         """Call it after a turn of this client, at least whenever one has an answer."""
         client = client_of(self._servers.world, name, self._servers.service)
         if client and client.session.settings.transactional_id:
             self._producers[client.producer.identity.producer_id] = name
         if now >= self._next_sample and self._timeline.memory is not None:
             self._next_sample = now + SAMPLE
-            self._sample(consumers, now)
+            self._sample(now)
 
-    def _sample(self, consumers: Mapping[str, BrokerClient], now: int) -> None:
+    def _sample(self, now: int) -> None:
         image = self._timeline.memory
         wanted: dict[tuple[str, TopicPartition], bool] = {}
-        for client in consumers.values():
+        for name in self._servers.clients:
+            client = client_of(self._servers.world, name, self._servers.service)
+            if client is None or not client.consumer.group:
+                continue
             reads_committed = client.session.settings.isolation_level == "read_committed"
             if reads_committed or not self._awaits_replicas:
                 records = (record for topic in client.consumer.topics for record in image.of_topic(topic))

@@ -291,6 +291,10 @@ class PartitionState(ServiceState):
 
     def leaderless(self) -> list[PartitionRecord]:
         """The partitions that have no leader, or one that does not run or has restarted."""
+        return list(self._without_leader)
+
+    @cached_property
+    def _without_leader(self) -> list[PartitionRecord]:
         found = (each for each in self.partitions if each.partition not in self.zombies)
         return [each for each in found if not self.servers.runs(each.leader) or each.leader in self.restarting]
 
