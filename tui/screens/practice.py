@@ -9,7 +9,7 @@ from textual import events
 from playground.io.errors import BadInput
 from playground.teaching.practice.case import CirclePicture, LogPicture, Table
 from playground.teaching.practice.quiz import DO_NOT_KNOW, Quiz
-from playground.teaching.practice.text import explanation, picture_lines, verdict
+from playground.teaching.practice.text import explanation, picture_lines, verdict, where_taught
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.glyphs import Glyphs
 from tui.drawing.style import Look
@@ -177,7 +177,8 @@ class Practice(Page):
         x = whole.text(x, y, self._typed[-(whole.width - x - 1) :], colors.bright, bold=True)
         if quiz.was_right is None:
             whole.text(x, y, "_", colors.gold, bold=True)
-            return _paragraph(whole, y + 1, self._mistake, colors.gold)
+            y = _paragraph(whole, y + 1, self._mistake, colors.gold)
+            return _paragraph(whole, y + 1, where_taught(quiz.kind), colors.dim)
         sign, color = ("✓", colors.mint) if quiz.was_right else ("✕", colors.vermilion)
         y = _paragraph(whole, y + 1, f"{sign} {verdict(quiz.case, quiz.was_right)} {quiz.outlook}", color, bold=True)
         reason, rule = explanation(quiz.case)

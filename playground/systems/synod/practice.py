@@ -15,7 +15,7 @@ from algorithms.synod import rules
 from algorithms.synod.machine import SynodMachine
 from algorithms.synod.messages import Accept, Accepted, AcceptorState, Nack, Prepare, Promise, ProposeRequest
 from algorithms.synod.settings import SynodSettings
-from playground.teaching.practice.answers import OneOf
+from playground.teaching.practice.answers import REJECT, OneOf
 from playground.teaching.practice.bench import Bench, Packet
 from playground.teaching.practice.case import Case, Kind, Table
 from playground.teaching.practice.draws import Draws
@@ -23,6 +23,7 @@ from playground.teaching.practice.draws import Draws
 SERVERS = ("n1", "n2", "n3", "n4", "n5")
 MAJORITY = 3
 VALUES = ("red", "blue", "green", "white", "pink")
+LESSONS = ("paxos-for-one-value",)
 BALLOTS = "The ballot 2.n3 is round 2 of the proposer n3. Ballots are compared by round, and then by name."
 
 
@@ -67,7 +68,6 @@ PREPARE_RULE = (
     "An acceptor promises a ballot that is above its last promise, and reports its highest accepted proposal."
 )
 ACCEPT_RULE = "An acceptor accepts any proposal, unless it has promised a higher ballot."
-REJECT = ("rejects", "refuse", "refuses", "ignore", "ignores", "nack")
 
 ACCEPTOR_PITFALLS = (
     "nothing to report",
@@ -127,7 +127,11 @@ def _acceptor_case(ballots: _Ballots, packet: Packet) -> Case:
             f"What does {name} answer: a promise that is empty, a promise with a value in it, or does it reject "
             "the request?"
         )
-        options = {"empty": ("nothing",), "value": ("values", *filter(None, [state.value])), "reject": REJECT}
+        options = {
+            "empty": ("nothing", "none", "not value"),
+            "value": ("values", *filter(None, [state.value])),
+            "reject": REJECT,
+        }
     return Case(
         picture=Table(("acceptor", "promised", "accepted"), ((name, str(state.promised), _accepted(state)),)),
         given=f"Paxos for one value. {BALLOTS} Now {arrives} reaches {name}.",
@@ -161,6 +165,8 @@ VALUE_PITFALLS = (
     "a silent acceptor has a newer one",
     "only a silent one has any",
     "two values",
+    "the commonest value is newer",
+    "three values",
 )
 
 
@@ -208,11 +214,17 @@ def _value_pitfall(states: dict[str, AcceptorState], heard: tuple[str, ...]) -> 
         return "only a silent one has any" if newest.value is not None else ""
     highest = max(reported, key=lambda state: state.accepted)
     counts = Counter(state.value for state in reported)
-    if highest.value != newest.value:
-        return "a silent acceptor has a newer one"
-    if counts[highest.value] < max(counts.values()):
+    if len(counts) == 1:
+        return ""  # Every way of picking among the reported values would be right.
+    if len(counts) == 3:
+        return "three values"
+    is_newest = highest.value == newest.value
+    if len(reported) == 2:
+        return "two values" if is_newest else "a silent acceptor has a newer one"
+    if counts[highest.value] == 1:
         return "the commonest value is older"
-    return "two values" if len(counts) > 1 else ""
+    # Otherwise the highest ballot of the whole table would be right in most cases.
+    return "" if is_newest else "the commonest value is newer"
 
 
 KINDS = (
@@ -221,6 +233,15 @@ KINDS = (
         title="Paxos: what does an acceptor answer?",
         pitfalls=ACCEPTOR_PITFALLS,
         attempt=_acceptor,
+        in_a_row=7,
+        lessons=LESSONS,
     ),
-    Kind(name="paxos-value", title="Paxos: which value must be proposed?", pitfalls=VALUE_PITFALLS, attempt=_value),
+    Kind(
+        name="paxos-value",
+        title="Paxos: which value must be proposed?",
+        pitfalls=VALUE_PITFALLS,
+        attempt=_value,
+        in_a_row=8,
+        lessons=LESSONS,
+    ),
 )

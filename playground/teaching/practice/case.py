@@ -11,6 +11,7 @@ from playground.teaching.practice.answers import Answer
 from playground.teaching.practice.draws import Draws
 
 MOST_ATTEMPTS = 10_000
+IN_A_ROW = 3
 POSITIONS = 100
 """The number of positions on a ring in a picture."""
 
@@ -81,6 +82,10 @@ class Kind(Struct, frozen=True, kw_only=True):
     """The sorts of case, each aimed at one classic mistake. They come equally often, so they balance the answers."""
     attempt: Callable[[Draws, str], Case | None]
     """Makes a case with this pitfall. None if the machines have not reached a suitable state this time."""
+    in_a_row: int = IN_A_ROW
+    """So many right answers in a row rule out luck. The fewer answers there are to guess from, the more it takes."""
+    lessons: tuple[str, ...] = ()
+    """The lessons that teach whatever a case does not say itself."""
 
     def pitfall(self, seed: int, number: int) -> str:
         """The pitfall of the case with this number, from 0. Each comes once before any comes again."""

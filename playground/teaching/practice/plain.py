@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from algorithms.machine import counted
 from playground.io.errors import BadInput
 from playground.teaching.practice.quiz import DO_NOT_KNOW, Quiz
-from playground.teaching.practice.text import explanation, paragraph, question_text, verdict
+from playground.teaching.practice.text import explanation, paragraph, question_text, verdict, where_taught
 
 HELP = f"Type your answer, {DO_NOT_KNOW} if you do not know, skip for another kind of question, or quit."
 
@@ -47,4 +47,4 @@ def _answer(quiz: Quiz, line: str, say: Callable[[str], None]) -> None:
 
 def _question(quiz: Quiz) -> str:
     heading = f"{quiz.kind.title} ({quiz.standing.summary})"
-    return f"\n{heading}\n\n{question_text(quiz.case)}\nType {quiz.case.answer.form}."
+    return f"\n{heading}\n{where_taught(quiz.kind)}\n\n{question_text(quiz.case)}\nType {quiz.case.answer.form}."

@@ -19,10 +19,9 @@ from playground.io.escaping import visible
 from playground.io.folders import data_folder
 from playground.io.input_file import read_text
 from playground.io.output_file import replace
+from playground.teaching.practice.case import IN_A_ROW
 
 VERSION = 1
-IN_A_ROW = 3
-"""So many right answers in a row finish a kind."""
 
 PAGE_KEY = "practice of "
 """A web page keeps a row for each lesson. The row of a kind has this before its name."""
@@ -31,7 +30,10 @@ Count = Annotated[int, msgspec.Meta(ge=0, le=10**15)]
 
 
 class Standing(msgspec.Struct, frozen=True, kw_only=True):
-    """A learner's answers to one kind of question."""
+    """A learner's answers to one kind of question, and what it takes to finish it.
+
+    Release 0.8.0 stored neither `remaining` nor `in_a_row`. Their defaults are the rule under which it began a kind.
+    """
 
     answered: Count = 0
     right: Count = 0
@@ -41,6 +43,10 @@ class Standing(msgspec.Struct, frozen=True, kw_only=True):
     """A later mistake does not undo it."""
     upcoming: tuple[str, str] = ("", "")
     """The pitfalls of the next two cases; empty where any will do."""
+    remaining: tuple[str, ...] = ()
+    """The pitfalls that still need a right answer."""
+    in_a_row: Count = IN_A_ROW
+    """The shortest streak that finishes the kind."""
 
     def after(self, pitfall: str, is_right: bool) -> Standing:
         """The standing after one more answer.
@@ -49,18 +55,28 @@ class Standing(msgspec.Struct, frozen=True, kw_only=True):
         finishes the kind can be complete.
         """
         streak = self.streak + 1 if is_right else 0
+        remaining = tuple(each for each in self.remaining if each != pitfall)
+        if not is_right:
+            remaining += (pitfall,)
         return Standing(
             answered=self.answered + 1,
             right=self.right + is_right,
             streak=streak,
-            is_finished=self.is_finished or streak >= IN_A_ROW,
+            is_finished=self.is_finished or (streak >= self.in_a_row and not remaining),
             upcoming=(self.upcoming[1], "" if is_right else pitfall),
+            remaining=remaining,
+            in_a_row=self.in_a_row,
         )
+
+    @property
+    def needed(self) -> int:
+        """The length at which the present streak finishes the kind."""
+        return max(self.in_a_row, self.streak + len(self.remaining))
 
     @property
     def summary(self) -> str:
         """`finished`, or `1 of 3 right in a row`."""
-        return "finished" if self.is_finished else f"{self.streak} of {IN_A_ROW} right in a row"
+        return "finished" if self.is_finished else f"{self.streak} of {self.needed} right in a row"
 
 
 class _Versioned(msgspec.Struct):

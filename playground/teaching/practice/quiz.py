@@ -5,10 +5,14 @@ from __future__ import annotations
 import secrets
 from collections import Counter
 from collections.abc import Sequence
+from itertools import count
+
+from msgspec.structs import replace
 
 from playground.io.errors import BadInput
+from playground.teaching.practice.answers import is_no_idea
 from playground.teaching.practice.case import Kind
-from playground.teaching.practice.progress import IN_A_ROW, PracticeStore, Standing
+from playground.teaching.practice.progress import PracticeStore, Standing
 
 DO_NOT_KNOW = "?"
 
@@ -54,16 +58,16 @@ class Quiz:
         """What the answer to the present case means for the next ones; often nothing."""
         if self.was_right is False:
             return "A similar case will come."
-        if not self.was_right or self.standing.streak != IN_A_ROW:
+        if self._was_finished or not self.standing.is_finished:
             return ""
         if self._unfinished(self.kinds) or len(self.kinds) == 1:
-            return "Three in a row: this kind is finished."
-        return "Three in a row: all kinds are finished."
+            return "This kind is finished."
+        return "All kinds are finished."
 
     def answer(self, typed: str) -> None:
         """Mark the answer to the present case, and save. Raises BadInput for a line that is no answer."""
         assert self.was_right is None, "A case takes one answer."
-        self.was_right = typed.strip() != DO_NOT_KNOW and self.case.answer.is_right(typed)
+        self.was_right = not is_no_idea(typed) and self.case.answer.is_right(typed)
         self._standings[self.kind.name] = self.standing.after(self._pitfall, self.was_right)
         try:
             self._store.save({self.kind.name: self.standing})
@@ -74,7 +78,7 @@ class Quiz:
 
     def go_on(self) -> None:
         """Ask the next case: of the same kind until its streak is complete, and then of the next unfinished one."""
-        if self.standing.streak < IN_A_ROW:
+        if self.standing.streak < self.standing.needed:
             self._ask(self.kind)
             return
         place = self.kinds.index(self.kind) + 1
@@ -89,14 +93,26 @@ class Quiz:
         self.kind = kind
         number = self._asked[kind.name]
         self._asked[kind.name] += 1
-        missed = self.standing.upcoming[0]
-        # A stored pitfall may be one that this release no longer has.
-        self._pitfall = missed if missed in kind.pitfalls else kind.pitfall(self._seed, number)
+        self._pitfall = self._next_pitfall(number)
         self.case = kind.case(self._seed, number, self._pitfall)
         self.was_right = None
+        self._was_finished = self.standing.is_finished
+
+    def _next_pitfall(self, number: int) -> str:
+        """A missed one that is due. Otherwise the next in the seed's order, passing over those that are done."""
+        standing = self.standing
+        due, just_missed = standing.upcoming
+        if due in self.kind.pitfalls:
+            return due
+        wanted = [each for each in standing.remaining if each != just_missed] or self.kind.pitfalls
+        in_order = (self.kind.pitfall(self._seed, later) for later in count(number))
+        return next(each for each in in_order if each in wanted)
 
     def _standing_of(self, kind: Kind) -> Standing:
-        return self._standings.get(kind.name, Standing())
+        if (standing := self._standings.get(kind.name)) is None:
+            return Standing(remaining=kind.pitfalls, in_a_row=kind.in_a_row)
+        # A stored pitfall may be one that this release no longer has.
+        return replace(standing, remaining=tuple(each for each in standing.remaining if each in kind.pitfalls))
 
     def _unfinished(self, kinds: Sequence[Kind]) -> tuple[Kind, ...]:
         return tuple(kind for kind in kinds if not self._standing_of(kind).is_finished)

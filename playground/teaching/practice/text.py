@@ -7,6 +7,7 @@ from textwrap import fill
 from typing import assert_never
 
 from algorithms.machine import counted
+from algorithms.wording import listed
 from playground.teaching.practice.case import Case, CirclePicture, Kind, LogPicture, Picture, Point, Table
 from playground.teaching.practice.progress import Standing
 
@@ -57,6 +58,11 @@ def aligned(rows: Sequence[Sequence[str]]) -> list[str]:
 def question_text(case: Case) -> str:
     picture = "\n".join(INDENT + line for line in picture_lines(case.picture))
     return "\n\n".join((picture, paragraph(case.given), paragraph(case.question)))
+
+
+def where_taught(kind: Kind) -> str:
+    """A sentence that names the kind's lessons; empty if it has none."""
+    return f"Taught in {listed(kind.lessons)}." if kind.lessons else ""
 
 
 def explanation(case: Case) -> tuple[str, str]:

@@ -53,7 +53,7 @@ def practise(page, streak):
     page.press("L")
     page.until("This course")
     page.press(*"practice paxos acceptor", "Enter")
-    page.until(f"{streak} of 3 right in a row")
+    page.until(f"{streak} of 7 right in a row")
     promised, request = (page.until(rf"{before}(\d\.n\d)")[1] for before in (r"n\d +", r"(?:Accept|Prepare)\("))
     promise = "empty" if "nothing" in page.text else "value"
     agreement = "accept" if "Accept(" in page.text else promise

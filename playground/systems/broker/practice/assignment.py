@@ -14,7 +14,7 @@ from algorithms.broker.groups.assignors import TopicCount, assign
 from algorithms.broker.messages.group import JoinedMember, Subscription
 from algorithms.machine import counted
 from algorithms.wording import listed
-from playground.teaching.practice.answers import name_meant, no_answer, words_in
+from playground.teaching.practice.answers import NONE, name_meant, no_answer, words_in
 from playground.teaching.practice.case import Case, Kind, Table
 from playground.teaching.practice.draws import Draws
 
@@ -45,6 +45,7 @@ class Owners(NamedTuple):
 
     def is_right(self, typed: str) -> bool:
         words = words_in(re.sub(r"(?<=[abAB])-(?=[0-9])", "", typed))
+        words = [word for word in words if word not in ("gets", "has", "goes", *NONE)]
         if len(words) == 1 and words[0].isdigit():
             words = list(words[0])
         names = [word.upper() if word.upper() in self.right else name_meant(word, self.consumers) for word in words]
@@ -120,5 +121,9 @@ def _assignment(draws: Draws, pitfall: str) -> Case | None:
 
 
 ASSIGNMENT = Kind(
-    name="broker-assignment", title="Broker: who gets which partition?", pitfalls=tuple(GROUPS), attempt=_assignment
+    name="broker-assignment",
+    title="Broker: who gets which partition?",
+    pitfalls=tuple(GROUPS),
+    attempt=_assignment,
+    lessons=("consumer-protocol",),
 )

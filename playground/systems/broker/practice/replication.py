@@ -10,11 +10,12 @@ from algorithms.broker.errors import Error
 from algorithms.broker.replication.produce import ALL
 from algorithms.wording import listed
 from playground.systems.broker.practice.partition import Partition
-from playground.teaching.practice.answers import NONE, YES_OR_NO, Number, no_answer, words_in
+from playground.teaching.practice.answers import NONE, REJECT, Number, no_answer, words_in, yes_or_no
 from playground.teaching.practice.case import Case, Kind
 from playground.teaching.practice.draws import Draws
 
 SOURCE = "Kafka docs, Replication"
+LESSONS = ("losing-data-on-purpose",)
 
 # ---------------------------------------------------------------- the high watermark
 
@@ -72,6 +73,8 @@ WATERMARK = Kind(
     title="Broker: where is the high watermark?",
     pitfalls=tuple(WATERMARK_PITFALLS),
     attempt=_watermark,
+    in_a_row=5,
+    lessons=LESSONS,
 )
 
 # ---------------------------------------------------------------- a write, and the leader's failure
@@ -93,14 +96,17 @@ class Fate(NamedTuple):
 
     def is_right(self, typed: str) -> bool:
         """`5-7` and `5 to 7` are three offsets."""
-        words = words_in(re.sub(r"(?<=[a-zA-Z])(?=[0-9])", " ", typed))
-        said = [option for option, others in YES_OR_NO.items() if {option, *others} & {*words}]
+        text = re.sub(r"(?<=[a-z])(?=[0-9])", " ", typed.lower())
+        text = re.sub(r"\bno (offsets?|records?|loss)\b(?!\W*[0-9])", "none", text)
+        words = words_in(text)
+        first_part = yes_or_no(self.is_acknowledged, yes=("acknowledged", "acked"), no=("unacknowledged", *REJECT))
+        said = first_part.meant(text)
         offsets = {int(word) for word in words if word.isdigit()}
         for first, last in re.findall(r"(?<![0-9])([0-9]{1,2})\s*(?:-|–|\.\.|to)\s*([0-9]{1,2})\b", typed.lower()):
             offsets.update(range(int(first), int(last) + 1))
-        if len(said) != 1 or bool(offsets) == any(word in NONE for word in words):
+        if said is None or bool(offsets) == any(word in NONE for word in words):
             raise no_answer(typed, 'both parts, as in "yes 4 5" or "no none"')
-        return (said == ["yes"], offsets) == (self.is_acknowledged, set(self.lost))
+        return said == first_part.right and offsets == set(self.lost)
 
 
 class _Write(NamedTuple):
@@ -117,6 +123,7 @@ class _Write(NamedTuple):
 ONE = "With acks=1 the leader answers at once, and min.insync.replicas does not apply."
 WHOLE_ISR = "acks=all waits for all of the ISR, however many that are."
 REFUSAL = "With fewer than min.insync.replicas in the ISR, a write with acks=all is not even appended."
+ELECTION = "Any live replica in the ISR may take over. An unclean election is held only if there is none."
 
 WRITES = {
     "acks=1": _Write(1, 2, 2, 1, False, ONE),
@@ -164,12 +171,12 @@ def _write(draws: Draws, pitfall: str) -> Case:
             f"Kafka with min.insync.replicas={write.min_in_sync}, and unclean elections "
             f"{'on' if write.is_unclean else 'off'}. A producer sends one more record, with "
             f"acks={'all' if write.acks == ALL else 1}. {fetches} Then {leader} fails for good, before the "
-            "in-sync replicas (ISR) change. Any replica that these settings allow may take over."
+            "in-sync replicas (ISR) change. A new leader is elected."
         ),
         question=f"Was the write acknowledged? And which offsets of {leader}'s log can be lost, acknowledged or not?",
         answer=Fate(error is Error.NONE, lost),
         reason=f"{answered} {election} can pick {successor}, whose last offset is {partition.end(successor) - 1}.",
-        rule=write.rule,
+        rule=f"{write.rule} {ELECTION}",
         source=SOURCE,
     )
 
@@ -184,4 +191,6 @@ def _what_the_producer_hears(partition: Partition, error: Error | None, offset: 
     return f"{leader} answers {error.name}."
 
 
-WRITE = Kind(name="broker-write", title="Broker: acknowledged, or lost?", pitfalls=tuple(WRITES), attempt=_write)
+WRITE = Kind(
+    name="broker-write", title="Broker: acknowledged, or lost?", pitfalls=tuple(WRITES), attempt=_write, lessons=LESSONS
+)

@@ -9,10 +9,12 @@ from algorithms.raft.messages import RequestVote, RequestVoteResponse
 from algorithms.raft.state import State
 from algorithms.wording import listed
 from playground.systems.raft.practice.history import MAJORITY, PLAIN_RAFT, SERVERS, History
-from playground.teaching.practice.answers import SomeOf, yes_or_no
+from playground.teaching.practice.answers import REJECT, SomeOf, yes_or_no
 from playground.teaching.practice.bench import Packet
 from playground.teaching.practice.case import Case, Kind
 from playground.teaching.practice.draws import Draws
+
+LESSONS = ("raft-election", "raft-log-after-a-crash")
 
 # ---------------------------------------------------------------- one vote
 
@@ -26,7 +28,10 @@ VOTE_RULES = {
     "stale term": ("A request from an older term is refused, however good the log is.", rules.STALE_TERM),
     "shorter but newer": (COMPARISON, rules.UP_TO_DATE),
     "equal logs": ("The candidate's log must be at least as up to date, so an equal log will do.", rules.UP_TO_DATE),
-    "voted in an earlier term": (ONE_VOTE, rules.ONE_VOTE),
+    "voted in an earlier term": (
+        "A vote counts for one term. In a newer term, a server can vote again.",
+        rules.ONE_VOTE,
+    ),
     "leads an earlier term": ("A newer term turns any server into a follower that has not voted.", rules.NEWER_TERM),
 }
 """By pitfall. The first four are refused, and the others granted."""
@@ -56,13 +61,17 @@ def _pitfall_of(candidate: State, history: History, packet: Packet) -> str:
         return "stale term" if is_up_to_date else ""
     if voter.current_term == candidate.current_term and voter.voted_for is not None:
         return "voted for another" if is_up_to_date else ""
+    # A newer term must not give the answer away: outdated logs come with one, and equal logs without.
+    is_new_term = candidate.current_term > voter.current_term
+    if not is_up_to_date and not is_new_term:
+        return ""
     if newer < 0:
         return "longer but older" if longer > 0 else ""
     if longer < 0:
         return "shorter but newer" if newer else "same term but shorter"
     if voter.role == "leader":
         return "leads an earlier term"
-    if not newer and not longer:
+    if not newer and not longer and not is_new_term:
         return "equal logs"
     return "voted in an earlier term" if voter.voted_for not in (None, candidate.name) else ""
 
@@ -93,7 +102,7 @@ def _vote_case(history: History, packet: Packet, pitfall: str) -> Case:
             f"{candidate.name}'s RequestVote for term {candidate.current_term} reaches {voter.name}. "
             f"Does {voter.name} grant its vote?"
         ),
-        answer=yes_or_no(reply.message.vote_granted),
+        answer=yes_or_no(reply.message.vote_granted, yes=("grant", "grants", "granted"), no=("reject", *REJECT)),
         reason=reason,
         rule=rule,
         source=cited.source,
@@ -104,7 +113,14 @@ def _end(state: State) -> str:
     return f"ends with term {state.log.last_term} at index {state.log.last_index}"
 
 
-VOTE = Kind(name="raft-vote", title="Raft: is the vote granted?", pitfalls=tuple(VOTE_RULES), attempt=_vote)
+VOTE = Kind(
+    name="raft-vote",
+    title="Raft: is the vote granted?",
+    pitfalls=tuple(VOTE_RULES),
+    attempt=_vote,
+    in_a_row=8,
+    lessons=LESSONS,
+)
 
 # ---------------------------------------------------------------- a whole election
 
@@ -128,6 +144,10 @@ def _winners(draws: Draws, pitfall: str) -> Case | None:
         return None
     if pitfall == "a short log wins" and longest_loser <= min(lengths[name] for name in winners):
         return None
+    last_terms = {name: history.log(name)[-1] for name in up}
+    newest = tuple(name for name in up if last_terms[name] == max(last_terms.values()))
+    if pitfall in ("one is down", "two are down") and winners == newest:
+        return None  # These are about counting votes, so a look at the last terms must not be enough.
     tallies = [f"{name} gets {votes[name].granted}" for name in up]
     return Case(
         picture=picture,
@@ -159,4 +179,4 @@ def _votes_for(history: History, candidate: str, up: list[str]) -> _Votes:
     return _Votes(sum(history.state(name).voted_for == candidate for name in up), has_won)
 
 
-WINNERS = Kind(name="raft-winners", title="Raft: who can win?", pitfalls=tuple(DOWN), attempt=_winners)
+WINNERS = Kind(name="raft-winners", title="Raft: who can win?", pitfalls=tuple(DOWN), attempt=_winners, lessons=LESSONS)

@@ -103,10 +103,11 @@ def _append_case(history: History, packet: Packet, pitfall: str) -> Case:
         picture=picture,
         given=(
             f"{PLAIN_RAFT} An AppendEntries from {packet.source} reaches {name}, with term={message.term}, "
-            f"prevLogIndex={message.prev_log_index}, prevLogTerm={message.prev_log_term} and {_entries(message)}."
+            f"prevLogIndex={message.prev_log_index}, prevLogTerm={message.prev_log_term} and {_entries(message)}. "
+            "prevLogIndex and prevLogTerm name the entry before the new ones."
         ),
         question=f"What does {name}'s log hold afterwards?",
-        answer=Digits("the term of each entry, from index 1 on", history.log(name)),
+        answer=Digits("the term of each entry, from index 1 on", history.log(name), before),
         reason=_append_reason(history, name, message, before),
         rule=rule,
         source=cited.source,
@@ -132,7 +133,12 @@ def _append_reason(history: History, name: str, message: AppendEntries, before: 
 
 
 APPEND = Kind(
-    name="raft-append", title="Raft: the log after AppendEntries", pitfalls=tuple(APPEND_RULES), attempt=_append
+    name="raft-append",
+    title="Raft: the log after AppendEntries",
+    pitfalls=tuple(APPEND_RULES),
+    attempt=_append,
+    in_a_row=5,
+    lessons=("raft-election", "raft-log-replication", "raft-log-after-a-crash"),
 )
 
 # ---------------------------------------------------------------- committing
@@ -168,11 +174,11 @@ def _commit(draws: Draws, pitfall: str) -> Case | None:
     return Case(
         picture=history.picture(remarks),
         given=(
-            f"{PLAIN_RAFT} When {name} was elected, its commitIndex was {elected_with}. "
-            "It has since got the replies that matchIndex shows."
+            f"{PLAIN_RAFT} When {name} was elected, its commitIndex was {elected_with}: the last index "
+            "that it knew to be committed. Each follower has since confirmed its entries up to matchIndex."
         ),
         question=f"What is {name}'s commitIndex now?",
-        answer=Number("an index", leader.commit_index),
+        answer=Number("an index", leader.commit_index, elected_with),
         reason=_commit_reason(history, leader, on_majority),
         rule=(
             "A leader counts copies, its own included, only for entries of its own term. "
@@ -228,4 +234,11 @@ def _commit_reason(history: History, leader: State, on_majority: int) -> str:
     return f"{note.sentence} That entry is from its own term {term}."
 
 
-COMMIT = Kind(name="raft-commit", title="Raft: what may the leader commit?", pitfalls=COMMIT_PITFALLS, attempt=_commit)
+COMMIT = Kind(
+    name="raft-commit",
+    title="Raft: what may the leader commit?",
+    pitfalls=COMMIT_PITFALLS,
+    attempt=_commit,
+    in_a_row=5,
+    lessons=("raft-log-replication", "raft-figure-8"),
+)

@@ -26,6 +26,7 @@ TOKEN_GAP, KEY_GAP, CLEARANCE = 8, 6, 3
 """The least distance between two tokens, between two keys, and between a key and a token, so that a small picture shows
 their order."""
 
+LESSONS = ("modulo-and-ring", "file-on-three-nodes")
 CLOCKWISE = "Positions go from 0 to 99, and a key is stored clockwise from its position."
 
 
@@ -103,6 +104,9 @@ def _replicas(draws: Draws, pitfall: str) -> Case | None:
     cluster = started(nodes, _settings(tokens, copies), draws)
     _write(cluster, nodes[0], [key])
     owners = holders(cluster, key.name)
+    first_listed = list(dict.fromkeys(token.name for token in tokens))[:copies]
+    if pitfall != "the way passes 0" and set(owners) == set(first_listed):
+        return None  # It could be answered without finding the key.
     return Case(
         picture=CirclePicture(tuple(tokens), (key,)),
         given=f"A ring as in Dynamo, with all nodes up. {CLOCKWISE} {_copies(copies)}",
@@ -127,7 +131,12 @@ def _stops(way: Sequence[Point], owners: Sequence[str]) -> list[str]:
 
 
 REPLICAS = Kind(
-    name="ring-replicas", title="Ring: which nodes hold the key?", pitfalls=REPLICA_PITFALLS, attempt=_replicas
+    name="ring-replicas",
+    title="Ring: which nodes hold the key?",
+    pitfalls=REPLICA_PITFALLS,
+    attempt=_replicas,
+    in_a_row=4,
+    lessons=LESSONS,
 )
 
 # ---------------------------------------------------------------- a change of members
@@ -210,4 +219,6 @@ def _routes(moves: dict[str, tuple[str, str]]) -> str:
     return "; ".join(clauses)
 
 
-MOVES = Kind(name="ring-moves", title="Ring: which keys move?", pitfalls=tuple(CHANGES), attempt=_moves)
+MOVES = Kind(
+    name="ring-moves", title="Ring: which keys move?", pitfalls=tuple(CHANGES), attempt=_moves, lessons=LESSONS
+)

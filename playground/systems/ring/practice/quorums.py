@@ -6,9 +6,8 @@ The write reaches only some nodes. The read is then tried with every choice of t
 from __future__ import annotations
 
 from collections.abc import Collection
-from itertools import combinations
+from itertools import combinations, product
 
-from algorithms.machine import counted
 from algorithms.ring import rules
 from algorithms.ring.commands import Quorum
 from algorithms.ring.messages import Fetched, ReadRequest, RingResponse, Store
@@ -24,40 +23,47 @@ NODES = node_names(6)
 OVERLAP = "With R + W > N, every read meets one of the W replicas that have acknowledged a write."
 COUNT = "R + W > N is a guarantee. Without it, a read misses a write only while R replicas lack it."
 HINTS = "A sloppy quorum counts hints towards W, so R + W > N guarantees nothing until they are delivered."
+TIMED_OUT = "R + W > N protects only writes that were acknowledged. One that has timed out is not undone."
 
 RULES = {
     "R + W equals N": ("Quorums must overlap only if R + W is greater than N. Equal is not enough.", rules.READ),
+    "the write has spread too little": (COUNT, rules.READ),
     "hints have counted": (HINTS, rules.STAND_IN),
-    "the write has timed out": ("R + W > N protects only writes that were acknowledged.", rules.WRITE),
+    "the write has timed out": (TIMED_OUT, rules.WRITE),
     "the quorums just overlap": (OVERLAP, rules.READ),
     "the write has spread": (COUNT, rules.READ),
     "enough replicas beside the hints": (HINTS, rules.STAND_IN),
+    "enough replicas despite a timeout": (TIMED_OUT, rules.WRITE),
 }
-"""By pitfall. In the first three, the read can miss the write."""
+"""By pitfall. In the first four, the read can miss the write. The others are their counterparts."""
 
 
 def _pitfall_of(n: int, r: int, w: int, reached: int, is_sloppy: bool) -> str:
-    """`reached` is the number of replicas that get the write."""
-    can_miss = n - reached >= r
+    """`reached` is the number of replicas that get the write. One more or one less must change the answer."""
+    if n - reached not in (r, r - 1) or w > n:
+        return ""
+    can_miss = n - reached == r
     if is_sloppy:
-        if reached >= w or r + w <= n or 2 * n - reached > len(NODES):
+        # Only with R=2 do both answers come about on so few nodes.
+        if reached >= w or r != 2 or 2 * n - reached > len(NODES):
             return ""
         return "hints have counted" if can_miss else "enough replicas beside the hints"
     if reached < w:
-        return "the write has timed out" if can_miss and r + w > n else ""
+        if r == 1:  # The answer would always be yes.
+            return ""
+        return "the write has timed out" if can_miss else "enough replicas despite a timeout"
     if reached > w:
-        return "the write has spread" if not can_miss and r + w <= n else ""
-    return {n: "R + W equals N", n + 1: "the quorums just overlap"}.get(r + w, "")
+        return "the write has spread too little" if can_miss else "the write has spread"
+    return "R + W equals N" if can_miss else "the quorums just overlap"
 
 
 def _stale_read(draws: Draws, pitfall: str) -> Case | None:
-    n = draws.between(3, 5)
-    r = draws.between(1, n)
-    w = draws.between(1, n)
-    reached = draws.between(1, n - 1)
-    is_sloppy = draws.sometimes(0.5)
-    if _pitfall_of(n, r, w, reached, is_sloppy) != pitfall:
+    r = draws.between(1, 3)  # It is drawn first, so that it says nothing about the answer.
+    possible = product(range(3, 6), [r], range(1, 6), range(1, 6), (False, True))
+    fitting = [each for each in possible if _pitfall_of(*each) == pitfall]
+    if not fitting:
         return None
+    n, _, w, reached, is_sloppy = draws.any(fitting)
     settings = RingSettings(
         n=n,
         r=r,
@@ -76,12 +82,9 @@ def _stale_read(draws: Draws, pitfall: str) -> Case | None:
         ("node", f"replica of {KEY}", "has the write"), tuple(_row(cluster, name, replicas) for name in NODES)
     )
     can_miss = any(_misses(cluster, coordinator, first) for first in combinations(replicas, r))
-    note = cluster.last_note(rules.READ)
-    assert note is not None, "A coordinator notes each read."
-    if can_miss:
-        reason = f"It happens if {note.sentence.removesuffix('.')}."
-    else:
-        reason = f"The write is missing on only {counted(n - len(holders(cluster, KEY)), 'replica')}, and R is {r}."
+    lacking = n - len(holders(cluster, KEY))
+    outcome = "The first R answers can all lack it" if can_miss else "Among any R answers, at least one has it"
+    reason = f"The write is missing on {lacking} of the {n} replicas, and R is {r}. {outcome}."
     rule, cited = RULES[pitfall]
     return Case(
         picture=picture,
@@ -91,7 +94,7 @@ def _stale_read(draws: Draws, pitfall: str) -> Case | None:
             "Then a read asks all N replicas, which are up, and takes the first R answers."
         ),
         question="Can this read miss the write?",
-        answer=yes_or_no(can_miss),
+        answer=yes_or_no(can_miss, yes=("miss", "misses", "missed", "possible"), no=("impossible",)),
         reason=reason,
         rule=rule,
         source=cited.source,
@@ -134,5 +137,10 @@ def _row(cluster: Cluster, name: str, replicas: Collection[str]) -> tuple[str, s
 
 
 STALE_READ = Kind(
-    name="ring-read", title="Ring: can the read miss the write?", pitfalls=tuple(RULES), attempt=_stale_read
+    name="ring-read",
+    title="Ring: can the read miss the write?",
+    pitfalls=tuple(RULES),
+    attempt=_stale_read,
+    in_a_row=8,
+    lessons=("quorums-and-hints", "sloppy-quorums"),
 )

@@ -11,6 +11,7 @@ from math import sqrt
 
 import pytest
 from helpers.practice import KINDS, case_of
+from helpers.practice_shortcuts import SHORTCUTS, said
 from helpers.tiers import cases
 
 from algorithms.raft import commitment
@@ -29,10 +30,6 @@ def found(pattern, text):
 def rows(text):
     """By node: the rest of its line in the picture."""
     return dict(re.findall(r"(?m)^   ([nc]\d) +(.*)$", text))
-
-
-def said(items):
-    return " ".join(map(str, items)) or "none"
 
 
 # ---------------------------------------------------------------- Dynamo, sections 4.2, 4.3 and 4.5
@@ -240,7 +237,7 @@ def disagreements(name, some_cases):
 
 
 def test_there_are_twelve_kinds_and_each_has_a_second_statement():
-    assert list(KINDS) == list(SECOND_STATEMENTS) == list(CHOICES)
+    assert list(KINDS) == list(SECOND_STATEMENTS) == list(CHOICES) == list(SHORTCUTS)
 
 
 @pytest.mark.parametrize(("name", "seeds"), SAMPLES)
@@ -251,6 +248,19 @@ def test_the_answer_follows_from_the_text_by_the_papers_rule_and_no_fixed_answer
     chance = 1 / CHOICES[name]
     best = max(Counter(case.answer.text for case in sample).values())
     assert best <= seeds * chance + 3 * sqrt(seeds * chance * (1 - chance))
+
+
+@pytest.mark.parametrize(("name", "seeds"), SAMPLES)
+def test_no_shortcut_does_much_better_than_a_coin(name, seeds):
+    """Half a rule answers about half of the cases. The margin is for that, and for the size of the sample."""
+    sample = [case_of(name, seed) for seed in range(seeds)]
+    for title, shortcut in SHORTCUTS[name].items():
+        right = sum(case.answer.is_right(shortcut(case)) for case in sample)
+        assert right <= 0.6 * seeds + sqrt(seeds), title
+
+
+def test_guessing_completes_a_streak_less_than_once_in_250_tries():
+    assert [name for name, kind in KINDS.items() if CHOICES[name] ** kind.in_a_row < 250] == []
 
 
 @pytest.mark.parametrize("name", ["ring-read", "raft-vote", "broker-write"])

@@ -6,10 +6,12 @@ import re
 import pytest
 from helpers.practice import KINDS
 from helpers.warm import run_python
+from msgspec.structs import replace
 
 from playground.io.errors import BadInput
 from playground.systems.broker.practice.assignment import Owners
 from playground.systems.broker.practice.replication import Fate
+from playground.teaching.lessons import names
 from playground.teaching.practice import progress
 from playground.teaching.practice.answers import Digits, Number, OneOf, SomeOf, yes_or_no
 from playground.teaching.practice.case import Case, Kind, Table
@@ -20,7 +22,9 @@ from playground.teaching.practice.quiz import Quiz
 
 NODES = SomeOf("nodes", ("n1", "n2", "n3", "n4"), ("n1", "n3"))
 KEYS = SomeOf("keys", ("A", "F", "U"), ("A", "U"))
-VALUE = OneOf({"red": ("own",), "green": ()}, "red")
+VALUE = OneOf({"red": ("own",), "green": (), "white": ()}, "red")
+VOTE = yes_or_no(False, yes=("granted",), no=("refused",))
+PROMISE = OneOf({"empty": ("not value",), "value": (), "reject": ()}, "empty")
 GROUP = Owners(("c1", "c3"), {"A0": "c1", "A1": "c1", "B0": "c3"})
 
 
@@ -30,6 +34,12 @@ GROUP = Owners(("c1", "c3"), {"A0": "c1", "A1": "c1", "B0": "c3"})
         (yes_or_no(False), ["n", "No.", " NO ", "no, it does not"], ["y", "Yes"], ["maybe", "yes no", "1"]),
         (VALUE, ["Red", "r", "its own"], ["green"], ["blue", "red or green", "not red"]),
         (NODES, ["n3 n1", "N1, N3", "n1 and n3", "3,1", "13", "{n1;n3}", "n1n3"], ["n1", "none", "all"], ["n9", ","]),
+        (VOTE, ["not granted", "It isn't granted", "refused"], ["granted", "not refused"], ["not that it is granted"]),
+        (PROMISE, ["no value", "a promise without a value"], ["with a value"], ["it doesn't reject"]),
+        (NODES, ["n3@67 n1@2", "n1 at 4 and n3 at 12", "nodes 1 and 3"], ["n1@3", "no one"], ["@3", "not n2"]),
+        (Number("an index", 4, before=2), ["4"], ["unchanged", "it stays the same"], ["not the same"]),
+        (Digits("terms", (1, 3), before=(1, 3)), ["Unchanged.", "no change", "it doesn't change"], [], ["same and 4"]),
+        (Fate(False, (5,)), ["not acknowledged, 5", "no offset 5"], ["acked, 5", "yes, no records"], ["not 5"]),
         (KEYS, ["u a", "A and U", "au"], ["a f u"], ["b", "1"]),
         (Number("an index", 4), ["4", "index 4", "up to 4."], ["5"], ["four", "4 5", "9" * 5000]),
         (Digits("terms", (1, 1, 3)), ["1 1 3", "113", "[1, 1, 3]"], ["1 3 1", "1 1"], ["same", "-"]),
@@ -37,7 +47,14 @@ GROUP = Owners(("c1", "c3"), {"A0": "c1", "A1": "c1", "B0": "c3"})
         (Fate(False, ()), ["no none", "No, nothing"], ["yes none", "no 3"], ["no", "none", "no none 3"]),
         (
             GROUP,
-            ["c1 c1 c3", "113", "c3: B0; c1: a-0, A-1", "A0=c1 A1=c1 B0=c3", "a0 a1 c1 b0 c3"],
+            [
+                "c1 c1 c3",
+                "113",
+                "c3: B0; c1: a-0, A-1",
+                "A0=c1 A1=c1 B0=c3",
+                "a0 a1 c1 b0 c3",
+                "c1 gets A0 and A1; c3 gets B0",
+            ],
             ["c1 c3 c1", "c1: A0 c3: A1 B0"],
             ["c1 c3", "c1 c1 c2", "c1: A0 A1", "c1 A0 A1 B0 c3 B0"],
         ),
@@ -54,14 +71,14 @@ def test_an_answer_is_read_generously_and_a_line_that_is_none_is_refused(answer,
 # ---------------------------------------------------------------- the order of cases
 
 
-def toy(name):
+def toy(name, pitfalls="abc"):
     """Its answer is always yes, and its question is the pitfall."""
 
     def attempt(draws, pitfall):
         picture = Table(("node",), (("n1",),))
         return Case(picture=picture, given="", question=pitfall, answer=yes_or_no(True), reason="", rule="", source="")
 
-    return Kind(name=name, title=name, pitfalls=tuple("abcdefghijklmnopqrst"), attempt=attempt)
+    return Kind(name=name, title=name, pitfalls=tuple(pitfalls), attempt=attempt)
 
 
 TOYS = (toy("first"), toy("second"))
@@ -90,8 +107,35 @@ def test_three_right_in_a_row_finish_a_kind_and_a_mistake_begins_the_count_again
 
 @pytest.mark.parametrize("seed", range(5))
 def test_each_missed_pitfall_comes_back_two_cases_later_even_in_another_sitting(store, seed):
-    missed = answered(Quiz(TOYS, store, seed), "n", "?")
-    assert answered(Quiz(TOYS, store, seed + 100), "y", "y") == missed
+    kinds = [toy("many", "abcdefghijklmnopqrst")]
+    missed = answered(Quiz(kinds, store, seed), "n", "?")
+    assert answered(Quiz(kinds, store, seed + 100), "y", "y") == missed
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_a_kind_is_finished_by_one_right_answer_to_each_pitfall_over_several_sittings(store, seed):
+    kinds = [toy("six", "abcdef")]
+    *before, _ = answered(Quiz(kinds, store, seed), "y", "y", "n")
+    quiz = Quiz(kinds, store, seed + 100)
+    after = answered(quiz, "y", "y", "y")
+    assert quiz.standing.summary == "3 of 4 right in a row"
+    after += answered(quiz, "y")
+    assert sorted(pitfall for _, pitfall in before + after) == list("abcdef")
+    answered(quiz, "n")
+    assert quiz.standing.summary == "finished"
+
+
+@pytest.mark.parametrize("line", ["?", "No idea", "no clue!", "I don't know", "dont know", "not sure"])
+def test_not_knowing_is_never_the_answer_no(store, line):
+    kind = replace(KINDS["ring-read"], pitfalls=("the quorums just overlap",))
+    quiz = Quiz([kind], store, 1)
+    quiz.answer(line)
+    assert (quiz.case.answer.text, quiz.was_right) == ("no", False)
+
+
+def test_each_kind_names_lessons_that_exist():
+    lessons = set(names())
+    assert [name for name, kind in KINDS.items() if not kind.lessons or not lessons.issuperset(kind.lessons)] == []
 
 
 def test_a_line_that_is_no_answer_does_not_count(store):
@@ -171,13 +215,13 @@ def test_a_topic_is_called_by_a_system_a_product_or_a_kind():
 
 @pytest.mark.slow
 def test_the_key_of_a_sheet_has_the_answers_that_the_dialogue_of_the_same_seed_accepts(store):
-    sheet, key = (practice("ring", "--seed", 5, "--count", 3, *more).stdout for more in ([], ["--key"]))
+    sheet, key = (practice("ring-read", "--seed", 5, "--count", 8, *more).stdout for more in ([], ["--key"]))
     headings = re.findall(r"(?m)^\d+\. .*", sheet)
-    assert (len(headings), headings) == (9, re.findall(r"(?m)^\d+\. .*", key))
+    assert (len(headings), headings) == (8, re.findall(r"(?m)^\d+\. .*", key))
     assert "Dynamo 4." not in sheet
     said = []
-    converse(Quiz(kinds_called(["ring"]), store, 5), re.findall(r"Answer: (.*)", key), said.append)
-    assert "You have finished 3 of 3 kinds." in said[-1]
+    converse(Quiz(kinds_called(["ring-read"]), store, 5), re.findall(r"Answer: (.*)", key), said.append)
+    assert "You have finished 1 of 1 kind." in said[-1]
     assert json.loads(store.path.read_text())["version"] == progress.VERSION
 
 
