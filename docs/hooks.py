@@ -16,6 +16,7 @@ from playground.runs.scenarios.scenario import load
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.lesson import ENGLISH, Cover
 from playground.teaching.lessons.library import Course, names
+from playground.teaching.lessons.onward import offers_after, short_path
 from playground.teaching.lessons.web import web_page
 from tui.control.refusals import starts_programs
 
@@ -39,9 +40,12 @@ def _covers(language: str) -> list[Cover]:
 def on_files(files: Files, config: MkDocsConfig) -> None:
     """Play every lesson, and add its page."""
     for language in LANGUAGES:
-        course, covers, say = Course(language=language), _covers(language), Phrases(language)
-        for number, cover in enumerate(covers, 1):
-            onward = [(say("list-next", each.title), f"{each.name}.html") for each in covers[number : number + 1]]
+        course, say = Course(language=language), Phrases(language)
+        for cover in _covers(language):
+            onward = [
+                (f"{say(phrase)} {each.title}", f"../{course.language_of(each.name)}/{each.name}.html")
+                for phrase, each in offers_after(course, cover.name)
+            ]
             page = web_page(course.load(cover.name), [(say("web-course"), "../../course.html"), *onward])
             files.append(File.generated(config, f"lessons/{language}/{cover.name}.html", content=page))
 
@@ -61,14 +65,17 @@ def on_page_content(html: str, page: Page, **_: object) -> str:
     return re.sub(r"<a .*?</a>|<code>([\w-]+)</code>", linked, html)
 
 
+def _entry(cover: Cover, language: str) -> str:
+    live = _live("live", lesson=cover.name, lang=language)
+    return f"- [{cover.title}](lessons/{language}/{cover.name}.html) ({live}): {cover.about}"
+
+
 def _list() -> str:
-    parts: dict[str, list[str]] = {}
+    parts = {Phrases()("list-path"): [_entry(each, ENGLISH) for each in short_path(Course())]}
     for language in LANGUAGES:
         notice = Course(language=language).notice
         for each in _covers(language):
-            live = _live("live", lesson=each.name, lang=language)
-            line = f"- [{each.title}](lessons/{language}/{each.name}.html) ({live}): {each.about}"
-            parts.setdefault(each.part, [f"{notice}\n"] if notice else []).append(line)
+            parts.setdefault(each.part, [f"{notice}\n"] if notice else []).append(_entry(each, language))
     return "\n\n".join("\n".join((f"## {part}\n", *lines)) for part, lines in parts.items())
 
 

@@ -20,6 +20,7 @@ from typing import BinaryIO
 
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
+from playground.io.terminal import has_reader
 
 KB, MB = 1_000, 1_000_000
 
@@ -135,6 +136,14 @@ def _has_no_writer(empty_pipe: int) -> bool:
         return not os.read(empty_pipe, 1)
     except BlockingIOError:
         return False
+
+
+def replies() -> Iterator[str]:
+    """The user's lines in a dialogue. They end when nobody reads the other half, since the input may be endless."""
+    for line in lines(standard_input(), "standard input"):
+        if not has_reader():
+            return
+        yield line.decode(errors="replace")
 
 
 def standard_input() -> BinaryIO:

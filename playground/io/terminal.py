@@ -51,6 +51,7 @@ class Outlet:
         self._stream = stream or open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115 - open until the process ends
         self._must_arrive = must_arrive
         self._is_at_line_start = True
+        self.has_reader = stream is not None
         if hasattr(self._stream, "reconfigure"):
             self._stream.reconfigure(errors="playground")
 
@@ -88,6 +89,7 @@ class Outlet:
         try:
             yield
         except OSError as error:
+            self.has_reader = False
             _discard(self._stream)
             if self._must_arrive and not _is_closed_pipe(error):
                 raise
@@ -135,6 +137,11 @@ def _is_terminal(stream: TextIO | None) -> bool:
 
         return is_console(stream.fileno())
     return True
+
+
+def has_reader() -> bool:
+    """False once a write has shown that nobody reads standard output any more."""
+    return not isinstance(sys.stdout, Outlet) or sys.stdout.has_reader
 
 
 def can_show_screen() -> bool:

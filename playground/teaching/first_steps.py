@@ -1,4 +1,4 @@
-"""The lessons and scenarios that the library opens on, in the order in which one would learn them."""
+"""What a newcomer is offered first: the short path, and then some more lessons and scenarios."""
 
 from __future__ import annotations
 
@@ -15,14 +15,29 @@ class FirstStep(NamedTuple):
     line: str
 
 
+SHORT_PATH = {
+    "first-look": "A cluster, and how to talk to it",
+    "modulo-and-ring": "Hash ring: which machine stores a key?",
+    "file-on-three-nodes": "Hash ring: copies that outlive a machine",
+    "raft-election": "Raft: how servers elect a leader",
+    "raft-log-replication": "Raft: when a write is safe",
+    "paxos-for-one-value": "Paxos: choosing one value for ever",
+    "partitions-and-order": "Kafka: records, partitions and their order",
+    "groups-and-rebalancing": "Kafka: how consumers share the work",
+    "keeper-tree": "ZooKeeper: a small tree that coordinates others",
+    "zab": "ZooKeeper: how its servers keep one order",
+}
+"""The lessons that teach the five systems and need no others, in their order, each with its line in the library."""
+
 FIRST_STEPS = {
+    ("The short path", "five systems in about an hour"): tuple(
+        FirstStep(LESSON, name, line) for name, line in SHORT_PATH.items()
+    ),
     ("The basics", "machines and messages"): (
-        FirstStep(LESSON, "first-look", "Five servers, and how to talk to them"),
         FirstStep(LESSON, "silence", "No answer does not mean that it failed"),
         FirstStep(LESSON, "slow-or-dead", "Nobody can tell a slow machine from a dead one"),
     ),
     ("Spreading data", "a hash ring, like Cassandra"): (
-        FirstStep(LESSON, "modulo-and-ring", "Which machine stores a key?"),
         FirstStep(SCENARIO, "ring-node-joins", "A node joins, and most keys stay where they are"),
         FirstStep(SCENARIO, "ring-node-leaves", "A node leaves, and only its keys move"),
         FirstStep(SCENARIO, "two-designs-ring-and-buckets", "With hash mod n, a join moves most keys"),
@@ -32,19 +47,15 @@ FIRST_STEPS = {
     ("Agreeing", "Raft and Paxos"): (
         FirstStep(SCENARIO, "primary-backup-lost-write", "A simple fail-over loses a write"),
         FirstStep(LESSON, "why-a-majority", "Why a decision needs a majority"),
-        FirstStep(LESSON, "raft-election", "How Raft elects a leader"),
         FirstStep(SCENARIO, "raft-leader-crash", "The leader dies, and another takes over"),
         FirstStep(SCENARIO, "raft-minority-leader", "A leader that is cut off commits nothing"),
-        FirstStep(LESSON, "paxos-for-one-value", "How Paxos chooses one value for ever"),
     ),
     ("A shared log", "a broker, like Kafka"): (
-        FirstStep(LESSON, "partitions-and-order", "Records, partitions and their order"),
         FirstStep(SCENARIO, "broker-rebalance-eager", "A consumer joins, and its group rebalances"),
         FirstStep(SCENARIO, "two-designs-acks-all-and-acks-1", "acks=1 loses records that acks=all keeps"),
     ),
-    ("Putting it together", "ZooKeeper, and all side by side"): (
-        FirstStep(LESSON, "keeper-tree", "A small tree of data that coordinates others"),
+    ("Putting it together", "all systems side by side"): (
         FirstStep(SCENARIO, "one-cut-five-reactions", "One partition, and what each system gives up"),
     ),
 }
-"""By a heading and its subtitle."""
+"""What the library opens on, by a heading and its subtitle."""

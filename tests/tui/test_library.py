@@ -8,6 +8,7 @@ import pytest
 from helpers.screen.piloting import opened, press, shown, texts
 
 from playground.runs.scenarios.built_in import built_in
+from playground.teaching.first_steps import SHORT_PATH
 from playground.teaching.lessons import names
 from tui.screens.lesson import LessonScreen
 from tui.screens.shelves import search, shelves, short_list
@@ -46,10 +47,12 @@ def test_the_name_of_a_real_system_finds_its_model(words, shelf, scenario):
     assert " " in words or next(iter(found)) == shelf
 
 
-def test_the_short_list_has_about_twenty_entries_whose_lines_fit_and_whose_lessons_keep_the_order_of_the_course():
+def test_the_short_list_is_the_short_path_and_then_a_few_entries_in_the_order_of_the_course_and_all_lines_fit():
     items = [item for shelf in short_list().values() for item in shelf]
-    lessons = [item.number for item in items if item.number and item.name != "paxos-for-one-value"]
-    assert (18 <= len(items) <= 22, lessons) == (True, sorted(lessons))
+    path, others = items[: len(SHORT_PATH)], items[len(SHORT_PATH) :]
+    assert [item.name for item in path] == list(SHORT_PATH)
+    lessons = [item.number for item in others if item.number]
+    assert (len(others) <= 16, lessons) == (True, sorted(lessons))
     assert [item.name for item in items if not 0 < len(item.line) <= 50] == []
 
 
@@ -57,7 +60,7 @@ def test_the_short_list_has_about_twenty_entries_whose_lines_fit_and_whose_lesso
 async def test_the_mouse_alone_reaches_the_long_list_and_opens_an_entry():
     async with opened((80, 24)) as (app, pilot):
         await press(pilot, "L")
-        assert "21 of " in shown(app)
+        assert "25 of " in shown(app)
         await pilot.click(offset=(shown(app).splitlines()[-1].index("All"), 23))
         row = next(y for y, line in enumerate(shown(app).splitlines()) if "Nodes and components" in line)
         await pilot.click(offset=(20, row))

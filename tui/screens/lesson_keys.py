@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from time import monotonic
 
@@ -14,7 +14,8 @@ from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
 from playground.session.language.table import STEPS
 from playground.teaching.lessons import Stage
-from playground.teaching.lessons.lesson import ENGLISH
+from playground.teaching.lessons.lesson import ENGLISH, Cover
+from playground.teaching.lessons.onward import Offer
 from playground.teaching.lessons.player import is_step
 from playground.teaching.lessons.progress import Sitting
 from playground.teaching.lessons.sheet import Passage, in_english
@@ -56,7 +57,8 @@ class LessonControl:
         self._doubt = ""
         """The question that the last key has raised, and that the same key confirms."""
         self._saved = len(self.player.attempt.moves)
-        self._following: tuple[Passage, ...] = ()
+        self._offers: list[Offer] = []
+        """Where the lesson leads, once it is over."""
         self._changed_at = self._file_time()
         self.was_running, self._deaf_until = False, 0.0
         controls.console.readers.insert(0, self._read)
@@ -87,16 +89,14 @@ class LessonControl:
             self._playback.go_or_stand()
 
     def _turned(self) -> None:
-        self._doubt, self._following = "", ()
+        self._doubt, self._offers = "", []
         if self.player.stage is not Stage.RUNNING:
             self.run.stop_following()
         self.run.relax()
         self.sitting.save()
         self._voice.say(self.sitting.trouble, "$text-error")
-        if self.player.stage is Stage.OVER and (following := self.sitting.following()):
-            title = Passage("ask", following.title, self.words("next-lesson"))
-            is_translated = self.sitting.course.language_of(following.name) != ENGLISH
-            self._following = (title,) if is_translated else in_english(title, self.player)
+        if self.player.stage is Stage.OVER:
+            self._offers = self.sitting.offers()
         elif self._is_reached:
             self._clear_the_way()
 
@@ -112,10 +112,20 @@ class LessonControl:
             console.close()
             self.view.is_reading = True
 
+    def _offered(self) -> Iterator[Passage]:
+        for tone, (phrase, cover) in zip(("ask", "muted"), self._offers, strict=False):
+            title = Passage(tone, cover.title, self.words(phrase))
+            is_translated = self.sitting.course.language_of(cover.name) != ENGLISH
+            yield from (title,) if is_translated else in_english(title, self.player)
+
+    @property
+    def _offers_whole_course(self) -> bool:
+        return len(self._offers) > 1 and self.view.is_reading
+
     def _closing_words(self) -> tuple[Passage, ...]:
         if self.player.stage is Stage.OVER:
             practice = Passage("muted", self.words("practice", self._named["practice"]))
-            return (*self._following, *[practice] * bool(self.sitting.practice), Passage("muted", self.words("yours")))
+            return (*self._offered(), *[practice] * bool(self.sitting.practice), Passage("muted", self.words("yours")))
         doubt = (Passage("ask", "", self._doubt),) if self._doubt else ()
         if not (self.line.display or self._wants_typing):
             return doubt
@@ -202,7 +212,9 @@ class LessonControl:
                 return {"onward": "try", "lesson_hint": "hint", "lesson_solution": "solution"}
             case Stage.OVER:
                 practice = {"practice": "practice"} if self.sitting.practice else {}
-                return ({"onward": "next-lesson"} if self._following else {}) | practice | {"tutor": "cluster"}
+                following = {"onward": "next-lesson"} if self._offers else {}
+                whole_course = {"shrink": "whole-course"} if self._offers_whole_course else {}
+                return following | whole_course | practice | {"tutor": "cluster"}
             case _:
                 return mend | onward
 
@@ -221,6 +233,12 @@ class LessonControl:
     def action_grow(self) -> None:
         """Go on."""
         self._move(lambda: self._go_on("grow"))
+
+    def action_shrink(self) -> None:
+        """At the end of a lesson, leave the short path for the whole course. Elsewhere the key is the dashboard's."""
+        if not self._offers_whole_course:
+            raise SkipAction
+        self._move(lambda: self._take(self._offers[1].cover))
 
     def action_onward(self) -> None:
         """Type an answer or try code where that is wanted; elsewhere, go on."""
@@ -261,7 +279,7 @@ class LessonControl:
             self.view.turn(1)
         elif player.stage is Stage.OVER:
             if following := self.sitting.following():
-                self._begin(Sitting(self.sitting.course, following.name, self.sitting.progress))
+                self._take(following)
         elif player.is_stuck:
             self._give_up(action)
         elif self.wanted_action:
@@ -343,6 +361,9 @@ class LessonControl:
             self._playback.continue_with(run)
         else:
             self._replace_screen(run, greeting)
+
+    def _take(self, cover: Cover) -> None:
+        self._begin(Sitting(self.sitting.course, cover.name, self.sitting.progress))
 
     def _begin(self, sitting: Sitting, greeting: str = "") -> None:
         self.run.close()

@@ -13,23 +13,25 @@ import msgspec
 from playground.cli.handlers.screen import announce
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
-from playground.io.input_file import lines, standard_input
+from playground.io.input_file import replies
 from playground.io.notices import inform
 from playground.io.output_file import Output
 from playground.io.terminal import can_show_screen, confirm, say, say_file, say_json, tell
 from playground.session.plugin.catalogue import INTRODUCTIONS, system_called
-from playground.teaching.lessons.catalogue import HOME, drift, template
+from playground.teaching.first_steps import SHORT_PATH
+from playground.teaching.lessons.catalogue import HOME, Phrases, drift, template
 from playground.teaching.lessons.check import Flaw, prove
 from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.onward import offers_after
 from playground.teaching.lessons.parser import SEEDS
 from playground.teaching.lessons.plain import converse
 from playground.teaching.lessons.progress import ProgressStore, Sitting, as_csv, rows
-from playground.teaching.lessons.text import list_text, table_text, text_of
+from playground.teaching.lessons.text import list_text, opening, table_text, text_of
 
 MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalogue", "html")
 """Options that exclude each other."""
-LABS = "To write the servers yourself, from an echo to Raft, see the labs: playground lab"
+LABS = "To write the servers yourself, from an echo to Raft: playground lab"
 PRACTICE = "To apply the rules to fresh cases, as in an exam: playground practice"
 ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("check",), "name": ("record",)}
 
@@ -84,7 +86,7 @@ def _play(course: Course, name: str, options: dict[str, Any]) -> int:
     ask_about_programs(course.original(name), confirm)
     sitting = Sitting(course, name, None if options["watch"] else ProgressStore(), options["restart"])
     if options["plain"]:
-        converse(sitting, (each.decode(errors="replace") for each in lines(standard_input(), "standard input")), say)
+        converse(sitting, replies(), say)
         return 0
     if not can_show_screen():
         raise BadInput(f'the screen needs a terminal; "playground learn {as_argument(name)} --plain" works without one')
@@ -102,8 +104,7 @@ def _list(course: Course) -> None:
     except BadInput as error:
         standings = {}
         tell(f"playground: {error}")
-    *lessons, upcoming = list_text(course, standings).split("\n")
-    say("\n".join([*lessons, *([PRACTICE, LABS] if course.folder == HOME else []), upcoming]))
+    say(list_text(course, standings, (PRACTICE, LABS) if course.folder == HOME else ()))
 
 
 def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) -> None:
@@ -156,8 +157,13 @@ def _html(course: Course, name: str) -> None:
     from playground.teaching.lessons.web import web_page
 
     ask_about_programs(lesson := course.load(name), confirm)
+    key = course.key(name)
+    offers = offers_after(course, key) if key in SHORT_PATH else []
+    words = Phrases(lesson.language)
+    # A single page has no neighbours to link to, so it names their commands.
+    page = web_page(lesson, [(f"{words(phrase)} {opening(course, cover.name)}", "") for phrase, cover in offers])
     # The page is UTF-8 in every locale. Windows PowerShell recodes what it redirects, and only ASCII survives that.
-    sys.stdout.buffer.write(web_page(lesson).encode("ascii" if os.name == "nt" else "utf-8", "xmlcharrefreplace"))
+    sys.stdout.buffer.write(page.encode("ascii" if os.name == "nt" else "utf-8", "xmlcharrefreplace"))
 
 
 def _catalogue(course: Course, name: str) -> None:

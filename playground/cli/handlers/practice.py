@@ -7,7 +7,7 @@ from typing import Any
 
 from playground.cli.handlers.screen import announce
 from playground.io.errors import BadInput
-from playground.io.input_file import lines, standard_input
+from playground.io.input_file import replies
 from playground.io.terminal import can_show_screen, say, tell
 from playground.teaching.practice.case import Kind
 from playground.teaching.practice.catalogue import kinds_called
@@ -51,7 +51,7 @@ def _list(kinds: Sequence[Kind]) -> None:
 
 def _ask(quiz: Quiz, options: dict[str, Any]) -> int:
     if options["plain"]:
-        converse(quiz, (each.decode(errors="replace") for each in lines(standard_input(), "standard input")), say)
+        converse(quiz, replies(), say)
         return 0
     if not can_show_screen():
         raise BadInput('the screen needs a terminal; "playground practice --plain" works without one')

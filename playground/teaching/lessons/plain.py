@@ -79,10 +79,15 @@ class _Dialogue:
             self._tell_events(known)
             self._tell_page()
         self.print(f"\n{sitting.farewell(player)}")
-        if player.stage is Stage.OVER and sitting.practice:
+        if player.stage is Stage.OVER:
+            self._tell_ways_on()
+
+    def _tell_ways_on(self) -> None:
+        sitting = self.sitting
+        if sitting.practice:
             self.print(self.say("plain-practice", f"playground practice {' '.join(sitting.practice)} --plain"))
-        if player.stage is Stage.OVER and (following := sitting.following()):
-            self.print(self.say("list-next", f"{opening(sitting.course, following.name)} --plain"))
+        for phrase, cover in sitting.offers():
+            self.print(f"{self.say(phrase)} {opening(sitting.course, cover.name)} --plain")
 
     def _obey(self, line: str) -> None:
         player = self.player
@@ -124,6 +129,7 @@ class _Dialogue:
             self.visit = player.visits
         elif player.stage is Stage.TRYING:
             player.step("wait 1s")
+            self.print(self.say("plain-waiting"))  # In a quiet cluster, nothing else would answer the key.
         else:
             self._advance()
 

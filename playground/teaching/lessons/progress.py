@@ -26,6 +26,7 @@ from playground.teaching.lessons.attempt import Attempt, Score, read_attempt
 from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.lesson import Cover, Lesson
 from playground.teaching.lessons.library import Course, continued
+from playground.teaching.lessons.onward import Offer, offers_after
 from playground.teaching.lessons.player import LessonPlayer
 from playground.teaching.practice.catalogue import topics_for
 
@@ -177,11 +178,15 @@ class Sitting:
         other.attempt.page = min(self.attempt.page, other.attempt.furthest)
         return other
 
-    def following(self) -> Cover | None:
-        """The next lesson of the course that is not finished."""
+    def offers(self) -> list[Offer]:
+        """The unfinished lessons to which this one leads."""
         with suppress(BadInput):  # Another lesson's file is broken.
-            return self.course.upcoming(self._done, self.key)
-        return None
+            return offers_after(self.course, self.key, self._done)
+        return []
+
+    def following(self) -> Cover | None:
+        """The lesson that is offered first."""
+        return next((offer.cover for offer in self.offers()), None)
 
     @property
     def practice(self) -> tuple[str, ...]:

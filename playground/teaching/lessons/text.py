@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.teaching.lessons.catalogue import HOME, Phrases
 from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Lesson, Page, Predict
 from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.onward import next_to_take, short_path
 from playground.teaching.lessons.progress import AttemptSummary
 from playground.teaching.lessons.sheet import needed, rules
 from playground.teaching.lessons.vocabulary import preview
@@ -17,23 +18,39 @@ from playground.teaching.lessons.walk import steps_on, told
 from playground.teaching.lessons.wording import demands
 
 
-def list_text(course: Course, standings: Mapping[str, AttemptSummary]) -> str:
-    """The course, with a line for each lesson, a tick at the finished ones, and the lesson to take next."""
+def list_text(course: Course, standings: Mapping[str, AttemptSummary], notes: Sequence[str] = ()) -> str:
+    """The course with a tick at the finished lessons, the `notes`, the short path, and the lesson to take next.
+
+    The short path is at the end, because that is all that a small terminal shows.
+    """
+    say = Phrases(course.language)
+    rows = _rows(course, standings)
     lines, part = [course.notice], ""
-    width = max(len(cover.name) for cover in course.covers)
-    for number, cover in enumerate(course.covers, 1):
+    for cover in course.covers:
         if cover.part not in ("", part):
             lines += ["", part := cover.part]
+        lines.append(rows[cover.name])
+    if notes:
+        lines += ["", *notes]
+    if path := short_path(course):
+        lines += ["", say("list-path"), *(rows[cover.name] for cover in path)]
+    upcoming = next_to_take(course, {key for key, each in standings.items() if each.done})
+    end = say("list-next", opening(course, upcoming.name)) if upcoming else say("list-end")
+    return "\n".join([*lines, "", end]).lstrip("\n")
+
+
+def _rows(course: Course, standings: Mapping[str, AttemptSummary]) -> dict[str, str]:
+    """The line of each lesson in the list, by its name."""
+    rows = {}
+    width = max(len(cover.name) for cover in course.covers)
+    for number, cover in enumerate(course.covers, 1):
         at = standings.get(course.key(cover.name), AttemptSummary())
         say = Phrases(course.language_of(cover.name))
         state = say("list-done", at.score.points, at.score.most) if at.done else say("list-page", at.page, at.pages)
         minutes = say("minutes", cover.minutes) if cover.minutes else ""
         line = f"{'✓' if at.done else ' '}{number:3}  {cover.name:{width}} {minutes}  {cover.title}"
-        lines.append(f"{line} ({state})" if at.page else line)
-    upcoming = course.upcoming({key for key, each in standings.items() if each.done})
-    say = Phrases(course.language)
-    end = say("list-next", opening(course, upcoming.name)) if upcoming else say("list-end")
-    return "\n".join([*lines, "", end]).lstrip("\n")
+        rows[cover.name] = f"{line} ({state})" if at.page else line
+    return rows
 
 
 def opening(course: Course, name: str) -> str:

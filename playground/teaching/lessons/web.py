@@ -49,7 +49,7 @@ TYPED = "typed"
 
 
 def web_page(lesson: Lesson, links: Iterable[tuple[str, str]] = ()) -> str:
-    """The HTML of a lesson. `links`, as texts and addresses, follow its end."""
+    """The HTML of a lesson. `links`, as texts and addresses, follow its end. An address may be empty."""
     counters = _counters(lesson)
     with guarded(lesson.setup_of(0)) as opener, closing(LessonPlayer(lesson, opener=opener)) as player:
         sections = "\n".join(_Author(player, counters).sections())

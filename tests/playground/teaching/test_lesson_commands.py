@@ -204,3 +204,19 @@ def test_the_chinese_says_that_a_model_wrote_it(shell: Shell, line: str) -> None
 def test_a_mistake_is_one_sentence(shell: Shell, line: str, said: str) -> None:
     (sentence,) = shell(line, code=2).splitlines()
     assert said in sentence
+
+
+@pytest.mark.parametrize("line", ["learn two.md --plain", "practice ring --plain"])
+def test_a_dialogue_stops_reading_when_nobody_reads_it(
+    shell: Shell, monkeypatch: pytest.MonkeyPatch, line: str
+) -> None:
+    reading_end, writing_end = os.pipe()
+    os.close(reading_end)
+    with open(writing_end, "w", encoding="utf-8") as pipe, monkeypatch.context() as patched:
+        patched.setattr(sys, "stdout", pipe)
+        shell(line, "\n" * 3)
+    assert sys.stdin.read() == "\n" * 2
+
+
+def test_enter_at_an_open_goal_always_gets_a_reply(shell: Shell) -> None:
+    assert shell("learn two.md --plain", "\n\n").count("type hint or solution") == 2

@@ -1,0 +1,59 @@
+"""Says which lesson to take next: along the short path, or through the whole course in order.
+
+Nothing stores which of the two a learner follows. The finished lessons show it. `done` has their keys, and a key is a
+plain name only for a built-in lesson, so a teacher's own course has no short path.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Set
+from itertools import takewhile
+from typing import NamedTuple
+
+from playground.teaching.first_steps import SHORT_PATH
+from playground.teaching.lessons.lesson import Cover
+from playground.teaching.lessons.library import Course
+
+
+class Offer(NamedTuple):
+    """A lesson to go on with. `phrase` is the id of the words that stand before it."""
+
+    phrase: str
+    cover: Cover
+
+
+def short_path(course: Course) -> list[Cover]:
+    """The lessons of the short path, in its order."""
+    covers = {course.key(cover.name): cover for cover in course.covers}
+    return [covers[name] for name in SHORT_PATH if name in covers]
+
+
+def next_to_take(course: Course, done: Set[str]) -> Cover | None:
+    """The lesson for somebody who comes back; None if all are finished."""
+    in_order = course.upcoming(done)
+    if in_order is None or _has_come_in_order(course, done, in_order.name):
+        return in_order
+    return next((cover for cover in short_path(course) if cover.name not in done), in_order)
+
+
+def offers_after(course: Course, key: str, done: Set[str] = frozenset()) -> list[Offer]:
+    """Where the end of a lesson leads. A second offer leaves the short path for the whole course."""
+    in_order = course.upcoming(done, key)
+    if key not in SHORT_PATH or _has_come_in_order(course, done, key):
+        return [Offer("next-lesson", in_order)] if in_order else []
+    path = short_path(course)
+    place = [cover.name for cover in path].index(key)
+    on_path = next((cover for cover in path[place + 1 :] if cover.name not in done), None)
+    if on_path is None:
+        left_out = course.upcoming({*done, key})
+        return [Offer("after-path", left_out)] if left_out else []
+    offers = [Offer("next-on-path", on_path)]
+    if in_order is not None and in_order != on_path:
+        offers.append(Offer("next-in-course", in_order))
+    return offers
+
+
+def _has_come_in_order(course: Course, done: Set[str], name: str) -> bool:
+    """Whether all lessons before this one are finished, including some that the short path leaves out."""
+    earlier = set(takewhile(lambda each: each != name, (cover.name for cover in course.covers)))
+    return earlier <= done and not earlier.issubset(SHORT_PATH)
