@@ -113,8 +113,8 @@ class LessonControl:
             self.view.is_reading = True
 
     def _offered(self) -> Iterator[Passage]:
-        for tone, (phrase, cover) in zip(("ask", "muted"), self._offers, strict=False):
-            title = Passage(tone, cover.title, self.words(phrase))
+        for place, (phrase, cover) in enumerate(self._offers):
+            title = Passage("ask" if place == 0 else "muted", cover.title, self.words(phrase))
             is_translated = self.sitting.course.language_of(cover.name) != ENGLISH
             yield from (title,) if is_translated else in_english(title, self.player)
 

@@ -33,7 +33,8 @@ REJECT = (
 )
 """Other words for `reject`."""
 
-NO_IDEA = re.compile(r"^\s*\?+\s*$|\b(no (idea|clue)|not (know|sure|tell|remember)|idk|dunno|unsure)\b")
+NO_IDEA = re.compile(r"\?+$|[^,]*\b(no (idea|clue)|not sure|do not know|can not tell|idk|dunno|unsure)\b")
+"""Only before the first comma, since "no, they do not know of it" is an answer with its reason."""
 UNCHANGED = re.compile(
     r"(log )?(unchanged|(stays |remains )?same( as before)?|stays|(does )?(no|not|nothing) change[ds]?)"
 )
@@ -67,7 +68,7 @@ def _spelled_out(typed: str) -> str:
 
 def is_no_idea(typed: str) -> bool:
     """Whether the line says that the learner does not know."""
-    return NO_IDEA.search(_spelled_out(typed)) is not None
+    return NO_IDEA.match(_spelled_out(typed).strip()) is not None
 
 
 def _says_unchanged(typed: str) -> bool:
