@@ -70,7 +70,7 @@ def test_the_last_lesson_says_where_to_go_on():
     said = []
     converse(one_page_of(PATH[-1]), [""], said.append)
     assert said[-1].startswith("The short path ends here.")
-    assert "playground learn " in said[-1]
+    assert f"playground learn {WHOLE[1]} " in said[-1]
 
 
 @pytest.mark.slow

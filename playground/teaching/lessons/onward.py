@@ -45,7 +45,7 @@ def offers_after(course: Course, key: str, done: Set[str] = frozenset()) -> list
     place = [cover.name for cover in path].index(key)
     on_path = next((cover for cover in path[place + 1 :] if cover.name not in done), None)
     if on_path is None:
-        left_out = course.upcoming({*done, key})
+        left_out = course.upcoming({*done, *SHORT_PATH})
         return [Offer("after-path", left_out)] if left_out else []
     offers = [Offer("next-on-path", on_path)]
     if in_order is not None and in_order != on_path:
