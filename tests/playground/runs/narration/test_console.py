@@ -241,3 +241,14 @@ def test_the_end_of_a_fault_is_suggested_for_the_machine_that_it_hits():
 
 def test_a_share_is_not_rounded_to_all_or_nothing():
     assert "99.9%" in said(console(), "lose n1 -- n2 99.9%")
+
+
+def test_stop_is_offered_as_a_shutdown_and_as_a_crash():
+    assert offers(said(console(changes=False), "stop n1")) == ["shut down n1", "kill n1"]
+
+
+@pytest.mark.parametrize("line", ["set min.insync.replicas=2", "election-timeout=500"])
+def test_a_real_setting_is_not_taken_for_a_write(line):
+    situation = console()
+    assert said(situation, line).endswith(f"--set {line.removeprefix('set ')}")
+    assert not recorded(situation)
