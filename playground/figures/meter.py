@@ -394,7 +394,7 @@ class ServiceMeter:
         unread = self.backlog.waits(now) if self.backlog else []
         groups = self._groups(unread, now)
         held_back = [group.held_back for group in groups.values() if group.held_back]
-        stayed_down = self._stoppages.present(now)
+        stayed_down, stayed_down_for = self._stoppages.present(now)
         wider = outages.widest(now)
         decided = self._in_time + self._too_late + sum(one.meets(DEADLINE) is False for one in overdue)
         figures = replace(
@@ -416,7 +416,7 @@ class ServiceMeter:
             why_failed=self._setbacks.why_failed,
             held_back_for=max((wait.length for wait in held_back), default=0) if groups else None,
             stayed_down=stayed_down,
-            stayed_down_for=max((stoppage.length for stoppage in stayed_down), default=0),
+            stayed_down_for=stayed_down_for,
             came_back=tuple(self._stoppages.ended),
         )
         is_lower_bound = {

@@ -126,7 +126,7 @@ class ServiceFigures(Record, frozen=True):
     came_back: tuple[Stoppage, ...] = ()
     """What they could not do earlier, for lack of a majority or of replicas."""
     stayed_down_for: int = 0
-    """How long the oldest of `stayed_down` had lasted."""
+    """How long some part of `stayed_down` had been down."""
     held_back_for: int | None = None
     """The longest time for which an acknowledged record was not readable; 0 if that is less than a second."""
     further_outages: tuple[Outage, ...] = ()

@@ -31,7 +31,7 @@ class Stoppages:
         self._down_since: dict[Hashable, int] = {}
         """For each of the `_parts` that are down, for whatever reasons."""
         self._lacking: dict[Hashable, Stoppage] = {}
-        """The stoppages that no timeout ends, as each was first seen."""
+        """By their parts: the stoppages that no timeout ends. Their `until` is when they were first seen."""
         self.ended: deque[Stoppage] = deque(maxlen=MOST_KEPT)
         """The latest of those that are over, unless they were passing states."""
 
@@ -49,23 +49,26 @@ class Stoppages:
             return
         seen = self._timeline.state().stoppages()
         self._down_since = {part: self._since(part, now) for each in seen for part in _parts(each)}
-        lacking = {(each.lack, *_parts(each)): each for each in seen if each.lack}
+        lacking = {tuple(_parts(each)): each for each in seen if each.lack}
         for key, first in self._lacking.items():
             if key in lacking:
                 # While a server shuts down or starts again, the cause names no fault. The fullest one does.
-                self._lacking[key] = replace(first, cause=max(first.cause, lacking[key].cause, key=len))
+                if len(lacking[key].cause) > len(first.cause):
+                    self._lacking[key] = replace(self._dated(lacking[key], now), until=first.until)
             elif now - first.until >= SHORTEST:
                 self.ended.append(replace(first, until=now))
         self._lacking = {key: self._lacking.get(key) or self._dated(each, now) for key, each in lacking.items()}
         self._next_look = now + LOOK
         self._disturbed_at = None
 
-    def present(self, now: int) -> tuple[Stoppage, ...]:
-        """What is down now, the oldest first. A cluster that is only starting has nothing that has stopped."""
-        if self._next_look is None:
-            return ()
-        dated = (self._dated(each, now) for each in self._timeline.state().stoppages())
-        return tuple(sorted(dated, key=lambda each: each.since))
+    def present(self, now: int) -> tuple[tuple[Stoppage, ...], int]:
+        """What is down now, the oldest first, and how long any part of that has been."""
+        if self._next_look is None:  # A cluster that is only starting has not stopped.
+            return (), 0
+        seen = self._timeline.state().stoppages()
+        dated = sorted((self._dated(each, now) for each in seen), key=lambda each: each.since)
+        since = min((self._since(part, now) for each in seen for part in _parts(each)), default=now)
+        return tuple(dated), now - since
 
     def _since(self, part: Hashable, now: int) -> int:
         return self._down_since.get(part, now if self._disturbed_at is None else self._disturbed_at)

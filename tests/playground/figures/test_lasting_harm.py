@@ -68,6 +68,12 @@ def test_a_topic_that_nobody_uses_is_down_for_as_long_as_its_only_replica():
         assert partition in told(figures)
 
 
+def test_brokers_go_on_while_they_do_not_hear_that_their_controller_has_fenced_them():
+    apart = ("nodes=4", "broker.controllers=1", "broker.separate_controllers=true")
+    figures = figures_of("isolate n1\nwait 2s", 'services=["broker"]', *apart)
+    assert (figures.availability, figures.stayed_down) == (100, ())
+
+
 @pytest.mark.parametrize(("replicas", "stopped"), [(1, [Work.COMMITS]), (3, [])])
 def test_a_group_commits_only_while_its_offsets_have_a_replica(replicas, stopped):
     factor = f"broker.offsets_topic_replication_factor={replicas}"
