@@ -69,6 +69,8 @@ def decide(verdicts: Iterable[Verdict], evidence: Evidence | None = None) -> Dec
 
 def _gaps(evidence: Evidence) -> Iterator[Remark]:
     yield from evidence.doubts
+    if evidence.doubts and not evidence.runs:  # No run has ended, so what was not seen says nothing about the code.
+        return
     if 2 * evidence.broken_off > evidence.runs:
         runs = f"{evidence.broken_off:,} of {counted(evidence.runs, 'run')}"
         fact = f"{runs} had to be broken off, because the servers never came to rest"

@@ -32,6 +32,7 @@ class Findings:
         exception: str = "",
         missed: tuple[str, ...] = (),
         is_deadlock: bool = False,
+        is_survived: bool = False,
     ) -> None:
         """Add a finding. Its sentence need not repeat the time; `Finding` explains the other fields."""
         self._count[check] = self._count.get(check, 0) + 1
@@ -39,7 +40,7 @@ class Findings:
         if len(kept) < MOST:
             now = self._world.now if self._world is not None else None
             at = now if at is None else at
-            details = leads, which, is_minor, exception, missed, is_deadlock
+            details = leads, which, is_minor, exception, missed, is_deadlock, is_survived
             kept.append(Finding(sentence, at, nodes, cause, lasting, (), *details))
 
     def count(self, check: str) -> int:

@@ -62,6 +62,8 @@ class Finding(Record, frozen=True):
     """For a stale read without `evidence`: the written values that it lacks, as texts. `why` follows their writes."""
     is_deadlock: bool = False
     """Whether a program waits for a lock that it holds itself, so that more time would not help."""
+    is_survived: bool = False
+    """Whether an exception has ended only a thread or a task, and not its program."""
 
     def __post_init__(self) -> None:
         """Checks put users' keys and values into their sentences, and such a text must never begin a line."""

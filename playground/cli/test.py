@@ -26,14 +26,14 @@ A PATTERN is a regular expression that is searched in each line of output.
 Its first group names the record, the lock or the term.
 """
 SECTIONS = {
-    "Common options": "--time --nodes --pdb --verbose",
+    "Common options": "--time --nodes --allow --pdb --verbose",
     "For a class or a Maelstrom program": "--workload --with --steps --real-time",
     "For a cluster of plain programs": "--write --client --variables --rules --applied --leader --server",
     "For clients of Kafka, ZooKeeper or Redis": "--service --topic --input --record --lossy --real-timings",
     "What plain programs must print": "--acknowledged --processed --exactly-once --in-order --acquired --released "
     "--never --eventually --sometimes --progress",
     "Faults and failures of plain programs": "--profile --duration --restart --spare --patience --env --scenario "
-    "--allow --known --keep-going",
+    "--known --keep-going",
     "The search and its files": "--as --seeds --seed --jobs --json --junit --to --force",
 }
 

@@ -9,6 +9,7 @@ from playground.checks.evidence import LEADER, Evidence
 from playground.io.wording import listed
 from playground.own_code.preparation import Experiment
 from playground.session.own_code import is_hosted
+from playground.systems.maelstrom.consistency import CONSISTENCY
 from playground.systems.maelstrom.rules.declared import declared_in
 from playground.systems.maelstrom.specs import settings_of
 from playground.systems.program.checks.variables import CUT_SHORT
@@ -72,6 +73,10 @@ def checked(experiment: Experiment, evidence: Evidence, excused: Iterable[str] =
     if is_hosted(spec) and (settings_of(spec).workload != "own" or declared_in(settings_of(spec)).has_model):
         found |= {settings_of(spec).workload} if evidence.succeeded else set()
     unproven = {*experiment.scenario.expect.may_fail, *excused, *(OF_LOGS if CUT_SHORT in found else ())}
+    if is_hosted(spec) and CONSISTENCY in unproven:
+        unproven.add(settings_of(spec).workload)
+    if is_hosted(spec) and not unproven.isdisjoint(declared_in(settings_of(spec)).checks):
+        unproven.add("always")
     return [key for key in OF_CONDUCT | OF_DATA if key in found and unproven.isdisjoint(RESTS_ON.get(key, [key]))]
 
 

@@ -107,8 +107,17 @@ class Failure(NamedTuple):
     @property
     def is_outage(self) -> bool:
         """Whether it is a crash or a stall, and no worse."""
-        result = self.trace.result if isinstance(self.trace, Counterexample) else self.trace.smallest.check
-        return result is not None and is_outage(result)
+        return self._result is not None and is_outage(self._result)
+
+    @property
+    def is_survived(self) -> bool:
+        """Whether only threads or tasks have ended, and not by the user's own `assert`."""
+        findings = self._result.findings if self._result and self.is_outage else ()
+        return bool(findings) and all(finding.is_survived for finding in findings)
+
+    @property
+    def _result(self) -> CheckResult | None:
+        return self.trace.result if isinstance(self.trace, Counterexample) else self.trace.smallest.check
 
     def suffix_for(self, path: str) -> str:
         """The format of a file: `.toml` for a scenario, `.json` for a recording. Only that can keep numbered steps."""

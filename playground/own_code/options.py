@@ -42,6 +42,7 @@ class Options(Struct, frozen=True, kw_only=True):
     programs: tuple[str, ...] = ()
     kind: Literal["node", "programs", ""] = ""
     nodes: int | None = None
+    allow: tuple[str, ...] = ()
 
     # How much to try.
     seed: int | None = None
@@ -99,7 +100,6 @@ class Options(Struct, frozen=True, kw_only=True):
     sometimes: tuple[str, ...] = ()
     progress: tuple[str, ...] = ()
     patience: str = ""
-    allow: tuple[str, ...] = ()
     known: tuple[str, ...] = ()
     keep_going: bool = False
 

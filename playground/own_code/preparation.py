@@ -18,6 +18,7 @@ from playground.own_code.programs.setup import scenario_of, setup_of
 from playground.own_code.sources import IN_WORDS, Kind, node_syntax
 from playground.runs.scenarios.scenario import Scenario, built_in, load
 from playground.search.own_nodes import can_search
+from playground.serving.cluster import allowing
 from playground.session.own_code import OPTIONS, NodeOptions, node_of, node_options
 from playground.session.plugin.registry import system_of
 from playground.session.timings import timings_in_words
@@ -63,11 +64,11 @@ def prepare(options: Options, kind: Kind) -> Experiment:
     with node_options(given):
         scenario, declared = hosting.declared(line, given.changes, is_node=True)
     if is_python_file(line) and (not options.kind or recognise(line)):
-        experiment = _of_node(line, line, given, stated)
+        experiment = _of_node(line, line, given, stated, allowed=options.allow)
     else:
         given = given._replace(node=line, changes=_written(read_changes(declared) | stated))
-        experiment = _of_node(line, scenario, given, stated)
-    return experiment._replace(opening=_opening(experiment, kind, read_changes(declared), stated, options.real_time))
+        experiment = _of_node(line, scenario, given, stated, allowed=options.allow)
+    return experiment._replace(opening=_opening(experiment, kind, read_changes(declared), options))
 
 
 def prepare_scenario(name: str, profile: str | None = None, settings: Sequence[str] = ()) -> Experiment:
@@ -83,9 +84,14 @@ def prepare_scenario(name: str, profile: str | None = None, settings: Sequence[s
 
 
 def _of_node(
-    node: str, name: str, given: NodeOptions, stated: Mapping[str, str], profile: str | None = None
+    node: str,
+    name: str,
+    given: NodeOptions,
+    stated: Mapping[str, str],
+    profile: str | None = None,
+    allowed: Sequence[str] = (),
 ) -> Experiment:
-    """`name` and `given` load the scenario that the plan changes."""
+    """`name` and `given` load the scenario that the plan changes. The `allowed` checks may fail in it."""
 
     def scenario_with(settings: Mapping[str, str]) -> Scenario:
         with node_options(given._replace(changes=_written({**settings, **read_changes(given.changes)}))):
@@ -97,30 +103,31 @@ def _of_node(
             return None if plan_node(stated, syntax, later) == plan else planned(later)
 
         plan = plan_node(stated, syntax, seen)
-        alone = scenario_with({**plan.alone.settings, "nodes": "1"}) if plan.alone else None
+        scenario = allowing(scenario_with(plan.settings), allowed)
+        alone = allowing(scenario_with({**plan.alone.settings, "nodes": "1"}), allowed) if plan.alone else None
         opening = tuple(choice.sentence for choice in plan.choices if choice.topic == "faults")
-        return Experiment(visible(node), plan, scenario_with(plan.settings), opening, alone, widened)
+        return Experiment(visible(node), plan, scenario, opening, alone, widened)
 
     syntax = node_syntax(hosting.code_of(node), node)
     return planned(observe_node(scenario_with, stated, syntax))
 
 
-def _opening(
-    experiment: Experiment, kind: Kind, declared: Mapping[str, str], stated: Mapping[str, str], real_time: bool
-) -> tuple[str, str]:
+def _opening(experiment: Experiment, kind: Kind, declared: Mapping[str, str], options: Options) -> tuple[str, str]:
     """What the code is taken for, and the command that states it. `declared` are the code's own settings."""
     name, plan, spec = experiment.name, experiment.plan, experiment.scenario.spec
     varies = plan.sizes and can_search(experiment.scenario)
     sizes = f"{min(plan.sizes)} to {max(plan.sizes)} servers" if varies else counted(len(spec.nodes), "server")
     clock = "real" if hosting.is_real_time(spec) else "virtual"
     workload = hosting.workload_of(spec)
-    settings = {**declared, **plan.settings, **stated} | ({"faults": plan.search_faults} if plan.search_faults else {})
+    settings = {**declared, **plan.settings, **options.node_settings}
+    settings |= {"faults": plan.search_faults} if plan.search_faults else {}
     changes = _written({key: value for key, value in settings.items() if key not in ("workload", "vary")})
     purpose = "with its own requests" if workload == "own" else f"for {workload}"
     what = f"Testing {name} as {IN_WORDS[kind]} {purpose}, on {sizes} in {clock} time."
     again = f"playground test {as_argument(name)} --workload {workload}"
     again += f" --with {as_argument(changes)}" if changes else ""
-    again += " --real-time" if real_time else ""
+    again += "".join(f" --allow {as_argument(check)}" for check in options.allow)
+    again += " --real-time" if options.real_time else ""
     return what, f"To change that, edit: {visible(again)}"
 
 

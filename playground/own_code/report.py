@@ -84,6 +84,8 @@ def result_rows(
     if options.pdb is None and (experiment.is_of_programs or can_search(experiment.scenario)):
         yield Row(f"To stop there in the debugger: {retry or again} --pdb")
     yield from _closing_rows(examination, again)
+    if all(failure.is_survived for failure in failures):
+        yield from _survival_rows(examination, again)
 
 
 # ---------------------------------------------------------------- a failure
@@ -98,7 +100,7 @@ def failure_rows(examination: Examination, failure: Failure, unfolded: bool = Fa
         if choice.suspect_in in failure.circumstances and failure.check in (choice.checks or [failure.check])
     ]
     if isinstance(trace, Counterexample):
-        yield from _step_rows(examination, trace, questions, unfolded)
+        yield from _step_rows(examination, trace, questions, unfolded, failure.is_survived)
     else:
         yield from run_rows(trace.first, trace.smallest, questions)
         if not experiment.is_of_programs:
@@ -107,11 +109,14 @@ def failure_rows(examination: Examination, failure: Failure, unfolded: bool = Fa
         yield from _remark_rows(examination.evidence)
 
 
-def _step_rows(examination: Examination, trace: Counterexample, questions: list[Row], unfolded: bool) -> Iterator[Row]:
+def _step_rows(
+    examination: Examination, trace: Counterexample, questions: list[Row], unfolded: bool, is_survived: bool
+) -> Iterator[Row]:
     size = f"{counted(trace.steps, 'step')} on {counted(trace.servers, 'server')}"
     lines = trace.unfolded if unfolded else trace.story
     more = "" if lines == trace.unfolded else " (-v shows every step)"
-    yield Row(f"✗ {visible(examination.experiment.name)} fails {trace.check}, in {size}{more}", "failure")
+    check = f"{trace.check} only in a thread or task" if is_survived else trace.check
+    yield Row(f"✗ {visible(examination.experiment.name)} fails {check}, in {size}{more}", "failure")
     yield from map(Row, lines)
     yield from (
         Row(f"  {line}", "fault") for line in wrap(visible(trace.told.needs), WIDTH - 2, break_on_hyphens=False)
@@ -157,6 +162,14 @@ def _hint_rows(found: Found, knows_restart: bool, again: str) -> Iterator[Row]:
         if remedy := remedy_for(check, found.smallest.run.spec):
             yield Row(f"To prevent {check.name}, {remedy}.", "faint")
         yield Row(f"If your programs can bear this: {again} --allow {check.name}", "faint")
+
+
+def _survival_rows(examination: Examination, again: str) -> Iterator[Row]:
+    """An exception in a thread may be harmless, so its reader needs to know what became of the data."""
+    held = examination.data_that_held
+    data = f"The data held: {held}." if held else "This test has not shown whether the data holds."
+    yield Row(f"Only a thread or task ended, and its program went on. {data}")
+    yield Row(f"To check everything else: {again} --allow no-crash", "faint")
 
 
 def _remark_rows(evidence: Evidence) -> list[Row]:

@@ -68,6 +68,9 @@ class Retrial:
         if lacking := next(recipe.scope.beyond(experiment.scope), ""):
             self._obstacle = f"the test no longer includes {lacking}"
             return
+        if recipe.check in experiment.scenario.expect.may_fail:
+            self._obstacle = f"the test now allows {recipe.check} to fail"
+            return
         with suppress(TimeIsUp):
             if recipe.schedule is not None:
                 self._follow(experiment, recipe.schedule)

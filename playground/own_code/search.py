@@ -78,6 +78,8 @@ class Examination:
         """The result of the schedule search; None if the code is not of a kind that it takes."""
         self.sweep = SeedSweep(experiment.scenario, limits.known, limits.keeps_going, self._may_find_worse)
         self._lesser: list[Failure] = []
+        self._past_crashes: Evidence | None = None
+        """Of a schedule search that has ignored crashes, and found nothing else."""
         self._faultless: Failure | None = None
         """A failure without any fault, found after one that has needed some."""
         self._wider: Experiment | None = None
@@ -187,7 +189,9 @@ class Examination:
         if experiment.alone is not None and plan.alone is not None:  # Servers that never talk would only disagree.
             scenario, plan = experiment.alone, plan.alone
         later = self._searched(scenario, plan, 1, steps, is_for_worse=True)
-        if later.failure is not None:
+        if later.failure is None:
+            self._past_crashes = later.evidence
+        else:
             self._lesser.append(Failure.of_schedule(found))
             self.searched = first._replace(failure=later.failure, steps=first.steps + later.steps)
 
@@ -375,6 +379,15 @@ class Examination:
     def checked(self) -> list[str]:
         """What a pass may claim, as the keys of `coverage`."""
         return coverage.checked(self.experiment, self.evidence, self.sweep.outcomes.known_checks)
+
+    @property
+    def data_that_held(self) -> str:
+        """In words: the properties of data that have held in spite of crashes. Empty if the runs do not show that."""
+        evidence = self._past_crashes or self.sweep.evidence
+        if not evidence.runs or self.sweep.failed_checks - {NO_CRASH} or decide((), evidence).outcome != "pass":
+            return ""
+        keys = [key for key in coverage.checked(self.experiment, evidence) if key in coverage.OF_DATA]
+        return f"{coverage.in_words(keys, evidence)} in {counted(evidence.runs, 'run')}" if keys else ""
 
     @property
     def decision(self) -> Decision:

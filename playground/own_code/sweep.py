@@ -91,6 +91,8 @@ class SeedSweep:
         """The failures that are no worse than the one that it has `found`."""
         self.outcomes = Outcomes(known)
         self.tried = 0
+        self.failed_checks: set[str] = set()
+        """Also those that may only follow from a crash, and so are not reported."""
         self.found: list[Found] = []
         self.flaky_seed: int | None = None
         """A seed that has failed, and then passed."""
@@ -137,6 +139,7 @@ class SeedSweep:
                         if self._scenario is not scenario:  # This seed is tried again, with more patience.
                             break
                         self.outcomes.add(result)
+                        self.failed_checks.update(result.checks.split())
                         self.tried += 1
                         is_over = (self._has_found_enough and not self._keeps_going) or not goes_on()
                         if is_over:

@@ -31,6 +31,7 @@ from algorithms.machine import (
 )
 from playground.checks.evidence import Remark
 from playground.serving.experience import UNNAMED, Admitted, Experience, Experiences, Progress
+from playground.serving.intake import Intake
 from playground.session import editions
 from playground.session.events import common_sentences as sentences
 from playground.session.language import read_duration
@@ -191,6 +192,7 @@ class Gateway(ABC, Generic[C]):
         self.effects: list[Effect] = []
         self.faults = WireFaults()
         self.experiences = Experiences()
+        self.intake = Intake()
         self.unserved = Counter[tuple[str, bool]]()
         """The requests that the real system has and we lack, each with whether clients usually do without it."""
         self.instead: dict[str, str] = {}
@@ -273,6 +275,9 @@ class Gateway(ABC, Generic[C]):
         """Whether a reply says that the cluster could not serve its request. An adapter may override this."""
         return False
 
+    def note_intake(self, kind: str, reply: bytes) -> None:
+        """Enter a reply in the `intake`. An adapter overrides this, or enters its replies before it encodes them."""
+
     def expect(self, connection: C) -> Slot:
         """Count a request as under way, and reserve the place of its reply."""
         connection.slots.append(Slot(connection.admitted))
@@ -287,6 +292,7 @@ class Gateway(ABC, Generic[C]):
             if request is None or not connection.is_open:
                 self.write(connection, first)
             else:
+                self.note_intake(request.kind, first)
                 self._deliver(connection, request, first)
         self.resume(connection)
 

@@ -48,7 +48,7 @@ Typed = dict[str, list[str]]
 """The words of each option."""
 
 OF_A_NODE = ("workload", "steps", "varied", "real_time")
-FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", *OF_THE_REPORT)
+FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", "allow", *OF_THE_REPORT)
 """The options that are in none of these tuples are for plain programs."""
 
 

@@ -83,6 +83,7 @@ class DryRun:
         if self._setup.client:
             self.seen.functions = getattr(self._world.view(CLIENTS[0], PROGRAM), "commands", ())
         gateways = self._gateways(*(service.name for service in self.services))
+        self.seen.intakes = tuple(gateway.intake for gateway in gateways)
         sentences = (sentence for gateway in gateways for sentence in gateway.unreal_timeouts())
         self.seen.unreal_timeouts = tuple(dict.fromkeys(sentences))
 

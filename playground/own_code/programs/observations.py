@@ -11,6 +11,7 @@ from playground.own_code.programs.elections import Proposal
 from playground.own_code.programs.setup import CLIENTS, Setup
 from playground.own_code.programs.transcript import Printed
 from playground.runs.chaos.program_lives import Life
+from playground.serving.intake import Intake
 from playground.systems.variables.safety import Step
 
 STEADY = 4
@@ -52,6 +53,8 @@ class ProgramObservations:
     """The requests for which the `client` has functions."""
     unreal_timeouts: tuple[str, ...] = ()
     """As `Gateway.unreal_timeouts`, for all programs."""
+    intakes: tuple[Intake, ...] = ()
+    """What the programs have got from their services."""
     steps: list[Step] = field(default_factory=list)
     """Each change of a program's variables."""
 

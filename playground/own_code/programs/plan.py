@@ -23,7 +23,13 @@ from playground.own_code.programs.peers import more_to_check, with_lasting_progr
 from playground.own_code.programs.setup import Setup
 from playground.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
 from playground.own_code.programs.variables import with_variables
-from playground.own_code.programs.work import checking_input, checking_jobs, is_unproven, unnoticed_loss
+from playground.own_code.programs.work import (
+    checking_input,
+    checking_jobs,
+    doubting_empty_reads,
+    is_unproven,
+    unnoticed_loss,
+)
 from playground.own_code.programs.writes import doubting_idleness, without_writes
 from playground.runs.playing.run import LOOK
 from playground.session.language import write_duration
@@ -78,6 +84,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     if not seen.has_failed and not is_unproven(plan):
         _refuse_silent_patterns(given, seen)
         plan = _with_incomplete_properties(plan, seen)
+        plan = doubting_empty_reads(plan, seen)
     plan = with_variables(plan, seen)
     if given.client:
         plan = plan.choosing(CLIENT)

@@ -14,7 +14,7 @@ from playground.checks.evidence import Remark
 from playground.io.escaping import as_argument, brief
 from playground.io.wording import listed
 from playground.own_code.plan import Choice, Plan
-from playground.own_code.programs.observations import ProgramObservations
+from playground.own_code.programs.observations import PATTERNS, ProgramObservations
 from playground.own_code.programs.patterns import NAME, Verb, job_verbs, processed_pattern
 from playground.own_code.programs.rejections import (
     Complaints,
@@ -25,6 +25,7 @@ from playground.own_code.programs.rejections import (
 )
 from playground.own_code.programs.setup import RECORDS
 from playground.own_code.programs.transcript import Printed
+from playground.runs.playing.result import EXERCISED
 from playground.systems.program.calls import ERROR, INFO
 from playground.systems.program.complaints import complaint_in
 
@@ -161,3 +162,34 @@ def _unproven_jobs(plan: Plan, seen: ProgramObservations, verbs: tuple[Verb, Ver
     fact = f"an error or a warning is no proof that a job was done: {quote}"
     advice = f"see that the jobs work without faults; if they do, add {BOTH_PATTERNS if sounds_bad else flags}"
     return _unproven(plan, seen, fact, advice)
+
+
+# ---------------------------------------------------------------- no work at all
+
+
+def doubting_empty_reads(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Forbid a pass if the programs have only waited for work. The runs are still made, since faults may crash them."""
+    setup = plan.setup
+    states_work = seen.states(setup, *PATTERNS, "leader", "progress", "eventually", "sometimes", "ends")
+    is_asked = setup.input or setup.client or setup.writes or any(life.heard for _, life in seen.lives)
+    if states_work or is_asked or EXERCISED in setup.allow or not (request := _fruitless_request(seen)):
+        return plan
+    fact = f"no work ever came, since every {request} found nothing"
+    advice = (
+        "feed it by a second program, as in playground test WORKER.py SENDER.py; "
+        f"or, if it needs no input, add --allow {EXERCISED}"
+    )
+    return plan.remarking(Remark("unfed", fact, advice, ends_with_command=True), forbids_a_pass=True)
+
+
+def _fruitless_request(seen: ProgramObservations) -> str:
+    """The kind of request with which the programs have waited in vain; empty if they have had work."""
+    if any(intake.has_job for intake in seen.intakes):
+        return ""
+    polls = [intake.poll for intake in seen.intakes if intake.poll]
+    if polls and not {*seen.programs} <= {*seen.ended}:
+        return polls[0]  # An idle worker may well write heartbeats.
+    if any(intake.has_data for intake in seen.intakes):
+        return ""
+    reads = [intake.empty_read for intake in seen.intakes if intake.empty_read]
+    return next(iter(polls + reads), "")

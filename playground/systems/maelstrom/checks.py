@@ -125,7 +125,9 @@ class Conduct:
         which = which_exception(offence.text) if check in (NO_CRASH, ASSERTIONS) else ""
         if check in self._referee.broken:  # Its sentence names other servers too, so reports add no subject.
             sentence, which = f"{offence.node} {sentence}", self._referee.broken[check].attribute
-        self._findings.add(check, sentence, (offence.node,), which=which, exception=offence.exception)
+        self._findings.add(
+            check, sentence, (offence.node,), which=which, exception=offence.exception, is_survived=offence.is_survived
+        )
         self._first_offences.setdefault(check, offence)
 
     @property

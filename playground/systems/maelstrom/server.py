@@ -103,6 +103,8 @@ class Offence(NamedTuple):
     """Whether the guest has written more than `FLOOD` lines in a second."""
     is_endless: bool = False
     """Whether it passes on one message again and again."""
+    is_survived: bool = False
+    """Whether it has ended only a thread or a task."""
 
     @classmethod
     def of(cls, violation: Violation) -> Offence:
@@ -407,7 +409,7 @@ class Server:
         if now // SECOND != self._second:
             self._second, self._lines_in_second = now // SECOND, 0
         for error in output.errors:
-            self.lives.offences.append(Offence(NO_CRASH, self.lives.name, visible_lines(error)))
+            self.lives.offences.append(Offence(NO_CRASH, self.lives.name, visible_lines(error), is_survived=True))
         for written in output.lines:
             self._lines_in_second += 1
             try:

@@ -70,7 +70,7 @@ class NoCrash:
                 program = getattr(self._world.view(node, self._service), "program", "")
                 sentence = f"a {raised.what} of {program} has died: {raised.failure}"
                 book = self._minor if raised.is_network else self._findings
-                _add_crash(book, node, sentence, raised.failure, is_minor=raised.is_network)
+                _add_crash(book, node, sentence, raised.failure, is_minor=raised.is_network, is_survived=True)
 
     def look(self, world: World) -> None:
         """Nothing to do: a program fails in a turn."""
@@ -80,9 +80,11 @@ class NoCrash:
         return (book.result(NO_CRASH, "no program ends with an exception"),)
 
 
-def _add_crash(book: Findings, node: str, sentence: str, failure: str, is_minor: bool = False) -> None:
+def _add_crash(
+    book: Findings, node: str, sentence: str, failure: str, is_minor: bool = False, is_survived: bool = False
+) -> None:
     which, exception = which_exception(failure), exception_of(failure)
-    book.add(NO_CRASH, sentence, (node,), which=which, is_minor=is_minor, exception=exception)
+    book.add(NO_CRASH, sentence, (node,), which=which, is_minor=is_minor, exception=exception, is_survived=is_survived)
 
 
 class Settling(AllUp):

@@ -29,6 +29,7 @@ from playground.systems.redis_server.server import RedisServer
 from playground.systems.redis_server.sockets import Sockets
 from playground.systems.redis_server.views import RedisClientView
 from playground.systems.store.redis.gateway import ERRORS, LONGEST_NOTE, PRELIMINARY, injected, note_unserved
+from playground.systems.store.redis.intake import POLLS, note_reply
 from playground.systems.store.redis.resp import Refusal, RequestReader, encoded
 
 
@@ -136,10 +137,15 @@ class RedisServerGateway(Gateway[ClientConnection]):
             raise ProtocolError("this is HTTP")  # Otherwise any web page could write to the server.
         if kind == "CLIENT":
             _learn_name(connection, words)
+        if kind in POLLS:  # It may wait for ever, without any reply.
+            self.intake.poll = kind
         if request := self.admit(connection, kind, injected, content=b"".join(words[1:2])[:LONGEST_NOTE]):
             request.usual_wait = None if kind in WAITING else 0
             connection.asked.append((self.expect(connection), words if kind == "CONFIG" else words[:2]))
             self._sockets.write(connection.tcp, packed((self.epoch, words)))
+
+    def note_intake(self, kind: str, reply: bytes) -> None:
+        note_reply(self.intake, kind, reply)
 
     def is_failure(self, reply: bytes) -> bool:
         return reply.startswith((b"-READONLY", b"-NOREPLICAS", b"-UNBLOCKED", b"-LOADING"))
@@ -162,6 +168,7 @@ class RedisServerGateway(Gateway[ClientConnection]):
             if frame.is_reply:
                 self._take_reply(connection, frame)
             else:
+                self.intake.has_data |= b"subscribe\r\n" not in frame.data  # That only confirms a subscription.
                 self.write(connection, frame.data)
         if tcp.error and connection.is_open:
             connection.progress.is_broken = True

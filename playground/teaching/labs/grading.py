@@ -206,7 +206,8 @@ def _searched(lab: Lab, marks: list[Mark], test: Scenario, search: PartSearch, c
     if not hosting().class_file(test.spec):
         steps //= PROGRAM_SLOWDOWN
     servers = search.servers or (() if len(test.spec.nodes) <= max(SIZES) else SIZES)
-    searching = partial(search_node, test, steps, search.faults, servers, seed=part)
+    strict = replace(test, expect=replace(test.expect, may_fail=()))  # One test's excuses are not those of its part.
+    searching = partial(search_node, strict, steps, search.faults, servers, seed=part)
     found = searching(checks_progress=has_passed)
     unsafe = found.failure
     if has_passed and unsafe and unsafe.check == LIVENESS:

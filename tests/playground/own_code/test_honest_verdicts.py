@@ -9,11 +9,15 @@ from time import monotonic
 import msgspec
 import pytest
 from helpers.programs import scenario, skip_shrinking
+from helpers.tiers import cases
 
+from playground.checks.decision import decide
+from playground.checks.evidence import Evidence, Remark, answered
 from playground.cli.main import _main
 from playground.own_code import options, sweep
 from playground.own_code.failed_run import Fault
 from playground.own_code.plan import Plan, Scope
+from playground.own_code.preparation import prepare
 from playground.own_code.programs.observations import ProgramObservations
 from playground.own_code.programs.setup import Setup
 from playground.own_code.programs.variables import with_variables
@@ -220,3 +224,65 @@ def test_a_thread_that_waits_for_its_own_lock_is_named(command, monkeypatch):
     monkeypatch.setattr(sweep, "LONG_PATIENCE", 30_000_000)
     code, report, _ = command(*raft("relock"), "--seeds", "1")
     assert (code, "a lock that its own thread holds" in report, "--patience" in report) == (1, True, False)
+
+
+# ---------------------------------------------------------------- a verdict needs evidence
+
+BRIEFLY = ("--workload", "echo", "--nodes", "1", "--steps", "60", "--seeds", "1")
+
+
+@pytest.mark.parametrize(("suffix", "holds"), cases(slow=[("", True)], long=[(" wrong", False)]))
+def test_the_end_of_a_thread_is_told_with_what_became_of_the_data(command, suffix, holds):
+    code, report, _ = command(f"noisy_echo.py{suffix}", *BRIEFLY)
+    assert code == 1
+    assert ("The data held: correct echoes" in report) == holds
+
+
+@pytest.mark.parametrize(
+    ("suffix", "allowed", "code", "has_checked"),
+    cases(
+        slow=[(" wrong", ["no-crash"], 1, True)],
+        long=[("", ["no-crash"], 0, True), (" wrong", ["no-crash", "consistency"], 0, False)],
+    ),
+)
+def test_a_node_may_fail_just_the_allowed_checks(command, suffix, allowed, code, has_checked):
+    found, _, facts = command(f"noisy_echo.py{suffix}", *BRIEFLY, *(f"--allow={check}" for check in allowed))
+    assert (found, "echo" in facts["checked"]) == (code, has_checked)
+    assert [failure["check"] for failure in facts["failures"]] == ["consistency"] * code
+
+
+REDIS = "import redis\nr = redis.Redis()"
+KAZOO = "from kazoo.client import KazooClient\nz = KazooClient()\nz.start()\nz.ensure_path('/jobs')"
+STREAM = f"{REDIS}\nr.xgroup_create('jobs', 'g', mkstream=True)"
+
+
+@pytest.mark.parametrize(
+    ("start", "step", "is_fed"),
+    cases(
+        slow=[(REDIS, "r.set('alive', 1); r.blpop('jobs', 1)", False), (REDIS, "r.rpush('a', 1); r.lpop('a')", True)],
+        long=[
+            (REDIS, "r.brpop('jobs')", False),
+            (REDIS, "r.get('job')", False),
+            (REDIS, "r.get('stop'); r.incr('count')", True),
+            (REDIS, "r.llen('jobs'); r.hgetall('job'); r.scan()", False),
+            (REDIS, "r.lpop('jobs'); break", False),
+            (REDIS, "r.set('a', 1); r.lpop('jobs'); break", True),
+            (f"{REDIS}.pubsub()\nr.subscribe('a', 'message')", "r.get_message()", False),
+            (STREAM, "r.xreadgroup('g', 'me', {'jobs': '0'}); r.xreadgroup('g', 'me', {'jobs': '>'})", False),
+            (STREAM, "r.xadd('jobs', {'a': 1}); r.xreadgroup('g', 'me', {'jobs': '>'})", True),
+            (KAZOO, "z.get_children('/jobs')", False),
+            (KAZOO, "with z.Lock('/jobs'): pass", True),
+            ("import kafka\nc = kafka.KafkaConsumer('jobs')", "c.poll(1500); break", False),
+        ],
+    ),
+)
+def test_reads_that_find_nothing_are_no_work(start, step, is_fed):
+    program = app(f"import time\n{start}\nwhile True:\n    {step}\n    time.sleep(5)\n")
+    plan = prepare(options.Options(programs=(program,)), "programs").plan
+    assert [doubt.kind for doubt in plan.evidence.doubts[:1]] == ([] if is_fed else ["unfed"])
+
+
+def test_only_runs_that_have_ended_can_accuse_the_code():
+    cut_off = Evidence(seen=(answered("echo", 0, 0),), wants_work=True, doubts=(Remark("time", "the time is up"),))
+    assert [gap.kind for gap in decide((), cut_off).gaps] == ["time"]
+    assert [gap.kind for gap in decide((), cut_off.plus(Evidence(runs=1))).gaps] == ["time", "unanswered"]

@@ -258,6 +258,12 @@ class KafkaGateway(Gateway[KafkaConnection]):
     def _wake(self, connection: KafkaConnection, wait: int) -> None:
         self.effects.append(SetTimer(f"connection {connection.number}", wait, wait))
 
+    def note_intake(self, kind: str, reply: bytes) -> None:
+        if kind == "Fetch":
+            self.intake.poll = kind
+        self.intake.has_job = self.operations.consumed > 0
+        self.intake.has_data = self.operations.produced > 0
+
     def _report(self) -> None:
         self.effects += self.operations.effects
         self.operations.effects.clear()

@@ -13,9 +13,9 @@ from algorithms.channels.channels import Arrived, Channels, Happened
 from algorithms.channels.segment import Segment
 from algorithms.keeper.client.replies import outcome_of
 from algorithms.keeper.client.session import CHANGES
-from algorithms.keeper.commands import CloseSession, Create
+from algorithms.keeper.commands import CloseSession, Create, GetData, SetData
 from algorithms.keeper.errors import Error
-from algorithms.keeper.messages import ClientRequest, ConnectResponse, Gone, Ping, Pong, Reply, WatchEvent
+from algorithms.keeper.messages import ChildrenAre, ClientRequest, ConnectResponse, Gone, Ping, Pong, Reply, WatchEvent
 from algorithms.keeper.status import Status, StatusRequest
 from algorithms.keeper.view import KeeperClientView
 from algorithms.keeper.zxid import ZERO
@@ -223,9 +223,22 @@ class KeeperGateway(Gateway[KeeperConnection]):
     def _replied(self, connection: KeeperConnection, reply: Reply) -> None:
         request, slot = connection.requests.pop(reply.xid)
         self._end(reply.xid, outcome_of(request.operation, reply))
+        self._note_result(request.operation, reply)
         self.reply(connection, slot, protocol.reply_frame(request, reply, self.epoch))
         if isinstance(request.operation, CloseSession) or reply.error is Error.AUTHFAILED:
             self.close(connection)
+
+    def _note_result(self, operation: Record, reply: Reply) -> None:
+        """A queue is a directory. A worker also creates znodes while it is idle, so that is no sign of a job."""
+        intake = self.intake
+        if isinstance(reply.result, ChildrenAre):
+            intake.poll = "getChildren"
+            intake.has_job |= bool(reply.result.children)
+        elif reply.error is Error.NONODE:
+            intake.empty_read = "read of a znode"
+        elif not isinstance(operation, CloseSession):
+            intake.has_data = True
+            intake.has_job |= isinstance(operation, GetData | SetData)
 
     def _end(self, number: int, outcome: Outcome) -> None:
         self._ended[type(outcome)] += 1

@@ -324,7 +324,7 @@ class Batch:
                 drive(cluster)
                 finish(cluster)
         except Broken as failure:
-            broken = failure
+            broken = None if failure.check in plan.may_fail else failure
         except Abandoned as reason:
             cluster.broken_off = str(reason)
         except EndlessTurn:

@@ -396,6 +396,8 @@ class Cluster:
 
     def _check_offences(self, host: Host) -> None:
         for offence in host.lives.offences:
+            if offence.check in self.plan.may_fail and offence.is_survived:
+                continue
             if offence.check != NO_CRASH or not self.plan.ignores_crashes:
                 self._fail(offence)
         if host.server.end:

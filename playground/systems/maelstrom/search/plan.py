@@ -63,6 +63,8 @@ class Plan(Record, frozen=True):
     rules: Sources = Sources()
     ignores_crashes: bool = False
     """Whether a run goes on after an exception in the background, and is given up when a server dies."""
+    may_fail: tuple[str, ...] = ()
+    """A failure of one of these checks ends its run, and does not count."""
 
     def for_run(self, setting: Setting) -> Plan:
         """Without faults no request is lost, so no client has a reason to give up."""

@@ -260,6 +260,7 @@ def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, siz
         has_cas=bool(getattr(spec.work(service), "cas", 1)),
         settle=scenario.expect.settle + settings.recovery,
         rules=Sources.of(settings),
+        may_fail=scenario.expect.may_fail,
     )
 
 

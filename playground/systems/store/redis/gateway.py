@@ -52,6 +52,7 @@ from playground.systems.store.redis.commands import COMMANDS
 from playground.systems.store.redis.connection import RedisConnection
 from playground.systems.store.redis.entries import ABSENT, Entry, Siblings, entry_of, stored_as
 from playground.systems.store.redis.facts import OWN_COMMANDS
+from playground.systems.store.redis.intake import note_reply
 from playground.systems.store.redis.patterns import matches
 from playground.systems.store.redis.plans import Access, Listing, Plan, Step, quoted
 from playground.systems.store.redis.resp import Refusal, Reply, encoded
@@ -183,6 +184,9 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
             if self.admit(connection, kind, injected, content=key):
                 self._begin(connection, words[0].upper(), words[1:])
         return words is not None
+
+    def note_intake(self, kind: str, reply: bytes) -> None:
+        note_reply(self.intake, kind, reply)
 
     def is_failure(self, reply: bytes) -> bool:
         return reply.startswith((b"-TRYAGAIN", b"-UNCERTAIN"))
