@@ -1,4 +1,4 @@
-"""The solutions of the larger labs as a folder for `playground grade LAB FOLDER --check`.
+"""The solutions of the labs as a folder for `playground grade LAB FOLDER --check`.
 
 A new lab is a folder in `playground/teaching/labs`, as `docs/teaching.md` describes, with a solution in
 `tests/helpers/solutions`. Give each mistake that a handout or hint names a wrong solution in two styles, as a few
@@ -8,11 +8,15 @@ The tests try only some of these solutions, since grading all of them takes an h
 with `python -m helpers.lab_solutions LAB FOLDER` in the folder `tests`, and give FOLDER to the command above.
 """
 
+import re
 import sys
 from pathlib import Path
+from textwrap import dedent, indent
 
 from helpers import wrong_paxos, wrong_rafts, wrong_rings
 from helpers.wrong_rafts import SOLUTIONS, changed
+from helpers.wrong_small_labs import BREAKS
+from playground.teaching.labs.lab import find
 
 MISTAKES = {"raft-lab": wrong_rafts.MISTAKES, "ring-lab": wrong_rings.MISTAKES, "paxos-lab": wrong_paxos.MISTAKES}
 
@@ -25,7 +29,19 @@ def keep_only(monkeypatch, lab, tests: list[str]) -> str:
     return part
 
 
-def write_solutions(lab: str, folder: Path) -> None:
+def _with_subclasses(lab: str) -> dict[str, str]:
+    """Each wrong solution is a subclass of the correct one."""
+    name = find(lab).skeleton.name
+    source = (SOLUTIONS / name).read_text("utf-8")
+    (base,) = re.findall(r"^class (\w+)", source, re.M)
+    files = {f"correct/{name}": source}
+    for part, mistakes in BREAKS[lab].items():
+        for mistake, body in mistakes.items():
+            files[f"wrong/{part}/{mistake}.py"] = f"{source}\n\nclass Wrong({base}):\n{indent(dedent(body), '    ')}\n"
+    return files
+
+
+def _with_replacements(lab: str) -> dict[str, str]:
     """Each wrong solution is a correct one with a few words replaced."""
     files = {}
     for part, mistakes in MISTAKES[lab].items():
@@ -34,6 +50,11 @@ def write_solutions(lab: str, folder: Path) -> None:
                 source = files[f"correct/{style}.py"] = (SOLUTIONS / f"{style}.py").read_text("utf-8")
                 changes = zip(texts[::2], texts[1::2], strict=True)
                 files[f"wrong/{part}/{mistake} ({style}).py"] = changed(*changes, source=source)
+    return files
+
+
+def write_solutions(lab: str, folder: Path) -> None:
+    files = _with_subclasses(lab) if lab in BREAKS else _with_replacements(lab)
     for name, source in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(source, "utf-8")

@@ -66,6 +66,7 @@ WRONG = {
         _LEASE + "    def on_progress(self, message):\n" + _RENEW,
     ),
     "keeps its store to itself": ("2-log/1-agreement", 'self.commit(min(message["commit"], index))', "pass"),
+    "sends too much": ("2-log/1-agreement", "self.replicate(peer)", "for _ in range(4): self.replicate(peer)"),
     "commits with a minority": ("2-log/2-deposed-leader", "[(len(self.nodes) - 1) // 2]", "[-2]"),
     "ignores the previous term": ("2-log/3-stale-candidate", "self.term_at(index) != term", "False"),
     "votes for any log": ("2-log/3-stale-candidate", " and is_up_to_date", ""),
@@ -141,6 +142,12 @@ SUBTLE = {
         'self.save("log", [self.load("log", [self.snapshot])[0], self.log])\n'
         '        self.save("log", [self.snapshot, self.log])',
     ),
+    "saves its snapshot before its log": (
+        "snapshot",
+        'self.save("log", [self.snapshot, self.log])',
+        'self.save("log", [self.snapshot, self.load("log", [None, []])[1]])\n'
+        '        self.save("log", [self.snapshot, self.log])',
+    ),
     "installs an old snapshot": ("snapshot", 'snapshot["index"] > self.last_applied', "True"),
 }
 """By mistake: the part that must be unsafe, and the change. No test is aimed at these."""
@@ -148,6 +155,18 @@ SUBTLE = {
 RIGHT = {
     # On four servers, two copies still meet every three voters.
     "commits with half": (("[(len(self.nodes) - 1) // 2]", "[len(self.nodes) // 2]"),),
+    "saves its snapshot, and then its log with its first index": (
+        (
+            'self.snapshot, self.log = self.load("log", [{"index": 0, "term": 0, "store": {}}, []])',
+            """self.snapshot, self.log = self.load("log", [{"index": 0, "term": 0, "store": {}}, []])
+        self.compact(self.load("snapshot", self.snapshot))""",
+        ),
+        (
+            'self.save("log", [self.snapshot, self.log])',
+            """self.save("snapshot", self.snapshot)
+        self.save("log", [self.snapshot | {"store": {}}, self.log])""",
+        ),
+    ),
     "slow timers": (("0.15, 0.3", "0.5, 1.0"), ('"heartbeat", 0.05', '"heartbeat", 0.1')),
     "a no-op in every term": (
         ("0)\n                self.heartbeat()", '0)\n                self.on_request({"type": "read", "key": 0})'),

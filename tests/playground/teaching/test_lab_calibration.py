@@ -9,11 +9,13 @@ from helpers.lab_solutions import MISTAKES, write_solutions
 from helpers.own_nodes import subclass
 from helpers.tiers import cases
 from helpers.wrong_rafts import RIGHT, SOLUTIONS, WRONG, changed
+from helpers.wrong_small_labs import BREAKS
 from msgspec.structs import replace
 
 from playground.runs.scenarios.scenario import load
+from playground.search.own_nodes import search_node
 from playground.session.own_code import with_node
-from playground.teaching.labs.grading import VISIBLE, first_failure
+from playground.teaching.labs.grading import SAFETY, VISIBLE, first_failure
 from playground.teaching.labs.lab import Lab, built_in, find
 from playground.teaching.labs.solutions import check, solutions_in
 
@@ -76,6 +78,40 @@ def test_a_lab_proves_itself(lab: str, part: str, mistake: str, tmp_path) -> Non
     *_, chosen = (solution for solution in solutions_in(tmp_path, find(lab), part) if f"{mistake} (" in solution.name)
     (outcome,) = check(find(lab), [chosen])
     assert outcome.is_as_expected, outcome.text
+
+
+STRANGER = "lock-lab", "correct", "lets anybody release"
+SMALL = [(lab, part, mistake) for lab, parts in BREAKS.items() for part in parts for mistake in parts[part]]
+
+
+@pytest.mark.parametrize(
+    ("lab", "part", "mistake"), cases(slow=[STRANGER], long=[each for each in SMALL if each != STRANGER])
+)
+def test_each_broken_rule_of_a_small_lab_fails_a_test(lab: str, part: str, mistake: str, tmp_path) -> None:
+    write_solutions(lab, tmp_path)
+    source = (tmp_path / "wrong" / part / f"{mistake}.py").read_text("utf-8")
+    complaints = [complaint for _, complaint in failing(source, find(lab).parts()[part], [1]).values()]
+    assert complaints
+    assert not any(complaint.startswith("no-crash") for complaint in complaints)
+
+
+@pytest.mark.parametrize(
+    ("mistake", "style"),
+    cases(
+        slow=[("saves its log before its snapshot", "raft")],
+        long=[("saves its log before its snapshot", "raft_plain"), ("saves its snapshot before its log", "raft")],
+    ),
+)
+def test_the_search_cuts_the_power_between_a_log_and_its_snapshot(mistake: str, style: str) -> None:
+    source = changed(
+        MISTAKES["raft-lab"]["snapshot"][mistake][style], source=(SOLUTIONS / f"{style}.py").read_text("utf-8")
+    )
+    test, search = load(RAFT[-1]), find("raft-lab").search("snapshot")
+    test = replace(test, spec=with_node(test.spec, "mine.py", source))
+    found = search_node(
+        test, search.steps, search.faults, search.servers, "snapshot", goes_on=lambda it: not it.failure
+    )
+    assert found.failure.check in SAFETY
 
 
 def test_a_raft_cannot_leave_the_work_to_a_service() -> None:

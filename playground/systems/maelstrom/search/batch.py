@@ -29,6 +29,7 @@ from playground.systems.maelstrom.rules.declared import declared_in, requests_of
 from playground.systems.maelstrom.search.aftermath import Aftermath
 from playground.systems.maelstrom.search.clients import FIRST_VALUE, WRITE, Request
 from playground.systems.maelstrom.search.cluster import Cluster, Onlooker
+from playground.systems.maelstrom.search.compactions import Compactions
 from playground.systems.maelstrom.search.consistency_check import check_history, finish
 from playground.systems.maelstrom.search.coverage import Tally
 from playground.systems.maelstrom.search.driver import Driver, Experience
@@ -59,6 +60,8 @@ WITH_RECOVERY = 0.15, 0.6
 """The share of the runs after which the cluster must recover, without and with rules for the end."""
 FOR_DEADLOCKS = 0.1
 """The share of a lock's runs that have no fault. Only there do clients wait for the lock however long it takes."""
+FOR_COMPACTIONS = 0.1
+"""The share of the steps for power losses during a compaction, if the servers take snapshots."""
 SHORT = 15
 """A failure of at most this many steps is good enough. After a longer one, the batch looks for another."""
 ANOTHER = 0.25
@@ -145,6 +148,8 @@ class Batch:
             self._spread_one_write()
         if task.earlier is not None:
             self._follow(task.earlier)
+        if self._plan.small_logs and self._plan.tolerance.loses_power and self._plan.tolerance.loses:
+            self._tear_compactions()
         if task.has_long_run and self._plan.checks_progress:
             self._search_until(task.steps // 2)
             if not self._failures:
@@ -157,6 +162,17 @@ class Batch:
             if not self._failures:
                 setting = Setting(nodes, self._plan.inits[0], 1, is_faultless=True)
                 self._try(_write_once, setting)
+
+    def _tear_compactions(self) -> None:
+        plan = self._plan
+        rng = Random(f"{self._task.seed}/compactions")
+
+        def drive(seed: int, cluster: Cluster) -> None:
+            Compactions(Driver(cluster, Random(seed), self._experience)).play()
+
+        while self._tally.effort < FOR_COMPACTIONS * self._task.steps and not self._failures:
+            setting = Setting(min(plan.clusters, key=len), rng.choice(plan.small_logs), rng.randrange(1, 1_000))
+            self._try(partial(drive, rng.getrandbits(64)), setting)
 
     def _follow(self, earlier: Schedule) -> None:
         """Take the steps as they were, and then with other timings and seeds, until they fail as they did."""

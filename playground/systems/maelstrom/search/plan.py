@@ -66,6 +66,11 @@ class Plan(Record, frozen=True):
     may_fail: tuple[str, ...] = ()
     """A failure of one of these checks ends its run, and does not count."""
 
+    @property
+    def small_logs(self) -> list[str]:
+        """The `inits` with a `max_log` that a run can reach."""
+        return [init for init in self.inits if init != self.settings.init]
+
     def for_run(self, setting: Setting) -> Plan:
         """Without faults no request is lost, so no client has a reason to give up."""
         if not setting.is_faultless:
