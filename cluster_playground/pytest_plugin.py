@@ -55,7 +55,7 @@ def _keep_asserts(hook: object) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.pluginmanager.register(_Runner())
+    config.pluginmanager.register(_BeforeAnyio())
     for each in MARKERS:
         config.addinivalue_line("markers", each)
     if config.option.chaos_seeds is not None and config.option.chaos_seeds < 1:
@@ -140,27 +140,30 @@ def pytest_pycollect_makeitem() -> Generator[None, Any, None]:
         outcome.force_result(for_trio(items))
 
 
-class _Runner:
-    """A plugin of its own. pytest asks the one first that was registered last, so this comes before anyio."""
+@pytest.hookimpl(tryfirst=True)
+def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
+    """Run a simulated test, a property with a cluster, or an async test with one unless pytest-trio has wrapped it."""
+    __tracebackhide__ = True
+    if (marker := _simulated(pyfuncitem)) is not None:
+        if sentence := clash():
+            pytest.fail(sentence, pytrace=False)
+        from playground.testing.programs.marker import call as call_as_program
 
-    @pytest.hookimpl(tryfirst=True)
-    def pytest_pyfunc_call(self, pyfuncitem: pytest.Function) -> bool | None:
-        """Run a simulated test, a property with a cluster, or an async test with one that pytest-trio has left."""
-        __tracebackhide__ = True
-        if (marker := _simulated(pyfuncitem)) is not None:
-            if sentence := clash():
-                pytest.fail(sentence, pytrace=False)
-            from playground.testing.programs.marker import call as call_as_program
-
-            call_as_program(pyfuncitem, marker)
-            return True
-        is_property = hasattr(pyfuncitem.obj, "hypothesis")
-        if not _is_ours(pyfuncitem) or not (is_property or inspect.iscoroutinefunction(pyfuncitem.obj)):
-            return None
-        from playground.testing.protocol import call
-
-        call(pyfuncitem)
+        call_as_program(pyfuncitem, marker)
         return True
+    is_property = hasattr(pyfuncitem.obj, "hypothesis")
+    if not _is_ours(pyfuncitem) or not (is_property or inspect.iscoroutinefunction(pyfuncitem.obj)):
+        return None
+    from playground.testing.protocol import call
+
+    call(pyfuncitem)
+    return True
+
+
+class _BeforeAnyio:
+    """That hook as a plugin of its own. anyio's is `tryfirst` too, and of those pytest calls the newest first."""
+
+    pytest_pyfunc_call = staticmethod(pytest_pyfunc_call)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -95,8 +95,10 @@ class Consume(Record, frozen=True):
 
     topics: tuple[str, ...]
     group: str = ""
-    auto_store: bool = True
-    """If False, commits cover only what `StoreOffset` has marked, as with librdkafka's `enable.auto.offset.store`."""
+
+
+class ConsumeWithoutAutoStore(Consume, frozen=True):
+    """Its commits cover only what `StoreOffset` has marked, as with librdkafka's `enable.auto.offset.store=false`."""
 
 
 class StoreOffset(Record, frozen=True):
@@ -284,6 +286,7 @@ BrokerCommand = (
     | AbortTransaction
     | Transact
     | Consume
+    | ConsumeWithoutAutoStore
     | ReadPartition
     | StopConsuming
     | PollAlone

@@ -20,6 +20,7 @@ from algorithms.broker.commands import (
     CommitOffsets,
     Consume,
     Consumed,
+    ConsumeWithoutAutoStore,
     ReadPartition,
     Seek,
     StopConsuming,
@@ -200,7 +201,7 @@ class Consumer:
         if self._is_on:
             self._stop("another consume command replaced this one")
         self._is_on, self._topics = True, command.topics
-        self._delivery.auto_store = command.auto_store
+        self._delivery.auto_store = not isinstance(command, ConsumeWithoutAutoStore)
         self._waiting, self._waits_since = (request_id, command), self._session.now
         membership = self._membership
         membership.forget()

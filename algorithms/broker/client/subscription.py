@@ -9,7 +9,7 @@ from __future__ import annotations
 from algorithms.broker.client.consumer import Consumer
 from algorithms.broker.client.outcomes import Outcomes
 from algorithms.broker.client.session import Session
-from algorithms.broker.commands import Consume, StopConsuming
+from algorithms.broker.commands import Consume, ConsumeWithoutAutoStore, StopConsuming
 from algorithms.machine import Record, Save, Saved
 
 CELL = "subscription"
@@ -35,7 +35,7 @@ class Subscription:
 
     def told(self, command: Record) -> None:
         """Remember a command that starts or stops the consumer."""
-        if isinstance(command, Consume) and not command.auto_store:
+        if isinstance(command, ConsumeWithoutAutoStore):
             command = StopConsuming()  # Whoever stores its offsets is gone after a restart.
         if self._session.settings.group_id and isinstance(command, Consume | StopConsuming):
             self.wanted = command if isinstance(command, Consume) else None

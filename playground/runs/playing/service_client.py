@@ -30,6 +30,9 @@ LEADER_WAIT = 30.0
 SHORTEST_FAILURE = MS
 """A dead client node refuses at once. If that took no time, a retry loop would keep virtual time from passing."""
 
+LONGEST_REQUEST = 500
+"""The most characters of a request that an error shows, so that a large value does not bury the reason."""
+
 
 class RequestError(Exception):
     """Raised for a request that did not succeed. It is a `RequestFailed` or an `UnknownOutcome`."""
@@ -44,7 +47,7 @@ class RequestError(Exception):
         """What the system's client has said, beginning with the real system's name of the error if there is one."""
 
     def __str__(self) -> str:
-        return f"`{self.request}` {self.meaning}: {self.reason}"
+        return f"`{brief(self.request, LONGEST_REQUEST)}` {self.meaning}: {self.reason}"
 
 
 class RequestFailed(RequestError):

@@ -102,7 +102,8 @@ class BrokerClient(ServiceClient):
         if not topics:
             raise BadInput('a consumer needs a topic, as in consumer("orders", group="billing")')
         name = "" if group is None else checked_text(group, "a group")
-        subscription = commands.Consume(tuple(map(_topic, topics)), name, auto_store=not name)
+        kind = commands.ConsumeWithoutAutoStore if name else commands.Consume
+        subscription = kind(tuple(map(_topic, topics)), name)
         await self._brokers_started()
         consumer = Consumer(self._caller, subscription)
         async with consumer.running():

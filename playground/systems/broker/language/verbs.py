@@ -159,7 +159,7 @@ class Verbs(Words):
         if not isinstance(group, str):
             assert token is not None
             raise GrammarError(token, f"{group} is not a name for a group")
-        return commands.Consume(topics, group, auto_store)
+        return commands.Consume(topics, group) if auto_store else commands.ConsumeWithoutAutoStore(topics, group)
 
     def group_add(self, group: str, client: Token, topics: tuple[str, ...] | None) -> Ask:
         return Ask(commands.Consume(topics or (), group), self._node(client))
@@ -297,8 +297,7 @@ def _produce(command: commands.ProduceRecord) -> str:
 
 def _consume(command: commands.Consume) -> str:
     group = f" --group {write_key(command.group)}" if command.group else ""
-    storing = "" if command.auto_store else " --auto-store false"
-    return f"consume {' '.join(write_key(each) for each in command.topics)}{group}{storing}"
+    return f"consume {' '.join(write_key(each) for each in command.topics)}{group}"
 
 
 def _reassign(command: Reassign) -> str:
@@ -346,6 +345,7 @@ REQUESTS: dict[type[Record], Request] = {
             f"group {write_key(command.group)} add {client}" if not command.topics else ""
         ),
     ),
+    commands.ConsumeWithoutAutoStore: Request("consume", lambda command: f"{_consume(command)} --auto-store false"),
     commands.ReadPartition: Request(
         "consume", lambda command: f"consume {_partition(command.partition)}{_offset(command.offset)}"
     ),

@@ -108,8 +108,9 @@ def _replace_trio_internals(trio: Any) -> bool:
 
 def _refuse_trio(*arguments: object, **options: object) -> NoReturn:
     output.finish()
-    reason = f"cannot be run, because the playground does not support Trio {sys.modules['trio'].__version__} yet"
-    SCHEDULER.finish(Refuse(reason, TESTED_TRIO))
+    version = sys.modules["trio"].__version__
+    reason = f"cannot be simulated, because the playground does not support Trio {version} yet"
+    SCHEDULER.finish(Refuse(f"{reason} ({TESTED_TRIO})"))  # A fallback to real time shows only the reason.
 
 
 def _adapt_trio(trio: Any) -> None:

@@ -93,4 +93,4 @@ def test_a_trio_with_other_internals_is_refused_only_when_it_runs():
     Path("trio.py").write_text("import types\n__version__ = '9.0'\nlowlevel = types.SimpleNamespace()", "utf-8")
     load = "library = __import__('tri' + 'o')\n"
     assert printed(f"{load}print(library.__version__)") == ["9.0"]
-    assert "the playground does not support Trio 9.0 yet; install a version" in refusal(f"{load}library.run(print)")
+    assert "the playground does not support Trio 9.0 yet (install a version" in refusal(f"{load}library.run(print)")
