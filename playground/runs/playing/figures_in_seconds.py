@@ -50,6 +50,8 @@ class Figures(_ReleasedFigures):
     stayed_down_for: Measured = None
     held_back_for: Measured = None
     at_least: tuple[str, ...] = ()
+    served_share: Measured = None
+    """The share of the requests that were served, from 0 to 1. `availability` is the same in percent."""
 
 
 def in_seconds(measured: ServiceFigures) -> Figures:
@@ -57,6 +59,7 @@ def in_seconds(measured: ServiceFigures) -> Figures:
     values = asdict(measured)
     for time in TIMES:
         values[time] = values[time] and values[time] / SECOND
+    values["served_share"] = measured.availability and measured.availability / 100
     figures = Figures(*(values[name] for name in Figures._fields))
     vars(figures).update({name: values[name] for name in Figures.__annotations__})
     return figures

@@ -41,6 +41,15 @@ async def test_figures_are_plain_numbers_which_any_library_can_store(cluster):
         cluster.ask("availability(raft) > 0.99")
 
 
+@pytest.mark.cluster(nodes=1)
+async def test_the_served_share_is_a_fraction_of_one(cluster):
+    assert cluster.figures("raft").served_share is None
+    for line in ("wait 1s", "put x 1", "kill n1", "put x 2", "wait 1s"):
+        await cluster.do(line)
+    figures = cluster.figures("raft")
+    assert (figures.served_share, figures.availability) == (0.5, 50)
+
+
 @pytest.mark.slow
 @pytest.mark.cluster("side-by-side")
 async def test_commands_do_what_they_do_in_a_script(cluster):
