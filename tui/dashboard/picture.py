@@ -149,8 +149,6 @@ class Viewpoint(Struct):
     """What a lesson's page leaves out."""
     hides_plans: bool = False
     """Whether the planned steps of a followed request are left out, because they would answer a lesson's question."""
-    modulo_keys: Mapping[str, int] = field(default_factory=dict)
-    """The keys in the sketch of `modulo`, with their hashes."""
     staging: Staging | None = None
 
     @property

@@ -16,7 +16,8 @@ def quoted(
     """The service's `flights`, and the held messages that are spoken of.
 
     Answers are quoted once no request is, and only in a lesson that hides all other messages. Elsewhere, one that
-    happens to be under way is seldom the one that is meant.
+    happens to be under way is seldom the one that is meant. A repetition is not quoted, and a message to a dead
+    machine only if there is no other.
     """
     display, moving = run.log.displays[service], flights()
     held = [
@@ -32,6 +33,8 @@ def quoted(
     requests = [each for each in spoken if not is_answer(each.message)]
     if requests or "messages" not in view.hidden:
         spoken = requests
+    spoken = [each for each in spoken if run.session.world.node(each.target).up] or spoken
+    spoken = [*{(each.source, each.target, each.quote): each for each in spoken}.values()]
     numbers = {each.number for each in spoken}
     others = [each for each in moving if each.number not in numbers]
     if "messages" in view.hidden and run.following is None:  # Only a sign that moves explains itself.

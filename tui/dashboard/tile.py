@@ -29,7 +29,7 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
         draw_case(canvas, staging.case)
         return
     if view.modulo and service == view.service:
-        draw_modulo(canvas, view.modulo, view.modulo_keys)
+        draw_modulo(canvas, view.modulo)
         return
     margin = 1 if canvas.width < 34 else 2
     if staging is not None and len(picture.run.log.services) == 1:  # The lesson says what this is.

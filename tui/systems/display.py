@@ -123,6 +123,8 @@ class Display:
     """The message inside a packet, in a system that sends them through channels of its own."""
     caption: Callable[[Any], tuple[str, ...]] = lambda machine: ()
     """What stands below the name of a server with a special job, from long to short."""
+    alias: Callable[[Record], str] = lambda message: ""
+    """Another name by which a lesson may speak of the message; empty if it has none."""
 
     def kind(self, message: Record) -> Kind:
         """The message's kind, which decides its glyph and colour."""
@@ -139,7 +141,8 @@ class Display:
 
     def quote(self, message: Record, types: Container[str]) -> str:
         """`Promise: I accepted red`, if the message or the request that it answers has one of these types."""
-        full_name = type(self.unwrap(message) or message).__name__
+        alias = self.alias(message)
+        full_name = alias if alias in types else type(self.unwrap(message) or message).__name__
         name = full_name.removesuffix("Request").removesuffix("Response")
         if not any(each in types for each in (name, name.upper(), full_name)):
             return ""

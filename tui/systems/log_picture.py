@@ -20,9 +20,10 @@ from tui.frame.scene import Flight, Scene
 from tui.tiles.calm_consensus import draw_calmly
 from tui.tiles.election import Campaign, Refusal, tell_election
 from tui.tiles.graph import Graph
+from tui.tiles.holdings import pair_written, with_store
 from tui.tiles.log_table import Column, LogTable, draw_log_list
 from tui.tiles.logs import Logs
-from tui.tiles.member import with_timers
+from tui.tiles.member import Member, with_timers
 from tui.tiles.replicas import DETAILED, ROOMY_GRAPH, draw_alone, draw_with_graph
 
 NOTES = 5
@@ -49,14 +50,17 @@ def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
     if scene.is_calm and scene.followed is None:
         draw_calmly(canvas, scene, consensus.graph, consensus.logs)
         return
-    graph = consensus.graph._replace(members=with_timers(scene, consensus.graph.members))
+    graph = consensus.graph._replace(members=with_timers(scene, consensus.graph.members), written=pair_written)
+    if not scene.shows("table"):
+        graph = graph._replace(members=[_with_store(scene, consensus, each) for each in graph.members])
     servers, is_detailed = len(scene.moment.servers), canvas.width >= DETAILED
     if not scene.shows("logs"):
         draw_alone(canvas, scene, graph)
         return
 
     def draw_panel(panel: Canvas) -> None:
-        columns = [*_followed_key(scene, consensus), *consensus.columns()] if is_detailed else []
+        has_columns = is_detailed and scene.shows("table")
+        columns = [*_followed_key(scene, consensus), *consensus.columns()] if has_columns else []
         above_key = panel.part(0, 0, panel.width, max(servers + 1, panel.height - 1))
         table = LogTable(above_key, scene, consensus.logs(), columns, is_detailed)
         used = table.draw(NOTES)
@@ -71,9 +75,14 @@ def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
     wanted = rows + NOTES if is_detailed else rows
     if is_detailed and canvas.height >= wanted + servers + 2 + ROOMY_GRAPH:
         wanted += servers + 2  # For an empty row above each log.
-    least = (rows + 1, rows)  # With the key, or else without it.
+    least = (rows + scene.shows("table"), rows)  # With the key, or else without it.
     if not any(draw_with_graph(canvas, scene, graph, draw_panel, each, wanted, is_long=True) for each in least):
         draw_log_list(canvas, scene, graph, consensus.logs())
+
+
+def _with_store(scene: Scene, consensus: Consensus, member: Member) -> Member:
+    state = consensus.states.get(member.name)
+    return member if state is None else with_store(scene, member, state.state_machine.store.snapshot().pairs)
 
 
 def _followed_key(scene: Scene, consensus: Consensus) -> list[Column]:

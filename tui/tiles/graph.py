@@ -23,6 +23,7 @@ from tui.drawing.theme import mix
 from tui.frame.moment import Moment
 from tui.frame.scene import Scene
 from tui.tiles.broken_links import BrokenLinks
+from tui.tiles.holdings import Written, with_answer
 from tui.tiles.member import (
     Member,
     as_shown,
@@ -84,6 +85,8 @@ class Graph(NamedTuple):
     """Whether faint lines show which servers can talk, in a system without lasting ties."""
     note_rows: int = 0
     """Further rows below the lowest servers, for their notes."""
+    written: Written | None = None
+    """If it is given, a lesson that hides the messages says below each client what it was told."""
 
 
 def fits(scene: Scene, width: int, height: int) -> bool:
@@ -171,7 +174,10 @@ def _clients(scene: Scene, graph: Graph, is_roomy: bool) -> Sequence[Member]:
         return ()
     if aim.is_staged and is_roomy and len(aim.clients) <= FEW_CLIENTS:
         known = {each.name: each for each in (clients_of(scene) if graph.clients is None else graph.clients)}
-        return [known.get(name, Member(name, "client")) for name in aim.clients]
+        clients = [known.get(name, Member(name, "client")) for name in aim.clients]
+        if graph.written is None or scene.shows("messages"):
+            return clients
+        return [with_answer(scene, each, graph.written) for each in clients]
     if scene.followed is not None and scene.is_walk:
         acting = {name for step in scene.followed.steps for name in step.nodes}
         acting |= {each.node for each in scene.followed.remarks}

@@ -64,6 +64,8 @@ class LogGrid:
         self._logs, self._room, self._followed = logs, room, scene.followed
         self._has_terms, self._has_commits = scene.shows("terms"), scene.shows("commit")
         self._is_walk = scene.is_walk
+        self._is_plain = not scene.shows("table")
+        """Whether final entries are simply green, and the lesson explains the signs in place of a key."""
         place = scene.followed and scene.followed.index
         self._followed_at = logs.index_of(place) if place else 0
         self._longest = min(max(USUAL_COMMAND, room // 4), room // 2 - 5)  # Two commands are shown in any case.
@@ -96,7 +98,7 @@ class LogGrid:
 
     def _choose_commands(self) -> int:
         """The first index with a command. Commands give way to a conflict, and to the start of a log that can fit."""
-        if self._followed is not None and not self._is_walk:
+        if self._is_plain or (self._followed is not None and not self._is_walk):
             return 1
         last = self._logs.last
         bare = {cell.at for cell in self._choose(last + 1)}
@@ -193,6 +195,8 @@ class LogGrid:
 
     def draw_key(self, flow: Flow) -> None:
         """What the cells and marks mean, as far as one row has room. A digit in place of `#` would read as a fact."""
+        if self._is_plain:
+            return
         logs, colors, shown = self._logs, flow.canvas.colors, [cell.at for cell in self._cells]
         sample, mark = partial(ink, colors.text, colors.line), partial(ink, ground=flow.canvas.ground, bold=True)
         has_commands, known = (
@@ -244,6 +248,8 @@ class LogGrid:
         style, has_command = ink(pen, color), index >= self._first_command
         if not self._has_commits:
             meaning = "in the log"
+        elif self._is_plain and not cell.look.monochrome:
+            style, meaning = (ink(pen, cell.colors.mint), terms.final) if entry.is_final else (style, "in the log")
         elif not log.is_on_disk(index) and (has_command or entry.is_final):
             ends, style, meaning = "()", ink(pen, color, italic=True), "not on disk yet"
         elif entry.is_final is None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 
-from algorithms.placement.hashing import HASHES, hash_named
 from playground.status.details import SPOILERS
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.mentions import mentions_in
@@ -39,13 +38,6 @@ def hide_details(view: Viewpoint, player: LessonPlayer, slide: Slide) -> None:
     if is_of_page_before and player.lesson.pages[number].task is not None:  # Its run has put the sketch away.
         focus = player.page.focus
     view.modulo = focus.modulo if player.stage in (Stage.READING, Stage.ASKING) else ()
-    view.modulo_keys = {key: _hash(key, player) for key in focus.modulo_keys}
-
-
-def _hash(key: str, player: LessonPlayer) -> int:
-    """By the function of the lesson's ring, if it has one."""
-    names = (getattr(service.settings, "hash", "") for service in player.scene.setup.spec.services)
-    return hash_named(next((name for name in names if name in HASHES), HASHES[0])).of(key)
 
 
 def staging_of(player: LessonPlayer, slide: Slide, later: int) -> Staging:

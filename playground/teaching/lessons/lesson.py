@@ -167,8 +167,6 @@ class Focus(Record, frozen=True):
     """What is left out from this page on."""
     modulo: tuple[int, ...] = ()
     """Numbers of nodes. A sketch of hash mod n for each replaces the service's picture until the page runs."""
-    modulo_keys: tuple[str, ...] = ()
-    """The keys in that sketch; none for the first few hashes."""
     case: tuple[tuple[str, ...], ...] = ()
     """A table, headings first, that replaces the picture beside the page's question and its answer."""
     press: str = ""

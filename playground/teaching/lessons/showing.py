@@ -23,8 +23,6 @@ SHOWABLE = (
     "hide", "case", "press",
 )  # fmt: skip
 NOTHING = "nothing"
-MOST_KEYS = 12
-"""In a sketch of hash mod n."""
 
 
 class Pressable(NamedTuple):
@@ -111,12 +109,9 @@ def _sketch(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
     """What takes the place of the cluster's picture."""
     if entry.word == "case":
         return {"case": (*shown.case, _row_of_case(entry, shown, place))}
-    counts, _, keys = entry.text.partition(" of ")
-    if not re.fullmatch(r"[2-6](\s+[2-6])?\s*", counts):
+    if not re.fullmatch(r"[2-6](\s+[2-6])?", entry.text):
         raise place.wrong(entry.number, 'modulo takes one or two numbers of nodes from 2 to 6, as in "modulo 3 4"')
-    if len(keys.split()) > MOST_KEYS:
-        raise place.wrong(entry.number, f"modulo draws {MOST_KEYS} keys at most")
-    return {"modulo": tuple(map(int, counts.split())), "modulo_keys": tuple(keys.split())}
+    return {"modulo": tuple(map(int, entry.text.split()))}
 
 
 def _row_of_case(entry: Entry, shown: Focus, place: Place) -> tuple[str, ...]:

@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+
+from rich.cells import cell_len
+from rich.style import Style
 
 from algorithms.broker.groups.group import REBALANCING
+from algorithms.broker.records import RecordBatch
 from playground.io.escaping import visible
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.story.events import BrokerLog
 from tui.drawing.canvas import Canvas
+from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.drawing.wrapping import first_fit
@@ -25,6 +30,8 @@ RECORDS = LABEL + 4
 NARROWEST, ROOMY = 40, 60
 AFTER_RECORDS, AFTER_FEW_RECORDS = (9, 19), (3, 9)
 """Columns of the wire and of the readers, in a picture that is roomy and in one that is not."""
+AFTER_WORDS = (4, 12)
+LONGEST_RECORD = 16
 BELOW = 3
 """Rows below the partitions, for the consumers without one and for the coordinator."""
 NEWS = 1_000_000
@@ -51,7 +58,11 @@ class TopicPicture:
         self._rows = range(first, first + pitch * len(partitions), pitch)
         height = self._rows.stop + below
         self._canvas = canvas.part((canvas.width - WIDEST) // 2, (canvas.height - height) // 2, WIDEST, height)
+        self._has_words = not scene.shows("table") and pitch >= 3 and first == 2
+        """Whether each record is written out, which takes a row above it and one below."""
         self._wire, readers = AFTER_RECORDS if canvas.width >= ROOMY else AFTER_FEW_RECORDS
+        if self._has_words:
+            self._wire, readers = AFTER_WORDS
         self._readers = self._canvas.width - readers
         """The column of the readers."""
 
@@ -64,9 +75,19 @@ class TopicPicture:
         self._draw_producer()
         for y, partition in zip(self._rows, self._partitions, strict=True):
             lane = canvas.part(0, y, canvas.width, self._rows.step)
-            lane.text(LABEL, 0, f"p{partition.key.partition}", partition.color(lane), bold=True)
+            lane.text(
+                LABEL,
+                0,
+                f"p{partition.key.partition}",
+                partition.color(lane) if self._scene.shows("status") else lane.colors.text,
+                bold=True,
+            )
             room = lane.part(RECORDS, 0, self._readers - self._wire - RECORDS, lane.height)
-            used = self._draw_records(room, partition)
+            if not self._has_words:
+                used = self._draw_records(room, partition)
+            else:
+                used = self._draw_contents(room, partition)
+                self._draw_brokers(canvas.part(RECORDS + 1, y - 1, canvas.width, 1), partition)
             self._draw_readers(lane, partition, RECORDS + used + 1)
         self._draw_unassigned()
         if self._scene.shows("sessions"):
@@ -95,10 +116,8 @@ class TopicPicture:
         position = max(start, group.positions.get(partition.key, start))
         digits = max(2, len(str(end)))
         offsets = range(max(start, end - room.width // (digits + 1)), end)
-        read = ink(colors.dim, mix(room.ground, colors.text, 0.14))
-        unread = ink(colors.ink, colors.gold, bold=True, underline=room.look.monochrome)
         for place, offset in enumerate(offsets):
-            room.put(1 + place * (digits + 1), 0, f"{offset:>{digits}}", read if offset < position else unread)
+            room.put(1 + place * (digits + 1), 0, f"{offset:>{digits}}", _look(room, offset < position))
         used = 1 + len(offsets) * (digits + 1) if offsets else room.text(1, 0, "empty", colors.faint)
         x = 1
         committed = group.committed.get(partition.key)
@@ -110,6 +129,26 @@ class TopicPicture:
             words = first_fit((f"{end - position:,} unread",), room.width - x)
             room.text(max(x, used - 1 - len(words)), 1, words, colors.gold)
         return used
+
+    def _draw_contents(self, room: Canvas, partition: Partition) -> int:
+        """The newest records in words above their offsets. Returns the columns used."""
+        position = self._group.positions.get(partition.key, 0)
+        batches = self._state.batches(partition.key, partition.replicas[0])
+        records = [each for batch in batches[-room.width :] if not batch.control for each in _in_words(batch)]
+        while sum(cell_len(words) + 1 for _, words in records) > room.width:
+            del records[0]
+            room.text(0, 0, room.look.glyphs.ellipsis)
+        x = 1 if records else room.text(1, 0, "empty", room.colors.faint)
+        for offset, words in records:
+            room.text(x, 1, first_fit((f"offset {offset}", str(offset)), cell_len(words)))
+            x = room.put(x, 0, words, _look(room, offset < position)) + 1
+        return x
+
+    def _draw_brokers(self, row: Canvas, partition: Partition) -> None:
+        x = row.text(0, 0, "kept on  ")
+        for name in partition.record.replicas:
+            leads = len(partition.replicas) > 1 and partition.is_led and name == partition.record.leader
+            x = row.chip(x, 0, name, f" {row.look.glyphs.roles[Role.LEADER]}" if leads else " ") + 1
 
     def _draw_readers(self, lane: Canvas, partition: Partition, start: int) -> None:
         """Their wire begins in the column `start`."""
@@ -179,6 +218,20 @@ class TopicPicture:
                 draw_carrier(wire, (wire.width - len(label) - 3) // 2, 0, label, "→" if is_answer else "←", flight)
                 draw_dim_chip(row, self._readers, 0, flight.target if is_answer else flight.source)
                 return
+
+
+def _look(canvas: Canvas, is_read: bool) -> Style:
+    colors = canvas.colors
+    if is_read:
+        return ink(colors.dim, mix(canvas.ground, colors.text, 0.14))
+    return ink(colors.ink, colors.gold, bold=True, underline=canvas.look.monochrome)
+
+
+def _in_words(batch: RecordBatch) -> Iterator[tuple[int, str]]:
+    """The offset of each record, with its key and its value."""
+    for delta, record in zip(batch.offset_deltas or range(len(batch.records)), batch.records, strict=True):
+        words = " ".join(str(each) for each in (record.key, record.value) if each is not None)
+        yield batch.base_offset + delta, clip(visible(words), LONGEST_RECORD)
 
 
 def _reader(group: Group, partition: Partition) -> str:

@@ -9,7 +9,7 @@ from nodes.world import World
 from playground.systems.keeper.lookup import carried
 from tui.systems.display import Display
 from tui.systems.keeper.tile import draw_tile
-from tui.systems.keeper.words import MESSAGES
+from tui.systems.keeper.words import MESSAGES, alias, says
 
 
 def light_view(world: World, node: str, service: str) -> Record | None:
@@ -28,5 +28,7 @@ DISPLAY = Display(
     picture=draw_tile,
     view=light_view,
     messages=MESSAGES,
+    says=says,
+    alias=alias,
     unwrap=carried,
 )

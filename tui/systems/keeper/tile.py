@@ -5,15 +5,17 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
+from algorithms.keeper.commands import Create, Delete, SetData
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.view import KeeperView
-from algorithms.machine import counted
+from algorithms.machine import Record, counted
 from playground.io.escaping import visible
 from playground.status.words import they
 from playground.systems.keeper.lookup import zxid_words
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
+from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Flight, Scene
 from tui.systems.keeper.ensemble import ABANDONED, UNAWARE, Ensemble, Queue, Session, take_ensemble
 from tui.systems.keeper.transactions import logs_of
@@ -44,24 +46,30 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         _panel(panel, scene, take_ensemble(scene))
 
     rows = max(PANEL, canvas.height * 9 // 20)
-    if not (scene.shows("tree") or scene.shows("sessions")):
-        rows = len(scene.moment.servers) + 2 if scene.shows("logs") else 0
+    has_only_logs = not (scene.shows("tree") or scene.shows("sessions"))
+    if has_only_logs:
+        rows = len(scene.moment.servers) + 1 + scene.shows("table") if scene.shows("logs") else 0
     if not rows:
         draw_alone(canvas, scene, graph)
-    elif not draw_with_graph(canvas, scene, graph, draw_panel, rows):
+    elif not draw_with_graph(canvas, scene, graph, draw_panel, rows, is_long=has_only_logs):
         strip = rows_of_strip(scene)
         draw_strip(canvas.part(0, 0, canvas.width, strip), scene, graph)
         scene.steady(canvas.part(0, strip, canvas.width, canvas.height), "panel", draw_panel)
 
 
 def _graph(canvas: Canvas, scene: Scene) -> Graph:
-    ensemble, leading = take_ensemble(scene), leaders(canvas, scene.state)
+    ensemble = take_ensemble(scene)
+    leading = leaders(canvas, scene.state, quorum="quorum" if scene.shows("table") else "majority")
     views = ensemble.views.values()
     spokes = [Spoke(each.name, each.leader) for each in views if each.leader and each.leader in leading]
     spokes += [Spoke(each.name, each.vote, True) for each in views if each.role == "looking" and each.vote]
     spokes += [Spoke(each.client, each.server) for each in ensemble.sessions if each.state == "connected"]
     members = [_member(canvas, scene, ensemble, leading, name) for name in scene.moment.servers]
-    return Graph(members, spokes, _words, clients=_clients(canvas, ensemble))
+    return Graph(members, spokes, _words, clients=_clients(canvas, ensemble), written=_written)
+
+
+def _written(request: Record) -> str:
+    return request.path if isinstance(request, Create | SetData | Delete) else ""
 
 
 def _words(flight: Flight) -> str:
@@ -83,7 +91,7 @@ def _member(canvas: Canvas, scene: Scene, ensemble: Ensemble, leading: Mapping[s
     elif view.role == "read_only":
         member = Member(name, "read-only", ill=True)
     else:
-        member = _following(ensemble, view)
+        member = _following(ensemble, view) if scene.shows("table") else Member(name, CAPTIONS[view.role])
     if not scene.shows("zxids"):
         return member.numbered("epoch", view.current_epoch)
     if not scene.shows("terms"):
@@ -133,7 +141,8 @@ def _panel(canvas: Canvas, scene: Scene, ensemble: Ensemble) -> None:
         zxid = zxid_words(ensemble.views[ensemble.shown].last_committed)
         canvas.explain(zxid, canvas.colors.dim, "a zxid: a transaction's epoch and its number in that, in hexadecimal")
     if scene.shows("tree"):
-        y = draw_tree(canvas.part(0, 0, width, max(height - wanted, height * 3 // 5)), ensemble, chosen)
+        room = canvas.part(0, 0, width, max(height - wanted, height * 3 // 5))
+        y = draw_tree(room, ensemble, chosen, is_plain=not scene.shows("table"))
         y += height - y > wanted or height > 14
     for queue in queues[: max(0, height - y - 1)]:
         _queue(canvas.part(0, y, width, 1), queue)
@@ -176,7 +185,9 @@ def _session(row: Canvas, session: Session) -> None:
     if session.state in ("", "connected") and session.server:
         flow.say(f"at {session.server}")
     else:
-        flow.say(session.state.replace("_", "-") or "no connection", colors.gold)
+        flow.say(
+            session.state.replace("_", "-") or first_fit(("no connection", "silent"), flow.canvas.width), colors.gold
+        )
     if session.ephemerals:
         flow.facts([(f" owns {counted(session.ephemerals, 'znode')}", "")])
 

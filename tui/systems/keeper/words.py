@@ -62,6 +62,33 @@ def keeper_words(message: Record) -> str:
     return _zab_words(inner) or _forwarded_words(inner) or _client_words(inner)
 
 
+def alias(message: Record) -> str:
+    """See `Display.alias`."""
+    names: dict[type, str] = {zab.Notification: "Vote", zab.LeaderInfo: "NewEpoch", zab.Propose: "Proposal"}
+    return names.get(type(carried(message)), "")
+
+
+def says(message: Record) -> str:
+    """See `Display.says`."""
+    match carried(message):
+        case zab.Notification(vote=zab.Vote(leader=leader, zxid=zxid)):
+            return f"{leader} has {zxid_words(zxid)}"
+        case zab.LeaderInfo(epoch=epoch):
+            return f"I begin epoch {epoch}"
+        case zab.Diff(transactions=[transaction]) | zab.Propose(transaction=transaction):
+            return txn_words(transaction.txn)
+        case zab.Trunc(zxid=zxid):
+            return f"drop all after {zxid_words(zxid)}"
+        case zab.Ack(zxid=zxid):
+            return f"I have {zxid_words(zxid)}"
+        case zab.Commit(zxid=zxid):
+            return zxid_words(zxid)
+        case keeper.WatchEvent(path=path):
+            return short_path(path)
+        case _:
+            return ""
+
+
 def _zab_words(message: Record) -> str:
     match message:
         case zab.Notification(vote=None):

@@ -35,10 +35,14 @@ class Branch(NamedTuple):
     path: str
     lines: str
     znode: Znode | None
+    has_whole_path: bool = False
 
 
-def draw_tree(canvas: Canvas, ensemble: Ensemble, chosen: str) -> int:
-    """Draw a heading and as many znodes as fit, the chosen one among them. Returns the rows used."""
+def draw_tree(canvas: Canvas, ensemble: Ensemble, chosen: str, is_plain: bool = False) -> int:
+    """Draw a heading and as many znodes as fit, the chosen one among them. Returns the rows used.
+
+    A plain tree gives each znode its whole path and two rows, if all have room.
+    """
     if not ensemble.shown:
         canvas.fitted(0, 0, "No server is running.")
         return 1
@@ -48,16 +52,27 @@ def draw_tree(canvas: Canvas, ensemble: Ensemble, chosen: str) -> int:
     branches += [Branch(path, "", None) for path in ensemble.watchers if tree.get(path) is None]
     canvas.marks.items += [each.path for each in branches if each.znode is not None]
     _heading(canvas, ensemble, tree)
+    if is_plain and 2 * len(branches) < canvas.height:
+        branches = [each._replace(has_whole_path=True) for each in branches]
+        column = _column(canvas, branches)
+        for number, branch in enumerate(branches):
+            _row(canvas.part(0, 1 + 2 * number, canvas.width, 2), ensemble, branch, column, branch.path == chosen)
+        return 1 + 2 * len(branches)
     room = canvas.height - 1 - (len(branches) + hidden >= canvas.height)
     place = next((at for at, each in enumerate(branches) if each.path == chosen), 0)
     first = max(0, min(place - room // 2, len(branches) - room))
     shown = branches[first : first + max(0, room)]
-    column = min(max((len(each.lines + _title(each)) for each in shown), default=0) + 2, canvas.width * 3 // 5)
+    column = _column(canvas, shown)
     for y, branch in enumerate(shown, 1):
         _row(canvas.part(0, y, canvas.width, 1), ensemble, branch, column, branch.path == chosen)
     if left := len(branches) + hidden - len(shown):
         canvas.fitted(2, len(shown) + 1, f"and {left:,} more")
     return 1 + len(shown) + bool(left)
+
+
+def _column(canvas: Canvas, shown: list[Branch]) -> int:
+    """Where the words after the znodes' names begin."""
+    return min(max((len(each.lines + _title(each)) for each in shown), default=0) + 2, canvas.width * 3 // 5)
 
 
 def _branches(tree: DataTree, path: str, above: str) -> Iterator[Branch]:
@@ -72,7 +87,7 @@ def _branches(tree: DataTree, path: str, above: str) -> Iterator[Branch]:
 
 
 def _title(branch: Branch) -> str:
-    return visible(branch.path if branch.znode is None else short_name(name_of(branch.path)))
+    return visible(branch.path if branch.znode is None or branch.has_whole_path else short_name(name_of(branch.path)))
 
 
 def _heading(canvas: Canvas, ensemble: Ensemble, tree: DataTree) -> None:
@@ -92,7 +107,7 @@ def _row(row: Canvas, ensemble: Ensemble, branch: Branch, column: int, is_chosen
     is_ephemeral = znode is not None and bool(znode.ephemeral_owner)
     style = ink(colors.dim if znode is None else colors.bright if is_chosen else colors.text, ground, not is_ephemeral)
     row.target(x, 0, row.put(x, 0, clip(_title(branch), column - x - 1), style) - x, "item", branch.path)
-    flow = Flow(row.part(column, 0, row.width, 1))
+    flow = Flow(row.part(column, 0, row.width, row.height))
     if znode is None:
         _watchers(flow.say("absent"), ensemble.watchers[branch.path])
         return
@@ -119,6 +134,8 @@ def _watchers(flow: Flow, clients: tuple[str, ...]) -> None:
         canvas, sign = flow.canvas, flow.canvas.look.glyphs.kinds[Kind.WATCH_EVENT]
         canvas.explain(sign, canvas.colors.gold, "a watch: its client is told when the znode changes")
         who = " ".join(clients) if len(clients) <= 3 else counted(len(clients), "client")
+        if canvas.height > 1:
+            flow.line()
         verb = "" if canvas.width - flow.x < len(who) + 11 else " watches" if len(clients) == 1 else " watch"
         flow.say(f"{sign} {visible(who)}{verb}", canvas.colors.gold)
 

@@ -13,8 +13,9 @@ from tui.drawing.theme import ink
 from tui.frame.scene import Scene
 from tui.systems.log_picture import client_words
 from tui.tiles.graph import Graph, Spoke
+from tui.tiles.holdings import pair_written, with_store
 from tui.tiles.member import Member, draw_rows, leaders, rows_of
-from tui.tiles.replicas import draw_list, draw_with_graph
+from tui.tiles.replicas import draw_alone, draw_list, draw_with_graph
 
 MOST_PAIRS = 12
 LONGEST_PAIR = 18
@@ -27,6 +28,10 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     views, primaries = scene.lately(canvas, lambda: (_views(scene), leaders(canvas, scene.state, "primary")))
     spokes = [Spoke(name, view.primary) for name, view in views.items() if view.primary in primaries]
     graph = Graph([_member(canvas, views, primaries, name) for name in scene.moment.servers], spokes, client_words)
+    if not scene.shows("table"):
+        members = [_card(scene, views, each) for each in graph.members]
+        draw_alone(canvas, scene, graph._replace(members=members, written=pair_written))
+        return
 
     def draw_store(row: Canvas, name: str) -> None:
         _store(row, scene, views, primaries, name)
@@ -62,6 +67,14 @@ def _member(canvas: Canvas, views: Views, primaries: Mapping[str, Member], name:
         member = member._replace(remark=f"{behind} behind", tone="waiting")
     canvas.explain(f"v{view.version}", canvas.colors.dim, "the version of a node's data: it grows with each write")
     return member._replace(badge=f"v{view.version}")
+
+
+def _card(scene: Scene, views: Views, member: Member) -> Member:
+    """A plain picture uses Raft's words for the roles, so that a lesson can compare the two without further terms."""
+    if member.name not in views:
+        return member
+    plain = member._replace(caption="leader" if member.sign else "follower", badge="", remark="")
+    return with_store(scene, plain, views[member.name].store.pairs)
 
 
 def _store(row: Canvas, scene: Scene, views: Views, primaries: Mapping[str, Member], name: str) -> None:

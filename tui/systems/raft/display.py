@@ -26,14 +26,19 @@ def says(message: Record) -> str:
             return f"me for term {term}?"
         case RequestVoteResponse(vote_granted=is_granted):
             return "yes" if is_granted else "no"
-        case AppendEntries(entries=[entry]):
-            return payload_words(entry.payload, room=12)
+        case AppendEntries(entries=[entry], prev_log_index=before):
+            return payload_words(entry.payload, room=12) + (f" after {before}" if before else "")
         case AppendEntries(entries=entries):
             return f"{len(entries)} entries" if entries else "I still lead"
         case AppendEntriesResponse(success=success, match_index=index):
             return f"I have up to {index}" if success else "no"
         case _:
             return ""
+
+
+def alias(message: Record) -> str:
+    """See `Display.alias`."""
+    return "Heartbeat" if isinstance(message, AppendEntries) and not message.entries else ""
 
 
 DISPLAY = Display(
@@ -44,6 +49,7 @@ DISPLAY = Display(
     picture=draw_tile,
     messages=MESSAGES,
     says=says,
+    alias=alias,
     actions={"elect": transfer, "voter": change_voters},
     details={rules.PRE_VOTE.id: "pre-votes", rules.ANSWER_PRE_VOTE.id: "pre-votes"},
     questions=questions,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
@@ -23,6 +24,8 @@ LATEST = 200
 """A file is shown while its request is among so many of the user's latest."""
 
 MOST_NODES = 8
+
+CHUNK = re.compile(r"file/[^/]+/(\d{6})")
 
 
 class File(NamedTuple):
@@ -55,12 +58,17 @@ def file_of(scene: Scene) -> File | None:
     return File(name, manifest.size, len(manifest.chunks), client, is_read, outcome)
 
 
+def with_short_chunks(text: str) -> str:
+    """The text with a number such as `#5` for each chunk's key, which is too long for a label."""
+    return CHUNK.sub(lambda match: f"#{int(match[1]) + 1}", text)
+
+
 def rows_of_file(scene: Scene) -> int:
     """The height of `draw_file`."""
     return min(MOST_NODES, len(scene.moment.servers)) + 3
 
 
-def draw_file(canvas: Canvas, scene: Scene, spread: Spread, file: File) -> None:
+def draw_file(canvas: Canvas, scene: Scene, spread: Spread, file: File, row_pitch: int = 1) -> None:
     """Where a row has fewer columns than the file has chunks, each column shows the first chunk of its part."""
     colors, servers = canvas.colors, scene.moment.servers[:MOST_NODES]
     left = max(len(file.client), *map(len, servers)) + 3
@@ -70,7 +78,11 @@ def draw_file(canvas: Canvas, scene: Scene, spread: Spread, file: File) -> None:
     x = canvas.fitted(0, 0, visible(file.name), colors.bright, bold=True)
     sample = f", {columns} shown" if columns < file.chunks else ""
     canvas.fitted(x + 1, 0, f"{size_words(file.size)} in {counted(file.chunks, 'chunk')}{sample}")
-    for y, name in enumerate(servers, 1):
+    for column, number in enumerate(numbers):
+        if row_pitch > 1 and chunk_key(file.name, number) == scene.chosen:
+            canvas.text(left + column * pitch, 1, f"↓#{number + 1}", colors.bright, bold=True)
+    for row, name in enumerate(servers, 1):
+        y = row * row_pitch
         canvas.chip(0, y, name)
         for column, number in enumerate(numbers):
             _copy(
@@ -79,11 +91,17 @@ def draw_file(canvas: Canvas, scene: Scene, spread: Spread, file: File) -> None:
         if room < canvas.width - left:
             held = sum(chunk_key(file.name, number) in spread.stored[name] for number in range(file.chunks))
             canvas.text(left + columns * pitch + 1, y, spread.idle.get(name, f"has {held}"))
-    y, states = len(servers) + 1, _progress(scene, file)
+    y, states = (len(servers) + 1) * row_pitch, _progress(scene, file)
     canvas.chip(0, y, file.client)
     for column, number in enumerate(numbers):
         _transferred(canvas.part(left + column * pitch, y, max(1, pitch - 1), 1), states.get(number, ""))
-    canvas.fitted(0, y + 1, *_result(canvas, scene, file, states), bold=True)
+    if scene.shows("notes") or scene.shows("table"):  # An older result would seem to answer a scene's question.
+        canvas.fitted(0, y + row_pitch, *_result(canvas, scene, file, states), bold=True)
+
+
+def _block(cell: Canvas) -> str:
+    """Neighbours in a narrow strip have no gap between them, so their sign must bring its own."""
+    return "▮" if cell.width == 1 else "▆" * cell.width
 
 
 def _copy(cell: Canvas, spread: Spread, node: str, name: str) -> None:
@@ -95,7 +113,7 @@ def _copy(cell: Canvas, spread: Spread, node: str, name: str) -> None:
         elif homes and node not in homes:
             cell.sign(0, 0, glyphs.compacted * cell.width, color, "a chunk that this node hands over")
         else:
-            cell.sign(0, 0, "▆" * cell.width, color, "a chunk that this node holds")
+            cell.sign(0, 0, _block(cell), color, "a chunk that this node holds")
     elif node in homes:
         cell.sign(0, 0, glyphs.open_block, color, "a chunk that belongs on this node, and is not there yet")
     else:
@@ -117,8 +135,8 @@ def _transferred(cell: Canvas, state: str) -> None:
     colors = cell.colors
     if state == "done":
         style = ink(mix(cell.ground, colors.text, 0.85), cell.ground)
-        cell.put(0, 0, "▆" * cell.width, style)
-        cell.explain("▆", style, "a chunk that the client has written or read")
+        cell.put(0, 0, _block(cell), style)
+        cell.explain(_block(cell)[:1], style, "a chunk that the client has written or read")
     elif state == "asked":
         cell.sign(0, 0, "▃" * cell.width, colors.gold, "a chunk that the client waits for")
     elif state == "lost":
@@ -137,7 +155,8 @@ def _result(canvas: Canvas, scene: Scene, file: File, states: Mapping[int, str])
     if not file.is_read:
         return "Stored.", colors.text
     if returned(file.name, file.outcome, scene.session)[0]:
-        return "✓ Read back whole: the SHA-256 matches.", colors.mint
+        proof = ": the SHA-256 matches" if scene.shows("table") else ""
+        return f"✓ Read back whole{proof}.", colors.mint
     if done == file.chunks:
         return "✕ The SHA-256 does not match.", colors.vermilion
     return f"✕ {file.chunks - done} of {counted(file.chunks, 'chunk')} did not come back.", colors.vermilion

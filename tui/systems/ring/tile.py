@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-
 from algorithms.machine import counted
 from playground.io.escaping import visible
 from playground.status.words import they
@@ -11,9 +9,10 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Kind
 from tui.frame.scene import Flight, Scene
+from tui.systems.ring.boxes import BOX, draw_boxes
 from tui.systems.ring.buckets import draw_buckets
 from tui.systems.ring.change import countdown_of, draw_change, draw_headline, move_of
-from tui.systems.ring.chunks import File, draw_file, file_of, rows_of_file
+from tui.systems.ring.chunks import CHUNK, File, draw_file, file_of, rows_of_file, with_short_chunks
 from tui.systems.ring.replicas import draw_key, draw_key_row, key_in_full, rows_of_key
 from tui.systems.ring.shares import MOST_ROWS, draw_shares, draw_shares_in_a_row, members_of, rows_of_shares
 from tui.systems.ring.spread import Spread, take_spread
@@ -24,8 +23,6 @@ from tui.tiles.band import Oval
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits
 from tui.tiles.remarks import REMARK_ROWS, draw_remarks
 from tui.tiles.replicas import DETAILED
-
-CHUNK = re.compile(r"file/[^/]+/(\d{6})")
 
 GRAPH, PANEL = 40, 36
 """The least columns for the graph with its clients, and for the figures if the ring can spare them."""
@@ -48,6 +45,12 @@ TALLEST = 27
 BELOW, LEAST_BELOW = 11, 8
 """Rows for the figures and the messages below the ring; and for those of a store with few keys."""
 
+PLAIN = (104, 22)
+"""The most columns and rows of a lesson's plain picture."""
+
+STRIP = 51
+"""Columns for all chunks of the file that the playground makes up."""
+
 MANY_TOKENS = 12
 """The names of so many crowd a ring that shares its width with the names of keys and with the figures."""
 
@@ -64,10 +67,13 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     needs_key = file is None and (not is_busy or (is_detailed and not is_upright))
     followed = scene.followed
     is_walk = scene.is_walk or (followed is not None and not followed.key and file is None)  # Such as `add node`.
-    tile = _Tile(scene, spread, needs_key=needs_key and not (is_walk or scene.is_calm))
+    is_plain = not scene.shows("table") and followed is None
+    tile = _Tile(scene, spread, needs_key=needs_key and not (is_walk or is_plain or scene.is_calm))
     canvas.marks.items += spread.keys
     has_graph = canvas.width >= GRAPH + LEAST_RING and fits(scene, GRAPH, canvas.height)
-    if is_walk or (followed is not None and not is_detailed and canvas.height >= 12):
+    if is_plain:
+        tile.plain(canvas, file)
+    elif is_walk or (followed is not None and not is_detailed and canvas.height >= 12):
         tile.in_a_walk(canvas, file, has_graph)
     elif file is not None and canvas.height >= rows_of_file(scene):
         tile.with_file(canvas, file)
@@ -128,6 +134,22 @@ class _Tile:
             if len(words) > canvas.width:
                 words = f"{counted(len(cut_off), 'node')} cut off"
             last_row.centred(canvas.width // 2, 0, words, canvas.colors.vermilion)
+
+    def plain(self, canvas: Canvas, file: File | None) -> None:
+        """For a lesson: what each node holds, and beside that the ring, if there is one and it has room."""
+        scene, spread = self._scene, self._spread
+        width, height = min(canvas.width, PLAIN[0]), min(canvas.height, PLAIN[1])
+        canvas = canvas.part((canvas.width - width) // 2, (canvas.height - height) // 2, width, height)
+        left = width - (2 * BOX if file is None else STRIP)
+        if spread.settings.placement == "ring" and left >= 3 * LOWEST_RING:
+            self._picture(canvas.part(0, 0, left - 1, height))
+            canvas = canvas.part(left, 0, width, height)
+        if file is None:
+            draw_boxes(canvas, spread, has_numbers=scene.shows("statistics"))
+            return
+        pitch = 2 if height >= 2 * rows_of_file(scene) - 1 else 1
+        top = (height + 1 - pitch * rows_of_file(scene)) // 2
+        draw_file(canvas.part(0, top, width, height), scene, spread, file, pitch)
 
     def in_outline(self, canvas: Canvas) -> None:
         """The shares stand beside the ring, or below it if that leaves it the full width. The last row is a note.
@@ -277,7 +299,7 @@ class _Tile:
 
     def _rows_to_spare(self, canvas: Canvas) -> int:
         """For the progress bars. A ring with named keys needs its rows, and shows the progress of each key itself."""
-        if canvas.width < NARROWEST_BARS or not self._scene.shows("statistics"):
+        if canvas.width < NARROWEST_BARS or not (self._scene.shows("statistics") and self._scene.shows("table")):
             return 0
         if self._spread.is_named and margin_of(self._scene, self._spread, canvas.width, canvas.height):
             return max(0, canvas.height - NAMED_RING)
@@ -321,5 +343,4 @@ class _Tile:
 
 
 def _words(flight: Flight) -> str:
-    """The key of a chunk is too long for a message."""
-    return visible(CHUNK.sub(lambda match: f"#{int(match[1]) + 1}", flight.words))
+    return visible(with_short_chunks(flight.words))

@@ -22,6 +22,7 @@ from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
 from tui.systems.ring.change import DONE, LANDING, Move
+from tui.systems.ring.chunks import with_short_chunks
 from tui.systems.ring.frame import KeyFace, marks_for
 from tui.systems.ring.middle import draw_middle, wordings_of
 from tui.systems.ring.routes import Lines, Stop, draw_routes, next_stop
@@ -89,6 +90,8 @@ class Wheel:
         self._is_crowded = max(len(self._old.bounds), len(self._new.bounds)) * TOKEN > self._oval.length
         self._is_named_outside = bool(self._margin) and spread.is_named
         self._has_marks = self._is_crowded and canvas.look.monochrome
+        self._is_plain = not scene.shows("table")
+        """Whether a lesson shows beside the ring what has moved, so that the ring does without those signs."""
         self._cut_off = tuple(name for side in scene.topology.sides[1:] for name in side.servers)
 
     def draw(self) -> bool:
@@ -99,9 +102,11 @@ class Wheel:
         ring = (spread.old, spread.new, spread.keys, key and (key.key, key.stops))
         change = (move.beat, move.transfer.routes, move.waiting if self._margin else None)
         look = (self._oval, canvas.look, tuple(canvas.machines.values()), self._cut_off, self._scene.is_calm)
-        still = self._scene.cached("wheel", (ring, change, look), self._still)
+        still = self._scene.cached("wheel", (ring, change, look, self._is_plain), self._still)
         canvas.paste(still.labels.canvas)
         self._copies(still)
+        if self._is_plain:
+            return False
         if not spread.is_moving and not still.lines and not self._scene.is_calm:
             self._flashes(still.labels)
         read = stale_read_of(self._scene, spread)
@@ -130,6 +135,8 @@ class Wheel:
         if self._key is not None and oval.down >= 7:
             self._walk(labels, self._key)
         stops = self._tokens(labels)
+        if self._spread.is_named and self._is_plain:  # The boxes give the hashes as numbers.
+            labels.put("0 →", ink(canvas.colors.text, canvas.ground), [oval.point(0.0, INSIDE)], ("", ""), at=0)
         if self._is_named_outside:
             self._keys(labels)
         old = circle_of(self._spread.old)
@@ -137,6 +144,8 @@ class Wheel:
             if node not in self._spread.ring.everyone:  # It has left, so its lines begin where it was.
                 stops.setdefault(node, []).append((place, oval.point(place)))
         strength = 0.85 if self._spread.is_moving else 0.45
+        if self._is_plain and not self._spread.is_moving:
+            return Still(labels, stops, {})
         return Still(labels, stops, draw_routes(labels, oval, self._move.transfer.routes, stops, strength))
 
     def _arcs(self) -> Iterator[Arc]:
@@ -146,7 +155,7 @@ class Wheel:
         """
         spread, beat = self._spread, self._move.beat
         is_shown = beat < DONE or spread.is_named or bool(self._move.transfer.receivers)
-        is_marked = spread.old != spread.new and beat > LANDING and is_shown
+        is_marked = spread.old != spread.new and beat > LANDING and is_shown and not self._is_plain
         replicas = 1 if self._scene.is_calm and not spread.is_named else spread.settings.n
         owners = circle_of(self._old if beat == LANDING else self._new)
         for end in (*sorted({*spread.old.bounds, *spread.new.bounds}), TOP):
@@ -213,7 +222,10 @@ class Wheel:
         canvas, oval, colors, dots = labels.canvas, self._oval, self._canvas.colors, Dots()
         step, mark = 0.5 / oval.length, canvas.look.glyphs.chosen
         has_name = not self._is_named_outside and oval.across >= NARROW
-        start, name = oval.point(key.place, INSIDE), clip(visible(key.key), LONGEST) if has_name else ""
+        start, name = (
+            oval.point(key.place, INSIDE),
+            clip(visible(with_short_chunks(key.key)), LONGEST) if has_name else "",
+        )
         text, at = (name + mark, 1) if key.place < 0.5 else (mark + name, 0)  # The name points inwards.
         labels.put(text, ink(colors.bright, canvas.ground, True), [start], ("item", key.key), at)
         canvas.explain(mark, colors.bright, "the hash of the key that is shown in full")
@@ -222,9 +234,13 @@ class Wheel:
             way, style = max(ways[-1], (place - key.place) % 1.0), ink(canvas.color_of(node), canvas.ground)
             if not sign.isdecimal():
                 style = ink(colors.vermilion if sign == "✕" else colors.gold, canvas.ground, bold=True)
+            if sign.isdecimal() and len(key.stops) == 1 and self._is_plain:
+                ways.append(way)
+                continue
             sign = _ordinal(sign) if sign.isdecimal() else sign or canvas.look.glyphs.kinds[Kind.HINT]
             points = (oval.point(key.place + way + more * step, INSIDE + len(sign) // 2) for more in range(40))
-            ways.append(way + step * (labels.put(sign, style, points, ("node", node)) - 1))
+            target = ("", "") if self._is_plain else ("node", node)  # Or a lesson would point at the number.
+            ways.append(way + step * (labels.put(sign, style, points, target) - 1))
         canvas.explain(
             "1st", colors.bright, "the key's replicas: the first different nodes that a walk clockwise meets"
         )
