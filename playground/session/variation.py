@@ -145,8 +145,8 @@ def is_setting(spec: Spec, name: str, value: str) -> bool:
     if spec.production and not name.isalpha() and why_unmodelled(name, spec):
         return True
     if meanings := meanings_of(name, spec):
-        if "." not in name:  # A word such as `n` or `retries` is also a likely key.
-            return any(each.real_name for each in meanings) and (spec.production or not name.isalpha())
+        if "." not in name:  # A word such as `retries` or `batch_size` is also a likely key.
+            return any(each.real_name for each in meanings) and spec.production and not name.isalpha()
         return True
     with suppress(BadInput):
         return bool(varied(spec, [f"{name}={value}"]))

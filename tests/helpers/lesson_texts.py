@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import json
+from pathlib import Path
+
 from playground.teaching.lessons import Lesson, LessonPlayer
+from playground.teaching.lessons.library import released
 from playground.teaching.lessons.parser import read_lesson
 from playground.teaching.lessons.plain import spoken
 from playground.teaching.lessons.sheet import sheet
@@ -47,3 +51,9 @@ def lesson(body: str, front: str = "") -> Lesson:
 def on_the_page(player: LessonPlayer) -> list[str]:
     """What the reader sees, a line for each passage."""
     return [spoken(each) for part in sheet(player) for each in part if each.tone != "gap"]
+
+
+def as_in_0_8(name):
+    """The edition of a built-in lesson that 0.8.0 had. Those who have begun it still read it."""
+    records = (Path(__file__).parents[1] / "released/828a549d/lesson-records.jsonl").read_text("utf-8").splitlines()
+    return released(name, next(each["edition"] for each in map(json.loads, records) if each["lesson"] == name))

@@ -46,19 +46,11 @@ def test_no_checks_are_said_to_pass_beside_a_page_on_which_one_fails() -> None:
 
 
 async def test_buckets_are_drawn_while_a_lesson_teaches_modulo_and_the_ring_once_it_runs() -> None:
-    async with reading(Sitting(Course(None, "en"), "modulo-and-ring")) as reader:
-        view, player = reader.screen.view.viewpoint, reader.screen.lesson.player
-        assert view.modulo == (3,)
-        await reader.press("3")
-        while player.number < 1:
-            await reader.press("n")
+    body = "```show\nmodulo 3\n```\nBuckets.\n```run\nput x 1\nwait 50ms\n```\nA ring.\n"
+    async with reading(written(body, '[cluster]\nservices = ["ring"]\n')) as reader:
+        assert "hash mod 3" in reader.picture
         await reader.press("n")
-        assert "Five of them move" in reader.sees
-        assert sorted(re.findall(r"(\w+)\*", reader.picture)) == ["kiwi", "lemon", "melon", "pear", "plum"]
-        while player.number < 2:
-            await reader.press("n")
-        await reader.press("n")
-        assert view.modulo == ()
+        assert "hash mod 3" not in reader.picture
 
 
 def test_the_sketch_of_modulo_marks_the_hashes_that_get_another_remainder() -> None:
@@ -92,7 +84,8 @@ async def test_clicks_answer_go_on_go_back_and_ask_for_a_hint(size) -> None:
             if player.asked is not None and not view.later:
                 await click(player.asked.options[1].text[:20])
                 assert player.bets[player.number] == "2"
-            await click("enter Next")
+            await click("x Kill" if reader.screen.lesson.wanted_action else "enter Next")
+            view = reader.screen.lesson.view  # Another cluster has another screen.
         await click("i Hint")
         page = player.number
         assert player.hints == 1
@@ -130,8 +123,9 @@ async def test_a_run_is_told_in_sentences_and_its_commands_are_a_key_away() -> N
         assert ("Kill n1." in reader.sees, "> kill n1" in reader.sees) == (False, True)
 
 
-async def test_the_first_lesson_follows_its_write_until_the_page_turns() -> None:
-    async with reading(Sitting(Course(None, "en"), "first-look")) as reader:
+async def test_a_lesson_follows_its_write_until_the_page_turns() -> None:
+    body = f"{ELECT}A write.\n```show\nfollow\n```\n```run\nput x 1\nwait 200ms\n```\nThe end.\n"
+    async with reading(written(body)) as reader:
         await reader.press("end", "n", "end")
         reader.screen.lesson.reaction_time = reader.screen.lesson._deaf_until = 0.0
         await reader.pilot.press("n")

@@ -4,7 +4,7 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.lesson_texts import AIM, ELECT
+from helpers.lesson_texts import AIM, ELECT, as_in_0_8
 from helpers.screen.piloting import shown
 from helpers.screen.readers import SIZES, reading, written
 
@@ -22,9 +22,9 @@ def _own_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-def page_with(name, words):
+def page_with(name, words, edition=load):
     """The lesson, and the index of its first page with these words."""
-    taught = load(name)
+    taught = edition(name)
     return taught, next(number for number, page in enumerate(taught.pages) if words in page.text)
 
 
@@ -40,7 +40,7 @@ def sitting_at(name, words):
 
 
 def test_the_next_index_of_a_dead_follower_is_the_one_that_the_text_explains():
-    taught, number = page_with("raft-log-replication", "raises it when it sends")
+    taught, number = page_with("raft-log-replication", "raises it when it sends", as_in_0_8)
     with player_at(taught, number) as player:
         progress = player.scene.session.world.machine("n1", "raft").state.leading.progress["n3"]
     assert f"n3's nextIndex is {progress.next_index} and not {progress.match_index + 1}" in taught.pages[number].text
@@ -63,7 +63,7 @@ async def test_figure_7_is_whole_on_the_smallest_screen():
 
 @pytest.mark.slow
 async def test_a_longer_election_timeout_has_a_longer_bar():
-    async with reading(sitting_at("raft-election", "random length"), SIZES[0]) as reader:
+    async with reading(sitting_at("raft-election", "start once more"), SIZES[0]) as reader:
         world = reader.screen.run.session.world
         timeouts = [world.timer(name, "raft", "election").due for name in ("n1", "n3", "n2")]  # As they are drawn.
         bars = [len(each) for each in re.findall("━+", reader.screen.view.parts["tile-0"].plain)]
@@ -92,7 +92,7 @@ def test_plain_mode_goes_on_from_a_goal_that_was_reached():
 
 
 def test_the_ring_lesson_points_at_a_key_that_moves_and_selects_the_node_that_is_to_leave():
-    taught, number = page_with("modulo-and-ring", "A node joins")
+    taught, number = page_with("modulo-and-ring", "A node joins", as_in_0_8)
     assert f"sends it {taught.pages[number].focus.key}" in " ".join(step.text for step in steps_on(taught, number))
     with player_at(taught, number + 1) as player:
         assert player.scene.node(player.page.focus.node) == "n1"
@@ -106,12 +106,12 @@ def test_a_checklist_gives_a_number_only_where_its_line_is_about_one():
 
 @pytest.mark.slow
 async def test_the_arrow_of_a_one_way_cut_points_the_way_that_is_cut():
-    async with reading(sitting_at("zab", "Now the link to n1 fails too"), SIZES[1]) as reader:
+    async with reading(sitting_at("zab", "Ada has her room"), SIZES[1]) as reader:
         assert re.search("n3 .*→ cut.* n2", shown(reader.pilot.app))
 
 
 def test_the_broadcast_of_zab_names_its_three_messages_in_order():
-    told = " ".join(step.text for step in steps_on(*page_with("zab", "as a PROPOSAL")))
+    told = " ".join(step.text for step in steps_on(*page_with("zab", "as a PROPOSAL", as_in_0_8)))
     assert re.search("PROPOSAL.*ACK.*COMMIT", told)
 
 
@@ -122,3 +122,27 @@ def test_the_deeper_lesson_on_groups_walks_through_a_slow_member_and_a_static_on
         ("group.instance.id", "gives it its old place"),
     ):
         assert any(step in each.text for each in steps_on(*page_with("consumer-protocol", words)))
+
+
+SCENES = [
+    ("first-look", "Now there are three copies", ["hats=5: ok", r"hats=5 +hats=5"]),
+    ("modulo-and-ring", "Five of the eight", ["hash mod 4", "lemon +23 moved", "kiwi +85  "]),
+    ("file-on-three-nodes", "We have made things worse", ["B +✕", "chunks did not come back"]),
+    ("raft-election", "will meet at the same seat", ["seat=Ada: ok", "seat=Bob: ok"]),
+    ("raft-election", "short message", ["Heartbeat: I still lead"]),
+    ("raft-log-replication", "where its entry belongs", ["cash=30: waiting", "AppendEntries: cash=30 after 2"]),
+    ("partitions-and-order", "on three brokers", ["♛n1 +n2 +n3", "Sue buys Sue cancels", "offset 0 offset 1"]),
+    ("keeper-tree", "ask again and again", ['got "c1"', "lives with c1", "c2 watches"]),
+    ("zab", "miss their leader", ["Vote: n1 has 1_2"]),
+    ("zab", "So n1 sends", ["NewEpoch: I begin epoch 2"]),
+    ("zab", "before it takes any write", ["Diff: create /ada"]),
+]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "words", "patterns"), SCENES)
+async def test_a_plain_picture_shows_what_its_caption_says(name, words, patterns):
+    async with reading(sitting_at(name, words), SIZES[0]) as reader:
+        while words not in reader.sees and reader.screen.lesson.view.later:
+            await reader.press("enter")
+        assert [each for each in patterns if not re.search(each, reader.picture)] == []

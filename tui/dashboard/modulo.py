@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from math import ceil
+
 from tui.dashboard.picture import draw_box
 from tui.drawing.canvas import Canvas
 
@@ -9,22 +11,25 @@ HASHES = range(12)
 
 
 def draw_modulo(canvas: Canvas, counts: tuple[int, ...]) -> None:
-    """One row of buckets for each number of nodes. In the second, the hashes that have moved are marked."""
-    draw_box(canvas, "hash mod n", "")
-    inner, colors = canvas.part(2, 1, canvas.width - 4, canvas.height - 2), canvas.colors
-    width = min(18, inner.width // max(counts))
-    columns = max(1, (width - 3) // 3)
-    rows = len(HASHES[:: min(counts) * columns])
-    top = max(0, (inner.height - len(counts) * (rows + 4)) // 2)
+    """One row of buckets for each number of nodes. In the second, what has moved is marked."""
+    colors = canvas.colors
+    width = min(19, (canvas.width - 2) // max(counts))
+    pitch = len(str(HASHES[-1])) + 2
+    columns = max(1, (width - 3) // pitch)
+    fullest = ceil(len(HASHES) / min(counts))
+    rows = ceil(fullest / columns)
+    inner = canvas.part((canvas.width - width * max(counts)) // 2, 0, canvas.width, canvas.height)
+    top = max(0, (inner.height + 1 - len(counts) * (rows + 4)) // 2)
     for count in counts:
         moved = [each for each in HASHES if each % count != each % counts[0]]
         what = f"{len(moved)} of {len(HASHES)} hashes move (*)" if moved else f"the hashes 0 to {HASHES[-1]}"
-        inner.fitted(0, top, f"mod {count}: {what}", colors.bright, bold=True)
+        inner.fitted(0, top, f"hash mod {count}: {what}", colors.bright, bold=True)
         for remainder in range(count):
             bucket = inner.part(remainder * width, top + 1, width - 1, rows + 2)
-            draw_box(bucket, f"n{remainder + 1}", "")
+            draw_box(bucket, "")
+            bucket.chip(2, 0, f"n{remainder + 1}")
             for number, each in enumerate(HASHES[remainder::count]):
                 row, column = divmod(number, columns)
                 mark, color = ("*", colors.gold) if each in moved else ("", colors.text)
-                bucket.text(1 + 3 * column, 1 + row, f"{each:>2}{mark}", color)
+                bucket.text(2 + pitch * column, 1 + row, f"{each}{mark}", color)
         top += rows + 4

@@ -52,6 +52,12 @@ def translated_captions(language: str) -> dict[str, str]:
     return read_catalogue(HOME / language / "captions.toml")
 
 
+@cache
+def released_paragraphs(language: str) -> dict[str, str]:
+    """The translations that only released editions of built-in lessons need, for those who have begun one."""
+    return read_catalogue(HOME / language / "released.toml")
+
+
 class Phrases:
     """The interface in one language, and in English where that lacks a sentence."""
 

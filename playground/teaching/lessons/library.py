@@ -14,7 +14,7 @@ from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible, visible_lines
 from playground.io.input_file import read_text
 from playground.teaching.lessons.blocks import EDGE, front_matter
-from playground.teaching.lessons.catalogue import HOME, Phrases, read_catalogue, translated
+from playground.teaching.lessons.catalogue import HOME, Phrases, read_catalogue, released_paragraphs, translated
 from playground.teaching.lessons.lesson import ENGLISH, Cover, Lesson
 from playground.teaching.lessons.parser import read_cover, read_lesson
 
@@ -86,12 +86,13 @@ class Course:
         return self.in_language(self.original(name), name)
 
     def in_language(self, lesson: Lesson, name: str) -> Lesson:
-        """Any edition of the lesson `name`, with the paragraphs translated that today's translation has."""
+        """Any edition of the lesson `name`, as far as its paragraphs are translated."""
         language = self.language_of(name)
         if language != self.language:
             return replace(lesson, notice=Phrases(self.language)("untranslated"))
         notice = self.notice if lesson.is_trusted else ""
-        return replace(translated(lesson, self.catalogue(name)), language=language, notice=notice)
+        earlier = released_paragraphs(language) if lesson.is_trusted else {}
+        return replace(translated(lesson, earlier | self.catalogue(name)), language=language, notice=notice)
 
     def language_of(self, name: str) -> str:
         """The language in which a lesson is shown, with the sentences around it."""

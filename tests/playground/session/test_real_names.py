@@ -81,7 +81,7 @@ def test_our_full_names_keep_their_meaning_where_the_real_system_has_another():
     ring, _, broker = varied(production(), ["ring.read-repair=true", "ring.n=5", "broker.retention.bytes=0"]).services
     assert (ring.settings.read_repair, ring.settings.w, broker.settings.retention_bytes) == (True, 2, 0)
     assert "with its unit" in mistakes(varied, production(), ["raft.heartbeat_interval=500"])[0]
-    assert script("set retries 3\nset n 1").spec == script("put x 1").spec
+    assert script("set retries 3\nset batch_size 9\nset n 1").spec == script("put x 1").spec
 
 
 @pytest.mark.parametrize("kind", IMITATIONS)

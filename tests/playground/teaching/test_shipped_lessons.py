@@ -8,17 +8,20 @@ from functools import cache
 from pathlib import Path
 
 import pytest
+from helpers.lesson_texts import as_in_0_8
 from helpers.tiers import cases
 
 from playground.session.language import write
 from playground.session.language.steps import commands_in
+from playground.teaching.first_steps import SHORT_PATH
 from playground.teaching.lessons import library, names
-from playground.teaching.lessons.catalogue import Phrases, drift, interface, translated_captions
+from playground.teaching.lessons.catalogue import Phrases, drift, interface, paragraphs, translated_captions
 from playground.teaching.lessons.check import play_once, prove
 from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.prediction import Bet
 from playground.teaching.lessons.sheet import steps_of, verdict
+from playground.teaching.lessons.slides import paragraphs_of
 from playground.teaching.lessons.text import text_of
 from playground.teaching.lessons.vocabulary import forms_in, preview
 
@@ -81,9 +84,9 @@ def test_progress_in_a_released_lesson_still_counts(release: str) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
-    ["first-look", "modulo-and-ring", "why-a-majority", "multi-paxos", "partitions-and-order", "keeper-tree"],
+    ["sloppy-quorums", "why-a-majority", "multi-paxos", "losing-data-on-purpose"],
 )
-def test_the_first_lesson_of_a_system_follows_a_write(name: str) -> None:
+def test_a_deeper_lesson_follows_a_write(name: str) -> None:
     followed = next(page.task for page in load(name).pages if page.focus.follows)
     assert re.search(r"^(put|create|produce) ", preview(followed), re.MULTILINE)
 
@@ -121,6 +124,25 @@ def test_a_lesson_asks_lets_one_try_and_is_true_as_the_reader_sees_it(name: str)
 @pytest.mark.parametrize("name", SHIPPED[:8])
 def test_the_first_lessons_are_in_chinese_as_they_are_now(name: str) -> None:
     assert drift(load(name), Course(language="zh").catalogue(name)) == []
+
+
+def test_a_released_edition_is_still_wholly_in_chinese():
+    original = as_in_0_8("first-look")
+    chinese = Course(language="zh").in_language(original, "first-look")
+    assert paragraphs(chinese).keys().isdisjoint(paragraphs(original))
+
+
+def test_the_short_path_needs_nothing_outside_itself_and_takes_about_an_hour():
+    covers = [load(name).cover for name in SHORT_PATH]
+    for place, cover in enumerate(covers):
+        assert set(cover.requires) <= {each.name for each in covers[:place]}, cover.name
+    assert 50 <= sum(cover.minutes for cover in covers) <= 70
+
+
+@pytest.mark.parametrize("name", SHORT_PATH)
+def test_a_scene_of_the_short_path_has_about_25_words_and_at_most_one_new_term(name):
+    captions = [each.subject for page in load(name).pages for each in paragraphs_of(page.text) if each.kind == "text"]
+    assert [each for each in captions if len(each.split()) > 35 or each.count("*") > 2] == []
 
 
 def test_the_chinese_interface_has_the_same_sentences_with_the_same_gaps() -> None:

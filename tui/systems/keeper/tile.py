@@ -63,7 +63,8 @@ def _graph(canvas: Canvas, scene: Scene) -> Graph:
     views = ensemble.views.values()
     spokes = [Spoke(each.name, each.leader) for each in views if each.leader and each.leader in leading]
     spokes += [Spoke(each.name, each.vote, True) for each in views if each.role == "looking" and each.vote]
-    spokes += [Spoke(each.client, each.server) for each in ensemble.sessions if each.state == "connected"]
+    connected = (each for each in ensemble.sessions if each.state == "connected" and each.server in ensemble.views)
+    spokes += [Spoke(each.client, each.server) for each in connected]
     members = [_member(canvas, scene, ensemble, leading, name) for name in scene.moment.servers]
     return Graph(members, spokes, _words, clients=_clients(canvas, ensemble), written=_written)
 

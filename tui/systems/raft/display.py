@@ -31,7 +31,7 @@ def says(message: Record) -> str:
         case AppendEntries(entries=entries):
             return f"{len(entries)} entries" if entries else "I still lead"
         case AppendEntriesResponse(success=success, match_index=index):
-            return f"I have up to {index}" if success else "no"
+            return f"I have entry {index}" if success else "no"
         case _:
             return ""
 

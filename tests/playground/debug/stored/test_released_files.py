@@ -175,11 +175,11 @@ def test_progress_of_a_newer_release_is_left_alone(second):
 
 @pytest.fixture
 def record(second, monkeypatch):
-    """A record of this release, with the moves of the released one."""
-    type_in(monkeypatch, ["", "", "1", "", "put name Ada", "", "restart n4", "", ""])
+    """A record of this release, with full marks."""
+    type_in(monkeypatch, [*[""] * 5, "1", "2", "restart n2", "put hats 9", "wait 1s", "", ""])
     playground("learn", "first-look", "--plain", "--restart")
     Path("mine.json").write_text(playground("learn", "first-look", "--record").out)
-    assert "7 of 7 points; the record replays" in playground("grade", "first-look", "mine.json").out
+    assert "5 of 5 points; the record replays" in playground("grade", "first-look", "mine.json").out
     return "mine.json"
 
 
