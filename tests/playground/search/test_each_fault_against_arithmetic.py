@@ -102,6 +102,7 @@ def test_kafka_stays_down_where_replicas_or_controllers_are_too_few(seed):
         placed = {key: {*each.replicas} for key, each in newest_image(trial.world, "broker").partitions.items()}
         before = high_watermarks(trial, trial.late.start)
         after = high_watermarks(trial, trial.late.stop)
+        grown = {key for (key, node), offset in after.items() if offset > before.get((key, node), 0)}
         effect = trial.effect()
         assert effect.lost == 0, trial.told
         for key, replicas in placed.items():
@@ -113,11 +114,12 @@ def test_kafka_stays_down_where_replicas_or_controllers_are_too_few(seed):
             else:
                 is_down = "commits" in effect.stopped
             assert is_down in can_be_down(trial, replicas, minimum, {*trial.nodes[:controllers]}), (trial.told, key)
-            has_grown = any(after.get((key, node), 0) > before.get((key, node), 0) for node in replicas)
-            if trial.fault.kind != "isolate":
-                assert has_grown != is_down, (trial.told, key)
-            elif not any(replicas <= side for side in trial.sides):  # Otherwise clients may stay with a fenced leader.
-                assert not (has_grown and is_down), (trial.told, key)
+            # Clients may stay with an isolated leader: in vain, or with success if it has all replicas on its side.
+            if is_down:
+                assert key not in grown or any(replicas <= side for side in trial.sides), (trial.told, key)
+            elif trial.fault.kind != "isolate":
+                has_nothing_to_commit = key.topic != "orders" and not grown
+                assert key in grown or has_nothing_to_commit, (trial.told, key)
 
 
 # ---------------------------------------------------------------- etcd and Cassandra
