@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from functools import cached_property
 from itertools import islice
 from typing import Any, NamedTuple
 
-from playground.figures.wording import sentences_of
+from playground.figures.wording import troubles
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.playing.result import STEPS
@@ -41,7 +41,7 @@ from playground.search.sweeps.batch import SeedResult
 from playground.session.language import write_step
 from playground.session.production import parts_of
 from playground.session.spec import Spec
-from playground.status.stoppage import Stoppage, Work
+from playground.status.stoppage import Lack, Stoppage, Work
 from playground.status.words import lasting
 
 PARTICIPLES = {SHUT_DOWN: "shut down", KILL: "killed", PAUSE: "paused", ISOLATE: "isolated"}
@@ -69,6 +69,10 @@ class Survey:
     @property
     def survives(self) -> bool:
         return not self.harmful and not self.undecided
+
+    @property
+    def worst(self) -> Effect:
+        return max(self.effects, key=lambda each: (each.gravity, each.fault.kind == KILL))
 
     def answer(self) -> str:
         """The gravest findings, as a sentence without its capital and its full stop."""
@@ -126,7 +130,7 @@ def _with_same_targets(faults: Collection[SingleFault]) -> list[list[SingleFault
 
 def _what_fails(run: SeedResult) -> str:
     check = run.checks.split()[0]
-    subject = "an expectation" if check == STEPS else f"the check {check}"
+    subject = "a line of the script" if check == STEPS else f"the check {check}"
     return f"{subject} {'is undecided' if run.details.is_undecided else 'fails'}"
 
 
@@ -211,14 +215,20 @@ class FaultReport:
             yield visible(f"{faults_in_words([fault], survey.tried)}: {run.details.run.complaints[0]}")
         if self._cure:
             yield visible(self._cure.in_words(with_outages=not is_brief))
+        elif survey.harmful:
+            yield "No cure was tried."
+        yield from (visible(str(each)) for each in survey.results[NO_FAULT][0].details.run.shortfalls)
         services = [service.name for service, _ in parts_of(survey.spec)]
         if idle := [name for name in services if survey.spec.work(name) is None]:
-            yield f"Without a workload for {listed(idle)}, outages and lost writes may not show."
+            yield f"Without a workload for {listed(idle)}, this covers only the data that exists, and no outage."
         if others := [service.name for service in survey.spec.services if service.name not in services]:
             yield f"Left out of the table: {listed(others)}."
 
     def _causes(self) -> Iterator[str]:
-        """One example of each cause. That of a kill is preferred, since it is the easiest to follow."""
+        """One example of each cause. That of a kill is preferred, since it is the easiest to follow.
+
+        If nothing fails, they are those of the worst run's troubles.
+        """
         survey = self._survey
         harmful = sorted(survey.harmful, key=lambda each: (each.fault != NO_FAULT, each.fault.kind != KILL))
         for own in grouped(harmful, lambda each: each.service):
@@ -227,11 +237,14 @@ class FaultReport:
             findings = (each for effect in own for each in effect.run.by_design if each.service == service)
             if loss := next((each for each in findings if LOST in each.harm), None):
                 yield f"Lost writes{place}: {loss.explanation}."
-            stoppages = (each for effect in own for each in effect.stoppages)
-            for alike in grouped(stoppages, lambda each: (each.lack, each.replicas, each.needed)):
+            stoppages = (each for work in Work for effect in own for each in effect.stoppages if each.work is work)
+            for alike in grouped(stoppages, _root):
                 yield f"{_subject(alike)}{place}: {alike[0].cause}."
-        for effect in survey.undecided[:1]:
-            yield from sentences_of(effect.service, effect.figures)
+        if not harmful and not survey.failed:
+            worst = survey.worst
+            for sentence, outage in troubles(worst.service, worst.figures):
+                if outage not in worst.figures.cut_off.values():  # A single client's mostly repeats the service's.
+                    yield f"{faults_in_words([worst.fault], survey.tried)}, {sentence}"
 
     @property
     def watch(self) -> str:
@@ -240,9 +253,15 @@ class FaultReport:
         if survey.failed and not survey.harmful:
             run = next(iter(survey.failed.values()))
         else:
-            worst = max(survey.effects, key=lambda each: (each.gravity, each.fault.kind == KILL))
+            worst = survey.worst
             run = next(each for each in survey.results[worst.fault] if each.seed == worst.run.seed)
         return f"playground play {run.scenario} --seed {run.seed}"
+
+
+def _root(stoppage: Stoppage) -> Hashable:
+    """What stoppages with one cause have in common. Commits and transactions have replicas of their own."""
+    is_apart = stoppage.work in (Work.COMMITS, Work.TRANSACTIONS) and stoppage.lack is not Lack.MAJORITY
+    return stoppage.lack, stoppage.replicas, stoppage.needed, is_apart and stoppage.work
 
 
 def _subject(stoppages: Sequence[Stoppage]) -> str:

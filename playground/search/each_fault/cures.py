@@ -58,11 +58,10 @@ class CureSearch:
         asked = [ask.request for line in self._scenario.lines for ask in requests(line.step)]
         cures = []
         for service, _ in parts_of(spec):
-            own = [effect for effect in self._harmful if effect.service == service.name]
-            if not own and not layout:  # Another layout could harm a service that has survived in this one.
+            is_harmed = any(effect.service == service.name for effect in self._harmful)
+            if not is_harmed and not layout:  # Another layout could harm a service that has survived in this one.
                 continue
-            stopped = {work for effect in own for work in effect.stopped}
-            exposure = Exposure(spec.members(service.name), _domains(spec), stopped, asked)
+            exposure = Exposure(spec.members(service.name), _domains(spec), asked)
             if (cure := system_of(service.kind).fault_model.cure(service, exposure)) is None:
                 return None
             cures.append(cure)
@@ -120,8 +119,10 @@ def _layouts(spec: Spec) -> Iterator[tuple[str, ...]]:
     for added in range(MOST_ADDED + 1):
         servers = (_nodes_setting(nodes),) if added else ()
         yield (*servers, *spread)
+        if members := [f"{each.name}.members={write_list(nodes)}" for each in spec.services if each.members]:
+            yield (*servers, *members, *spread)
         if zone_names(spec):
-            yield (*servers, *_even_zones(spec), *spread)
+            yield (*servers, *members, *_even_zones(spec), *spread)
         nodes = (*nodes, next_name(nodes[-1], (*nodes, *spec.clients)))
 
 
@@ -133,10 +134,11 @@ def _nodes_setting(nodes: tuple[str, ...]) -> str:
 def _even_zones(spec: Spec) -> Iterator[str]:
     """Settings that give the servers at least three zones in turn. A service's own zones would overrule them."""
     names = list(zone_names(spec))
-    while len(names) < FEWEST_ZONES:
-        names.append(next(letter for letter in ascii_lowercase if letter not in names))
-    is_lettered = names == list(ascii_lowercase[: len(names)])
-    yield f"zones={len(names) if is_lettered else write_list(names)}"
+    if names == list(ascii_lowercase[: len(names)]):
+        yield f"zones={max(len(names), FEWEST_ZONES)}"
+    else:
+        further = (f"zone{number}" for number in range(len(names) + 1, FEWEST_ZONES + 1))
+        yield f"zones={write_list([*names, *further])}"
     for service in spec.services:
         unzoned = system_of(service.kind).machines.in_zones(service.settings, ())
         for name in unzoned.__struct_fields__:

@@ -6,7 +6,6 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
 from algorithms.machine import Record
-from playground.status.stoppage import Work
 
 
 class Exposure(NamedTuple):
@@ -15,8 +14,6 @@ class Exposure(NamedTuple):
     members: tuple[str, ...]
     domains: Sequence[frozenset[str]]
     """The failure domains: the servers of each zone, and each server that is in none."""
-    stopped: Collection[Work]
-    """What some fault has stopped."""
     requests: Sequence[Record]
     """Those in the scenario's steps. They can create data with replicas of its own."""
 

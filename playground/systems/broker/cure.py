@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -10,15 +11,12 @@ from algorithms.broker.commands import AlterTopic, CreateTopic
 from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import Record
 from playground.session.plugin.cures import Cure, Exposure
-from playground.status.stoppage import Work
+from playground.session.spec import ServiceSpec
+from playground.systems.broker.settings import FACTORS
 
 USUAL_FACTOR = 3
 USUAL_MINIMUM = 2
 """No cure lowers min.insync.replicas further, since an acknowledged record could then have a single copy."""
-INTERNAL_FACTORS = {
-    Work.COMMITS: "offsets_topic_replication_factor",
-    Work.TRANSACTIONS: "transaction_topic_replication_factor",
-}
 
 
 class TooFewBrokers(Exception):
@@ -48,8 +46,9 @@ class Replication:
         raise TooFewBrokers
 
 
-def cure(service: str, settings: BrokerSettings, exposure: Exposure) -> Cure | None:
+def cure(service: ServiceSpec, exposure: Exposure) -> Cure | None:
     """None if these servers are too few, or in too few zones."""
+    settings: Any = service.settings
     for controllers in (settings.controllers, 3, 5, 7):
         proposed = replace(settings, controllers=controllers)
         if controllers <= len(exposure.members) and _can_fail_over(proposed, exposure):
@@ -67,19 +66,18 @@ def _can_fail_over(settings: BrokerSettings, exposure: Exposure) -> bool:
     return with_brokers.keeps_majority(settings.voters(exposure.members))
 
 
-def _with_enough_replicas(service: str, settings: BrokerSettings, exposure: Exposure) -> Cure:
+def _with_enough_replicas(service: ServiceSpec, settings: BrokerSettings, exposure: Exposure) -> Cure:
     replication = Replication(settings.brokers(exposure.members), exposure)
     minimum = replication.minimum(settings.default_replication_factor, settings.min_insync_replicas)
-    internal = (name for work, name in INTERNAL_FACTORS.items() if work in exposure.stopped)
-    names = ("default_replication_factor", *internal)
-    factors = {name: replication.factor(getattr(settings, name), minimum) for name in names}
+    factors = {name: replication.factor(getattr(settings, name), minimum) for name in FACTORS}
     proposed = replace(settings, min_insync_replicas=minimum, **factors)
     topics = dict(_own_topics(proposed, replication, exposure))
     # With fewer acks, an isolated leader goes on acknowledging records that its successor never gets.
-    values = {"controllers": settings.controllers, **factors, "min_insync_replicas": minimum, "client.acks": "all"}
+    acks = dict.fromkeys(("client.acks", *(f"client.{each.client}.acks" for each in service.special)), "all")
+    values = {"controllers": settings.controllers, **factors, "min_insync_replicas": minimum, **acks}
     has_more_replicas = any(factor > getattr(settings, name) for name, factor in factors.items())
     return Cure(
-        settings=tuple(f"{service}.{name}={value}" for name, value in values.items()),
+        settings=tuple(f"{service.name}.{name}={value}" for name, value in values.items()),
         requests=topics,
         remark="Existing topics need a reassignment." if has_more_replicas else "",
     )

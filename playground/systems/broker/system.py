@@ -278,8 +278,7 @@ class BrokerFaultModel(FaultModel):
         return int(2 * fail_over + max(client.request_timeout for client in clients))
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
-        settings: Any = service.settings
-        return cure(service.name, settings, exposure)
+        return cure(service, exposure)
 
     def failover_time(self, settings: BrokerSettings) -> int:
         return settings.broker_session_timeout

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from algorithms.ring.settings import RingSettings
 from playground.session.plugin.cures import Cure, Exposure
+from playground.session.spec import ServiceSpec
 
 
-def cure(service: str, settings: RingSettings, exposure: Exposure) -> Cure | None:
+def cure(service: ServiceSpec, exposure: Exposure) -> Cure | None:
     """None if these servers are too few, or in too few zones."""
+    settings: Any = service.settings
     for n in (settings.n, 3, 5):
         left = n - exposure.most_lost(n, exposure.members)
         for r, w in _quorums(settings, n):
             if max(r, w) <= left:
-                values = (f"{service}.n={n}", f"{service}.r={r}", f"{service}.w={w}")
+                values = (f"{service.name}.n={n}", f"{service.name}.r={r}", f"{service.name}.w={w}")
                 return Cure(values, remark="Existing data needs a full repair." if n > settings.n else "")
     return None
 

@@ -245,8 +245,7 @@ class RingFaultModel(FaultModel):
         return int(settings.suspicion_time + 2 * (settings.remove_dead_after + client.request_timeout))
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
-        settings: Any = service.settings
-        return cure(service.name, settings, exposure)
+        return cure(service, exposure)
 
     def failover_time(self, settings: RingSettings) -> int:
         return settings.suspicion_time

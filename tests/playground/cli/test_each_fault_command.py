@@ -42,6 +42,10 @@ def header(settings):
             (ETCD + header("nodes=4 zones=2"), "nodes=5 zones=3"),
             (CASSANDRA + header("nodes=3 write_consistency=ALL"), "write_consistency=QUORUM"),
             (CASSANDRA + header("nodes=3 replication_factor=2"), "replication_factor=3"),
+            (
+                KAFKA + header("nodes=1 default.replication.factor=1 offsets.topic.replication.factor=1"),
+                "nodes=3 default.replication.factor=3 offsets.topic.replication.factor=3",
+            ),
             (KAFKA + header("nodes=3 min.insync.replicas=3"), "min.insync.replicas=2"),
             (KAFKA + header("nodes=3 offsets.topic.replication.factor=1"), "offsets.topic.replication.factor=3"),
             (

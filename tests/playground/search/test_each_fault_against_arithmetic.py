@@ -13,7 +13,7 @@ from algorithms.units import SECOND
 from playground.debug.travel.differences import RunFigures
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import script_scenario
-from playground.runs.scenarios.single_fault import fault_duration, single_faults
+from playground.runs.scenarios.single_fault import SingleFault, fault_duration, single_faults
 from playground.search.each_fault.effects import Effect
 from playground.systems.broker.lookup import brokers, newest_image
 from playground.systems.ring.lookup import table
@@ -60,13 +60,13 @@ def trials(seed, random, service, nodes, settings):
 # ---------------------------------------------------------------- Kafka
 
 
-def can_be_down(trial, replicas, minimum, controllers):
+def can_be_down(trial, replicas, minimum, controllers, broker_nodes):
     """Whether a partition stays down, as the set of the answers that are right."""
     needed = min(minimum, len(replicas))
     for side in trial.sides:
-        if 2 * len(side & controllers) > len(controllers):
+        if 2 * len(side & controllers) > len(controllers) and side & broker_nodes:
             return {len(side & replicas) < needed}
-    # Nobody can change the leader or the in-sync replicas, so a write needs all replicas.
+    # No broker learns of another leader or other in-sync replicas, so a write needs all replicas.
     is_torn = not any(replicas <= side for side in trial.sides)
     if trial.fault.kind != "shut down":
         return {is_torn}
@@ -98,6 +98,7 @@ def test_kafka_stays_down_where_replicas_or_controllers_are_too_few(seed):
         "min.insync.replicas": minimum,
     }
     for trial in trials(seed, random, "broker", nodes, settings):
+        voters = {*trial.nodes[:controllers]}
         broker_nodes = {*trial.nodes[controllers if is_separate else 0 :]}
         placed = {key: {*each.replicas} for key, each in newest_image(trial.world, "broker").partitions.items()}
         before = high_watermarks(trial, trial.late.start)
@@ -113,13 +114,20 @@ def test_kafka_stays_down_where_replicas_or_controllers_are_too_few(seed):
                 continue
             else:
                 is_down = "commits" in effect.stopped
-            assert is_down in can_be_down(trial, replicas, minimum, {*trial.nodes[:controllers]}), (trial.told, key)
+            assert is_down in can_be_down(trial, replicas, minimum, voters, broker_nodes), (trial.told, key)
             # Clients may stay with an isolated leader: in vain, or with success if it has all replicas on its side.
             if is_down:
                 assert key not in grown or any(replicas <= side for side in trial.sides), (trial.told, key)
             elif trial.fault.kind != "isolate":
                 has_nothing_to_commit = key.topic != "orders" and not grown
                 assert key in grown or has_nothing_to_commit, (trial.told, key)
+
+
+@pytest.mark.slow
+def test_brokers_go_on_while_their_only_controller_is_isolated_and_fences_them_all():
+    script = 'set services=["broker"]\nset nodes=3\nset controllers=1\nset separate_controllers=true'
+    effect = Trial(script, SingleFault("isolate", "n1"), seed=1, zones=0).effect()
+    assert (effect.figures.availability, effect.stoppages) == (100, [])
 
 
 # ---------------------------------------------------------------- etcd and Cassandra
