@@ -48,7 +48,7 @@ PARTICIPLES = {SHUT_DOWN: "shut down", KILL: "killed", PAUSE: "paused", ISOLATE:
 NOUNS = {SHUT_DOWN: "a shutdown", KILL: "a kill", PAUSE: "a pause", ISOLATE: "an isolation"}
 MOST_SHARDS = 2
 """So many shards are named in a cause."""
-MOST_CAUSES = 3
+MOST_CAUSES = MOST_ROWS = 3
 """In a brief report."""
 
 
@@ -185,6 +185,8 @@ class FaultReport:
         worst = list(map(worst_of, seeds))
         grave = rows_of([each for each in worst if not each.has_recovered], survey.tried, self._detail)
         harmless = [each for each in worst if each.has_recovered]
+        if self._detail is Detail.BRIEF and len(grave) > MOST_ROWS + 1:
+            return [*grave[:MOST_ROWS], FaultRow("", "...", f"{len(grave) - MOST_ROWS} more rows do not pass", "")]
         if self._detail is Detail.BRIEF and grave and harmless:
             return [*grave, *failures, row_of(harmless, "any other fault")]
         return [*grave, *failures, *rows_of(harmless, survey.tried, self._detail)]
@@ -267,5 +269,5 @@ def _root(stoppage: Stoppage) -> Hashable:
 def _subject(stoppages: Sequence[Stoppage]) -> str:
     """The work that one cause stops. If its example has few shards, they tell which topic is meant."""
     works = listed([work for work in Work if any(each.work is work for each in stoppages)]).capitalize()
-    shards = stoppages[0].shards
+    shards = () if stoppages[0].lack is Lack.MAJORITY else stoppages[0].shards
     return f"{works} ({listed(shards)})" if 0 < len(shards) <= MOST_SHARDS else works

@@ -81,13 +81,19 @@ class CureSearch:
         """Those without which the cluster would be another, under their real names. Raises BadInput."""
         ours = list({key_of(setting): setting for setting in settings}.values())
         wanted = self._spec_with(ours)
-        kept = [real_spelling(wanted, setting) for setting in ours]
+        kept = [_spelled(wanted, setting) for setting in ours]
         for setting in tuple(kept):
             others = [each for each in kept if each != setting]
             with suppress(BadInput):
                 if self._spec_with(others) == wanted:
                     kept = others
         return tuple(kept)
+
+
+def _spelled(spec: Spec, setting: str) -> str:
+    """Under its real name. Where that is ours too, our value stays: `all` reads better than `-1`."""
+    real = real_spelling(spec, setting)
+    return setting if key_of(real) == key_of(setting) else real
 
 
 def cured_lines(lines: Sequence[Line], cure: Cure) -> tuple[Line, ...]:

@@ -27,7 +27,7 @@ class Detail(Enum):
     """How much a report says."""
 
     BRIEF = auto()
-    """Rows name only the gravest work that stops, and all harmless faults share one."""
+    """For one screen: only the gravest work that stops tells rows apart, and all harmless faults share one."""
     USUAL = auto()
     FULL = auto()
     """Each fault has a row of its own."""
