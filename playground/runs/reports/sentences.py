@@ -144,11 +144,13 @@ def why_lines(result: RunResult) -> Iterator[str]:
 
 def ranked_causes(result: RunResult) -> Iterator[tuple[Urgency, str]]:
     """The `why_lines`, each with its urgency."""
+    # Among several services, the details of the table say more than the lesser troubles of one.
+    further = Urgency.REPEATS if len(result.figures) > 1 else Urgency.DETAIL
     for service, figures in result.figures.items():
-        yield from _ranked_troubles(service, figures)
+        yield from _ranked_troubles(service, figures, further)
         for stoppage in untold_stoppages(figures):
             is_worst = stoppage.length > FURTHER * (figures.longest_outage or 0)
-            yield Urgency.MAIN if is_worst else Urgency.DETAIL, of_stoppage(service, stoppage, figures)
+            yield Urgency.MAIN if is_worst else further, of_stoppage(service, stoppage, figures)
         yield from ((Urgency.MAIN, sentence) for sentence in of_held_back(service, figures))
         for sentence in of_lag(service, figures):
             is_worst = (figures.unread_for or 0) > (figures.longest_outage or 0)
@@ -171,13 +173,15 @@ def _removals(result: RunResult) -> Iterator[str]:
         yield f"{setting.partition('.')[0]}: removes {nodes} as dead ({setting}): {counts}."
 
 
-def _ranked_troubles(service: str, figures: ServiceFigures) -> Iterator[tuple[Urgency, str]]:
-    """Only the one that lasted longest can be a main sentence."""
+def _ranked_troubles(service: str, figures: ServiceFigures, further: Urgency) -> Iterator[tuple[Urgency, str]]:
+    """Only the one that lasted longest can be a main sentence. `further` is the urgency of further outages."""
     found = list(troubles(service, figures))
     worst = max(found, key=lambda each: each.outage.length if each.outage else figures.hindered_for, default=None)
     for trouble in found:
         outage = trouble.outage
-        if outage and not outage.is_open and outage.length < LONG_WAIT:
+        if outage in figures.further_outages:
+            yield further, trouble.sentence
+        elif outage and not outage.is_open and outage.length < LONG_WAIT:
             yield Urgency.FAIL_OVER, trouble.sentence
         elif trouble is worst and (outage or figures.failed):
             yield Urgency.MAIN, trouble.sentence

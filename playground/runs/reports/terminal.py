@@ -31,7 +31,7 @@ from playground.runs.reports.sentences import (
     unserved_line,
     verdict_line,
 )
-from playground.runs.reports.unrecovered import unrecovered_line, unrecovered_services
+from playground.runs.reports.unrecovered import unrecovered_line
 from playground.runs.steps.line import Claim
 from playground.runs.steps.show import ReportBlock, WalkBlock
 from playground.session.events.notation import Notations
@@ -81,23 +81,16 @@ def print_report(
         told = [cause for step in result.failed_steps[:MOST_STEPS] for cause in step.causes]
         layout = Layout(result, result.overview, width_of_tables(console), verbose, told)
     if layout is not None and not verbose:
-        room = _room(report, layout, console)
-        if len(result.figures) > 1 and unrecovered_line(result.figures) and len(layout.fitted(room)[1]) > room:
-            report = report._replace(is_crowded=True)
-            room = _room(report, layout, console)
+        # What surrounds the middle is wrapped only as it is printed, so it is printed once to count its lines.
+        paper = StringIO()
+        draft = Console(file=paper, width=width_of_tables(console) + 2, force_terminal=True)
+        _print_all(report, (), layout.strips().names_faults, draft)
+        room = HEIGHT - paper.getvalue().count("\n")
     if layout is None:
         _print_all(report, [Text(line, "yellow") for line in _design_lines(result, accepted=True)], False, console)
     else:
         strips, middle = layout.fitted(room)
         _print_all(report, middle, strips.names_faults, console)
-
-
-def _room(report: _Parts, layout: Layout, console: Console) -> int:
-    """The lines that are left for the middle. The rest is wrapped only as it is printed, so it is printed to count."""
-    paper = StringIO()
-    draft = Console(file=paper, width=width_of_tables(console) + 2, force_terminal=True)
-    _print_all(report, (), layout.strips().names_faults, draft)
-    return HEIGHT - paper.getvalue().count("\n")
 
 
 def _without_background(result: RunResult) -> RunResult:
@@ -121,13 +114,11 @@ class _Parts(NamedTuple):
     verbose: bool
     story: Sequence[str]
     advice: str
-    is_crowded: bool = False
-    """Whether the services that have not recovered must share the verdict's line."""
 
 
 def _print_all(report: _Parts, middle: Sequence[Text], names_faults: bool, console: Console) -> None:
     """`names_faults` if the `middle` has done so."""
-    result, wall_seconds, verbose, story, advice, is_crowded = report
+    result, wall_seconds, verbose, story, advice = report
     mark, colour = MARKS[result.outcome]
     ended = " (interrupted; checked up to that moment)" if result.interrupted else ""
     # A script's title begins with its name.
@@ -135,7 +126,7 @@ def _print_all(report: _Parts, middle: Sequence[Text], names_faults: bool, conso
     title = result.title.removeprefix(result.scenario) if is_named else f": {result.title}"
     heading = Text.assemble((f"{mark} {result.scenario}", colour), title, ended, (caveat(result), "yellow"))
     console.print(heading, soft_wrap=not console.is_terminal)
-    _print_verdict(result, verbose, is_crowded, console)
+    _print_verdict(result, verbose, console)
     for line in _design_lines(result, accepted=False):
         _print_line(Text(line, "yellow"), console)
     notations = Notations()
@@ -165,17 +156,17 @@ def _print_all(report: _Parts, middle: Sequence[Text], names_faults: bool, conso
         console.print(Text(f"  repeat: {result.repeat}", "dim"), soft_wrap=True)
 
 
-def _print_verdict(result: RunResult, verbose: bool, is_crowded: bool, console: Console) -> None:
-    """The count of the checks, after the harm that it would hide."""
+def _print_verdict(result: RunResult, verbose: bool, console: Console) -> None:
+    """The count of the checks, with the harm that it would hide."""
+    verdict = verdict_line(result, verbose)
+    unrecovered = unrecovered_line(result.figures)
     if result.unserved:
         _print_line(Text(unserved_line(result), "yellow"), console)
-    elif not is_crowded:
-        for line in wrapped(unrecovered_line(result.figures), width_of_tables(console)):
-            _print_line(Text(line, "yellow"), console)
-    if is_crowded:
-        verdict = f"{verdict_line(result, verbose=True)} {unrecovered_services(result.figures)}"
+    elif unrecovered and len(result.figures) > 1:  # The report of several services has no line to spare.
+        verdict = f"{verdict_line(result, verbose=True)} {unrecovered}"
     else:
-        verdict = verdict_line(result, verbose)
+        for line in wrapped(unrecovered, width_of_tables(console)):
+            _print_line(Text(line, "yellow"), console)
     _print_sentence(verdict, result, console)
 
 

@@ -1,4 +1,4 @@
-"""The line above a report's verdict. Checks pass once the faults are healed, so they hide what stayed down."""
+"""What a report says with its verdict. Checks pass once the faults are healed, so they hide what stayed down."""
 
 from __future__ import annotations
 
@@ -16,20 +16,15 @@ MOST_NAMED = 3
 
 def unrecovered_line(services: Mapping[str, ServiceFigures]) -> str:
     """What was down at the last step, or else the groups that were behind; empty if all had recovered."""
-    for state, find in (("down", _down), ("behind", _behind)):
-        found = {service: harms for service, figures in services.items() if (harms := find(figures))}
-        if len(found) > 1:  # Each has its sentence below the table.
-            return f"Still {state} at the last step, wholly or in part: {listed(list(found))}."
-        for service, harms in found.items():
-            where = f" ({service})" if len(services) > 1 else ""
-            return f"Still {state} at the last step{where}: {listed(harms, MOST_NAMED)}."
-    return ""
-
-
-def unrecovered_services(services: Mapping[str, ServiceFigures]) -> str:
-    """The same in a few words, for a report that has no line to spare."""
     names = [service for service, figures in services.items() if _down(figures) or _behind(figures)]
-    return f"Not recovered: {listed(names)}." if names else ""
+    if not names:
+        return ""
+    if len(services) > 1:  # Each has its sentence below the table.
+        return f"Not recovered: {listed(names)}."
+    (figures,) = services.values()
+    if down := _down(figures):
+        return f"Still down at the last step: {listed(down, MOST_NAMED)}."
+    return f"Still behind at the last step: {listed(_behind(figures), MOST_NAMED)}."
 
 
 def _down(figures: ServiceFigures) -> list[str]:
