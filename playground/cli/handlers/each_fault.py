@@ -12,14 +12,16 @@ from playground.debug.reports.comparison_files import grid_as_page
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.io.errors import BadInput
 from playground.io.terminal import tell
+from playground.runs.playing.run import is_simulated
 from playground.runs.reports.layout import wrapped
 from playground.runs.reports.terminal import width_of_tables
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.single_fault import NO_FAULT, single_faults
 from playground.runs.scenarios.what_if import edited
-from playground.search.each_fault.answer import FaultReport, Survey, TriedCure
+from playground.search.each_fault.answer import Survey
 from playground.search.each_fault.cures import CureSearch, cured_lines
 from playground.search.each_fault.effects import with_harm_checked
+from playground.search.each_fault.report import FaultReport, TriedCure
 from playground.search.each_fault.table import Detail
 from playground.search.sweeps.batch import SeedResult
 from playground.session.plugin.cures import Cure
@@ -43,6 +45,8 @@ class EachFault(Comparison):
         if not any(parts_of(self._spec)):
             systems = "broker (Kafka), raft (etcd) or ring (Cassandra)"
             raise BadInput(f"--each-fault needs a service of the kind {systems}, and {scenario.name} has none")
+        if not is_simulated(self._spec):
+            raise BadInput('--each-fault measures only simulated clients; for programs, use "playground test"')
         faults = [NO_FAULT, *single_faults(self._spec)]
         super().__init__(scenario, settings, [(fault.setting,) for fault in faults], request, seed)
         self._faults = {each.typed: fault for each, fault in zip(self.scenarios, faults, strict=True)}

@@ -286,7 +286,7 @@ class Run(CheckedSession):
             overview=overview,
             by_design=by_design,
             is_idle=all((operation.invoked_at or 0) >= self._healed_at for operation in self.operations),
-            figures=figures if _is_simulated(self.scenario.spec) or overview else {},
+            figures=figures if is_simulated(self.scenario.spec) or overview else {},
             shortfalls=(*untested(self.scenario.spec, self._before_settling()), *remarks, *self._shortfalls),
             short_timeouts=short_timeouts(self.scenario.spec),
             cluster_line=cluster_line(self.scenario.spec, self.scenario.cluster),
@@ -319,7 +319,7 @@ class Run(CheckedSession):
         stated = (*scenario.expect.fails, *_stated_allowances(scenario))
         failed = [check for check in checks if check.holds is False and check.name not in stated]
         is_harmed = any(service.lost_writes or service.stale_reads for service in figures.values())
-        if not (failed or is_harmed) or not (scenario.spec.script_rules or _is_simulated(scenario.spec)):
+        if not (failed or is_harmed) or not (scenario.spec.script_rules or is_simulated(scenario.spec)):
             return ()
         commands = _scripted(scenario) if scenario.chaos else [parse(given.text) for given in self._before_settling()]
         checkers = {service.name: service.checkers for service in self._services}
@@ -374,14 +374,14 @@ class Run(CheckedSession):
         return CheckResult(STEPS, "pass", f"{len(claims)} of {len(claims)} expectations came true")
 
 
-def _is_simulated(spec: Spec) -> bool:
+def is_simulated(spec: Spec) -> bool:
     """Programs and real clients have their own reports and remedies, and a history lacks many of their requests."""
     return not spec.gateways and not any(service.kind in HOSTS for service in spec.services)
 
 
 def _has_overview(scenario: Scenario) -> bool:
     spec = scenario.spec
-    return scenario.compare or (_is_simulated(spec) and (len(spec.services) > 1 or spec.script_rules))
+    return scenario.compare or (is_simulated(spec) and (len(spec.services) > 1 or spec.script_rules))
 
 
 def _closing_expectations(lines: tuple[Line, ...]) -> Iterator[Line]:
@@ -435,7 +435,7 @@ def check_names(spec: Spec) -> tuple[str, ...]:
 def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
     """The checks that may fail in a scenario, including those that an accepted weakness can break."""
     spec = scenario.spec
-    accepted = accepted_checks(spec, _scripted(scenario)) if spec.script_rules or _is_simulated(spec) else ()
+    accepted = accepted_checks(spec, _scripted(scenario)) if spec.script_rules or is_simulated(spec) else ()
     return (*_stated_allowances(scenario), *accepted)
 
 

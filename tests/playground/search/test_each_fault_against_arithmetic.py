@@ -125,7 +125,7 @@ def test_kafka_stays_down_where_replicas_or_controllers_are_too_few(seed):
 
 @pytest.mark.slow
 def test_brokers_go_on_while_their_only_controller_is_isolated_and_fences_them_all():
-    script = 'set services=["broker"]\nset nodes=3\nset controllers=1\nset separate_controllers=true'
+    script = 'set services=["broker"]\nset nodes=4\nset controllers=1\nset separate_controllers=true'
     effect = Trial(script, SingleFault("isolate", "n1"), seed=1, zones=0).effect()
     assert (effect.figures.availability, effect.stoppages) == (100, [])
 

@@ -1,0 +1,186 @@
+"""What `--each-fault` prints below its answer: the table, the causes, and the cure that was tried."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator, Sequence
+from functools import cached_property
+from itertools import islice
+from typing import Any, NamedTuple
+
+from playground.figures.wording import troubles
+from playground.io.escaping import visible
+from playground.io.wording import listed
+from playground.runs.playing.weaknesses import LOST
+from playground.runs.reports.layout import wrapped
+from playground.runs.scenarios.single_fault import (
+    ISOLATE,
+    KILL,
+    NO_FAULT,
+    PAUSE,
+    SHUT_DOWN,
+    fault_duration,
+)
+from playground.runs.steps.line import Line
+from playground.search.each_fault.answer import Survey, what_fails, with_same_targets
+from playground.search.each_fault.table import (
+    Detail,
+    FaultRow,
+    either,
+    faults_in_words,
+    grouped,
+    lines_of,
+    outages_in_words,
+    row_of,
+    rows_of,
+    worst_of,
+)
+from playground.session.language import write_step
+from playground.session.production import parts_of
+from playground.status.stoppage import Lack, Stoppage, Work
+from playground.status.words import lasting
+
+NOUNS = {SHUT_DOWN: "a shutdown", KILL: "a kill", PAUSE: "a pause", ISOLATE: "an isolation"}
+MOST_SHARDS = 2
+"""So many shards are named in a cause."""
+MOST_CAUSES = MOST_ROWS = 3
+"""In a brief report."""
+
+
+class TriedCure(NamedTuple):
+    """Other settings and steps, and what each fault has done with them."""
+
+    settings: Sequence[str]
+    lines: Sequence[Line]
+    remark: str
+    survey: Survey
+
+    def in_words(self, with_outages: bool = True) -> str:
+        changes = listed([*self.settings, *(f'"{write_step(line.step)}" in line {line.number}' for line in self.lines)])
+        if not self.survey.survives:
+            return f"No cure was found. With {changes} (tried), {self.survey.answer()}."
+        outages = ", ".join(self._outages()) if with_outages else ""
+        survives = f"With {changes} it survives (tried){outages and ': '}{outages}."
+        still = f"But {self.survey.failure()}." if self.survey.failed else ""
+        return " ".join(filter(None, (survives, still, self.remark)))
+
+    def _outages(self) -> Iterator[str]:
+        measured = (each for each in self.survey.effects if each.figures.requests and not each.strands_clients)
+        kinds = grouped(grouped(measured, lambda each: each.fault.kind), outages_in_words)
+        for place, alike in enumerate(kinds):
+            time = outages_in_words(alike[0])
+            outage = f"an outage of {time}" if time and not place else time or "no outage"
+            yield f"{outage} for {either([NOUNS[own[0].fault.kind] for own in alike])}" if kinds[1:] else outage
+
+    def facts(self) -> dict[str, Any]:
+        """For JSON."""
+        lines = [{"line": line.number, "step": write_step(line.step)} for line in self.lines]
+        return {"settings": self.settings, "lines": lines, "survives": self.survey.survives, "text": self.in_words()}
+
+
+class FaultReport:
+    """All that follows the answer."""
+
+    def __init__(self, survey: Survey, cure: TriedCure | None, detail: Detail) -> None:
+        self._survey = survey
+        self._cure = cure
+        self._detail = detail
+
+    @cached_property
+    def rows(self) -> list[FaultRow]:
+        survey = self._survey
+        failures = [
+            FaultRow("", faults_in_words(faults, survey.tried), what_fails(survey.failed[faults[0]]), "")
+            for alike in grouped(survey.failed, lambda fault: what_fails(survey.failed[fault]))
+            for faults in with_same_targets(alike)
+        ]
+        seeds = grouped(survey.effects, lambda each: (each.service, each.fault))
+        worst = list(map(worst_of, seeds))
+        grave = rows_of([each for each in worst if not each.has_recovered], survey.tried, self._detail)
+        harmless = [each for each in worst if each.has_recovered]
+        if self._detail is Detail.BRIEF and len(grave) > MOST_ROWS + 1:
+            return [*grave[:MOST_ROWS], FaultRow("", "...", f"{len(grave) - MOST_ROWS} more rows do not pass", "")]
+        if self._detail is Detail.BRIEF and grave and harmless:
+            return [*grave, *failures, row_of(harmless, "any other fault")]
+        return [*grave, *failures, *rows_of(harmless, survey.tried, self._detail)]
+
+    def grid(self) -> list[tuple[str, ...]]:
+        """The headings and the rows as text."""
+        survey = self._survey
+        seeds = len(survey.results[NO_FAULT])
+        effect = f"effect (worst of {seeds:,} seeds)" if seeds > 1 else "effect"
+        if self._detail is Detail.BRIEF:
+            effect += "; -v shows more"
+        headings = FaultRow("", f"fault (for {lasting(fault_duration(survey.spec))})", effect, "lost")
+        return [row if survey.has_several else row[1:] for row in (headings, *self.rows)]
+
+    def lines(self, width: int) -> Iterator[str]:
+        """The table and its notes within this width, and then the command, which is never broken."""
+        yield from lines_of(self.grid(), width)
+        for sentence in self.notes():
+            yield from wrapped(sentence, width)
+        yield f"To watch one: {self.watch}"
+
+    def notes(self) -> Iterator[str]:
+        """The causes, the cure, and what the table does not cover."""
+        survey = self._survey
+        is_brief = self._detail is Detail.BRIEF
+        yield from map(visible, islice(self._causes(), MOST_CAUSES if is_brief else None))
+        if survey.failed:
+            fault, run = next(iter(survey.failed.items()))
+            yield visible(f"{faults_in_words([fault], survey.tried)}: {run.details.run.complaints[0]}")
+        if self._cure:
+            yield visible(self._cure.in_words(with_outages=not is_brief))
+        elif survey.harmful:
+            yield "No cure was tried."
+        yield from (visible(str(each)) for each in survey.results[NO_FAULT][0].details.run.shortfalls)
+        services = [service.name for service, _ in parts_of(survey.spec)]
+        if idle := [name for name in services if survey.spec.work(name) is None]:
+            yield f"Without a workload for {listed(idle)}, this covers only the data that exists, and no outage."
+        if others := [service.name for service in survey.spec.services if service.name not in services]:
+            yield f"Left out of the table: {listed(others)}."
+
+    def _causes(self) -> Iterator[str]:
+        """One example of each cause. That of a kill is preferred, since it is the easiest to follow.
+
+        If nothing fails, they are those of the worst run's troubles.
+        """
+        survey = self._survey
+        harmful = sorted(survey.harmful, key=lambda each: (each.fault != NO_FAULT, each.fault.kind != KILL))
+        for own in grouped(harmful, lambda each: each.service):
+            service = own[0].service
+            place = f" in {service}" if survey.has_several else ""
+            findings = (each for effect in own for each in effect.run.by_design if each.service == service)
+            if loss := next((each for each in findings if LOST in each.harm), None):
+                yield f"Lost writes{place}: {loss.explanation}."
+            stoppages = (each for work in Work for effect in own for each in effect.stoppages if each.work is work)
+            for alike in grouped(stoppages, _root):
+                yield f"{_subject(alike)}{place}: {alike[0].cause}."
+        if not harmful and not survey.failed:
+            worst = survey.worst
+            for sentence, outage in troubles(worst.service, worst.figures):
+                if outage not in worst.figures.cut_off.values():  # A single client's mostly repeats the service's.
+                    yield f"{faults_in_words([worst.fault], survey.tried)}, {sentence}"
+
+    @property
+    def watch(self) -> str:
+        """The command that shows the worst run on the dashboard."""
+        survey = self._survey
+        if survey.failed and not survey.harmful:
+            run = next(iter(survey.failed.values()))
+        else:
+            worst = survey.worst
+            run = next(each for each in survey.results[worst.fault] if each.seed == worst.run.seed)
+        return f"playground play {run.scenario} --seed {run.seed}"
+
+
+def _root(stoppage: Stoppage) -> Hashable:
+    """What stoppages with one cause have in common. Commits and transactions have replicas of their own."""
+    is_apart = stoppage.work in (Work.COMMITS, Work.TRANSACTIONS) and stoppage.lack is not Lack.MAJORITY
+    return stoppage.lack, stoppage.replicas, stoppage.needed, is_apart and stoppage.work
+
+
+def _subject(stoppages: Sequence[Stoppage]) -> str:
+    """The work that one cause stops. If its example has few shards, they tell which topic is meant."""
+    works = listed([work for work in Work if any(each.work is work for each in stoppages)]).capitalize()
+    shards = () if stoppages[0].lack is Lack.MAJORITY else stoppages[0].shards
+    return f"{works} ({listed(shards)})" if 0 < len(shards) <= MOST_SHARDS else works
