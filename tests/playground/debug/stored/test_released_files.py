@@ -212,7 +212,7 @@ def test_an_honest_record_of_another_release_is_not_called_forged(record):
 def test_a_record_says_where_other_code_plays_it_otherwise(record):
     with other_code():
         assert "another release" not in playground("grade", "first-look", record).out
-    with other_code(late_from=380_000):
+    with other_code(late_from=0):
         assert "and this one acts otherwise; the runs differ on page" in playground("grade", "first-look", record).out
 
 
