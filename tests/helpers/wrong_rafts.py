@@ -67,6 +67,14 @@ WRONG = {
     ),
     "keeps its store to itself": ("2-log/1-agreement", 'self.commit(min(message["commit"], index))', "pass"),
     "sends too much": ("2-log/1-agreement", "self.replicate(peer)", "for _ in range(4): self.replicate(peer)"),
+    "answers late": (
+        "2-log/1-agreement",
+        "answer = self.apply(request)",
+        """if self.role == "leader" and self.now < request.setdefault("due", self.now + 0.16):
+                return
+            answer = self.apply(request)""",
+    ),
+    "does not refuse as a follower": ("2-log/1-agreement", "self.fail(request, ErrorCode.TEMP", "# "),
     "commits with a minority": ("2-log/2-deposed-leader", "[(len(self.nodes) - 1) // 2]", "[-2]"),
     "ignores the previous term": ("2-log/3-stale-candidate", "self.term_at(index) != term", "False"),
     "votes for any log": ("2-log/3-stale-candidate", " and is_up_to_date", ""),

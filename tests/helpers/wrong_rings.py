@@ -14,6 +14,14 @@ MISTAKES = {
             "ring": ("home(key, self.epochs[self.epoch])", "self.name"),
             "ring_by_pulling": ("self.circles[self.epoch].home(key)", "self.name"),
         },
+        "forwards by a detour": {
+            "ring": (
+                'if owner != self.name and not request.get("forwarded"):',
+                """if request.get("hops", 0) < 2:
+            self.forward({**request, "hops": request.get("hops", 0) + 1}, self.peers[0])
+        elif owner != self.name and not request.get("forwarded"):""",
+            )
+        },
         "lets cas create a key": {
             "ring": ("get(key) != ", 'get(key, request["from"]) != '),
             "ring_by_pulling": ("get(key) != ", 'get(key, request["from"]) != '),
@@ -76,6 +84,13 @@ MISTAKES = {
                 """f"{m['epoch']} {m['src']}\"""",
                 'next((x for x in self.outbox if m["src"] in x), 0)',
             ),
+        },
+        "refuses too often": {"ring": ("or self.awaited:", "or self.awaited or (self.epoch and self.now % 1 < 0.7):")},
+        "refuses a write that it passes on": {
+            "ring": (
+                "self.fail(request, 11)",
+                'self.fail(request, 11)\n            self.forward({**request, "forwarded": False}, self.peers[0])',
+            )
         },
         "forwards for ever": {
             "ring": (' and not request.get("forwarded")', ""),
