@@ -78,7 +78,7 @@ class CureSearch:
         return (finding.prevention for finding in findings if LOST in finding.harm and finding.prevention)
 
     def _as_typed(self, settings: Sequence[str]) -> tuple[str, ...]:
-        """Those without which the cluster would be another, under their real names. Raises BadInput."""
+        """The settings that change the cluster, under their real names. Raises BadInput."""
         ours = list({key_of(setting): setting for setting in settings}.values())
         wanted = self._spec_with(ours)
         kept = [_spelled(wanted, setting) for setting in ours]

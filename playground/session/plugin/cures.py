@@ -15,7 +15,7 @@ class Exposure(NamedTuple):
     domains: Sequence[frozenset[str]]
     """The failure domains: the servers of each zone, and each server that is in none."""
     requests: Sequence[Record]
-    """Those in the scenario's steps. They can create data with replicas of its own."""
+    """The requests in the scenario's steps. They can create data with replicas of its own."""
 
     def most_lost(self, replicas: int, servers: Collection[str]) -> int:
         """How many of these replicas one fault can take, if they are spread evenly over the domains of the servers."""
