@@ -146,7 +146,7 @@ def as_setting(key: str, value: Any) -> str:
 
 
 def relative_settings(spec: Spec, settings: Sequence[str]) -> Iterator[str]:
-    """Those of the settings whose values can depend on others, as that of `ring.w=ALL` does on `ring.n`."""
+    """The settings whose values can depend on others, as that of `ring.w=ALL` does on `ring.n`."""
     for setting in settings:
         with suppress(BadInput):
             reading = read_setting(spec, key_of(setting), value_of(setting.partition("=")[2]))
