@@ -40,6 +40,9 @@ class Setup(NamedTuple):
 
     size: int
     options: tuple[tuple[str, int], ...] = ()
+    controllers: int = 3
+    """How many of the first servers are Kafka's controllers."""
+    separate_controllers: bool = False
 
 
 class Cluster(ABC):

@@ -19,7 +19,7 @@ SLACK = {"durations": 0.5, "counts": 5}
 SEEDS = range(1, 6)
 
 COUNTS = ("lost", "failed", "read_twice")
-OTHERS = ("errors", "errors_before_dead", "errors_after_dead", "exactly_those_fail")
+OTHERS = ("errors", "errors_before_dead", "errors_after_dead", "exactly_those_fail", "stays_down")
 """The figures that are no numbers."""
 REPORTED = {
     "etcd": ("outage", "p99", "failed", "lost"),
@@ -32,6 +32,7 @@ COMPARED = {
     "kafka-leader-cut-off-*": ("outage", "lost"),
     "kafka-leader-*": ("outage_of_its_partitions", "outage_of_the_others"),
     "kafka-controller-*": ("outage",),
+    "kafka-design-*": ("stays_down", "outage", "lost"),
     "kafka-two-*": ("exactly_those_fail", "first_error_after", "errors"),
     "kafka-consumer-*": ("unread_for", "read_twice"),
     "kafka-rolling-*": ("outage", "errors"),

@@ -5,6 +5,7 @@ A client prints one event on each line, with the microseconds since 1970 in fron
     TIME begin ID SHARD [read]   it sends a request, which is a write unless it says so
     TIME end ID OUTCOME          the application gets `ok`, or the name of an error
     TIME read ID SHARD OFFSET    a consumer gets the record of that request
+    TIME commit                  the coordinator has stored a consumer's offsets
     TIME readable SHARD OFFSET   the leader would hand out the records up to this one
 """
 

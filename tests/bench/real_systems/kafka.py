@@ -1,4 +1,4 @@
-"""Real Kafka: processes that are both broker and controller, one producer, and a consumer group."""
+"""Real Kafka: brokers and controllers, one producer, and a consumer group."""
 
 from __future__ import annotations
 
@@ -19,12 +19,22 @@ CLUSTER_ID = "cGxheWdyb3VuZC1iZW5jaA"
 STRATEGY = "broker.client.partition_assignment_strategy"
 ASSIGNORS = {"range": "RangeAssignor", "cooperative_sticky": "CooperativeStickyAssignor"}
 PARTITIONS = 6
+REPLICAS = 3
 MIN_ISR = 2
+DESIGN = {
+    "broker.default_replication_factor": "default.replication.factor",
+    "broker.min_insync_replicas": "min.insync.replicas",
+    "broker.offsets_topic_replication_factor": "offsets.topic.replication.factor",
+}
+SILENCE = 15
+"""What has not succeeded in so many seconds at the end of a script stays down. They hold three automatic commits."""
 
 
 class Kafka(Cluster):
     SETTINGS: ClassVar = {
-        "broker.controllers",  # All brokers are, so a script with more than three must say so.
+        "broker.controllers",
+        "broker.separate_controllers",
+        *DESIGN,
         "broker.client.acks",
         "broker.client.c3.subscribe",
         "broker.client.static_membership",
@@ -45,17 +55,29 @@ class Kafka(Cluster):
     def __init__(self, setup: Setup, cache: Path, folder: Path) -> None:
         super().__init__(setup, cache, folder)
         self._jars = cache / "kafka"
-        self._bootstrap = ",".join(f"{address_of(server)}:9092" for server in self.servers)
+        self._controllers = self.servers[: setup.controllers]
+        self._brokers = self.servers[setup.controllers :] if setup.separate_controllers else self.servers
+        self._bootstrap = ",".join(f"{address_of(broker)}:9092" for broker in self._brokers)
         self._before: dict[str, Any] = {}
         """The controller, the coordinator and the partitions when the run began."""
         self._run = ""
         """Unique for each run. It names the consumer group, and begins the value of each record."""
         self._settings: Settings = {}
-        self._watermarks = Watermarks(self.servers, PARTITIONS)
+        self._watermarks = Watermarks(self._brokers, PARTITIONS)
         self._logs = folder
         with (folder / "admin.log").open("wb") as log:
             command = jvm.java(self._jars, "Administrator", self._bootstrap)
             self._admin = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log)
+
+    @classmethod
+    def setup_for(cls, settings: Settings) -> Setup:
+        setup = super().setup_for(settings)
+        design = ((name, settings[ours]) for ours, name in DESIGN.items() if ours in settings)
+        return setup._replace(
+            options=(*setup.options, *design),
+            controllers=settings.get("broker.controllers", setup.controllers),
+            separate_controllers=settings.get("broker.separate_controllers", False),
+        )
 
     @staticmethod
     def install(cache: Path) -> None:
@@ -75,8 +97,10 @@ class Kafka(Cluster):
             subprocess.run(command, cwd=self.folder, check=True, capture_output=True)
         for server in self.servers:
             self.start(server)
-        wait_until(lambda: self._ask("brokers") == len(self.servers), "all brokers")
-        wait_until(lambda: self._ask(f"create {PARTITIONS} {MIN_ISR}"), "the topic")
+        wait_until(lambda: self._ask("brokers") == len(self._brokers), "all brokers")
+        replicas = self.options.get("default.replication.factor", REPLICAS)
+        min_isr = self.options.get("min.insync.replicas", MIN_ISR)
+        wait_until(lambda: self._ask(f"create {PARTITIONS} {replicas} {min_isr}"), "the topic")
         if not (self._jars / jvm.ARCHIVE).exists():
             self.terminate("n1")  # It writes the archive as it ends.
             self.processes["n1"].wait(PATIENCE)
@@ -85,13 +109,18 @@ class Kafka(Cluster):
 
     def _properties_of(self, server: str) -> str:
         address = address_of(server)
-        voters = ",".join(f"{number_of(voter)}@{address_of(voter)}:9093" for voter in self.servers)
+        voters = ",".join(f"{number_of(voter)}@{address_of(voter)}:9093" for voter in self._controllers)
+        listeners = {}
+        if server in self._brokers:
+            listeners["broker"] = f"PLAINTEXT://{address}:9092"
+        if server in self._controllers:
+            listeners["controller"] = f"CONTROLLER://{address}:9093"
         return (
-            "process.roles=broker,controller\n"
+            f"process.roles={','.join(listeners)}\n"
             f"node.id={number_of(server)}\n"
             f"controller.quorum.voters={voters}\n"
             "controller.listener.names=CONTROLLER\n"
-            f"listeners=PLAINTEXT://{address}:9092,CONTROLLER://{address}:9093\n"
+            f"listeners={','.join(listeners.values())}\n"
             f"log.dirs={self.folder / server}\n"
         ) + "".join(f"{name}={value}\n" for name, value in self.options.items())
 
@@ -116,7 +145,7 @@ class Kafka(Cluster):
         # Asking first would send requests to a broker that is starting, and each would wait for its timeout.
         if not all("Kafka Server started" in self.log_since_start(server) for server in self.servers):
             return False
-        return self._ask("brokers") == len(self.servers) and self._ask("in-sync") is True
+        return self._ask("brokers") == len(self._brokers) and self._ask("in-sync") is True
 
     def find(self, selector: str, key: str) -> list[str]:
         if selector in ("controller", "coordinator"):
@@ -154,6 +183,7 @@ class Kafka(Cluster):
         own = {
             "group.id": f"billing-{self._run}",
             "group.protocol": "classic",
+            "interceptor.classes": "Commits",
             "partition.assignment.strategy": f"org.apache.kafka.clients.consumer.{assignor}",
         }
         if self._settings.get("broker.client.static_membership"):
@@ -180,10 +210,12 @@ class Kafka(Cluster):
         (logs / "stored.json").write_text(json.dumps(stored), encoding="utf-8")
         reads = _reads_in(logs)
         readable = figures.events_in(logs / "watermarks.events", "readable")
+        commits = [commit.at for file in logs.glob("c*.events") for commit in figures.events_in(file, "commit")]
         return {
             **figures.of_report(requests, timeline),
             "unread_for": figures.longest_unread(readable, reads, timeline),
             "read_twice": figures.read_twice(reads),
+            "stays_down": stays_down(requests, commits, timeline),
             "longest_wait": figures.longest_wait(requests, timeline.ended),
             "errors": figures.error_names(requests),
             "retried_errors": _retried_errors(logs / "app1.log", timeline),
@@ -192,6 +224,14 @@ class Kafka(Cluster):
             "controller_is_coordinator": self._before["controller"] == self._before["coordinator"],
             **of_partitions(requests, timeline, self._before["replicas"]),
         }
+
+
+def stays_down(requests: list[Request], commits: list[float], timeline: Timeline) -> list[str]:
+    """What the clients lack at the end of a script. `commits` are the times of the group's successful ones."""
+    since = timeline.ended - SILENCE
+    served = {request.shard for request in figures.successes(requests) if request.ended >= since}
+    down = [f"{PARTITIONS - len(served)} of {PARTITIONS} partitions"] if len(served) < PARTITIONS else []
+    return down if any(since <= at <= timeline.ended for at in commits) else [*down, "commits"]
 
 
 def of_partitions(requests: list[Request], timeline: Timeline, replicas: dict[str, list[str]]) -> Figures:

@@ -11,7 +11,9 @@ from typing import Any
 
 from algorithms.broker.client.partitioner import partition_of_key
 from algorithms.broker.commands import ProduceRecord
-from algorithms.machine import Answer, Failed, Invoke, Record, Unknown
+from algorithms.broker.errors import Error
+from algorithms.broker.messages import OffsetCommitResponse
+from algorithms.machine import Answer, Failed, Invoke, Received, Record, Unknown
 from algorithms.ring.commands import Read
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
@@ -24,22 +26,28 @@ from real_systems.cassandra import around_death
 from real_systems.cluster import APPLICATION
 from real_systems.experiment import FOLDER, Experiment
 from real_systems.figures import OK, UNSHARDED, Fault, Request, Timeline
-from real_systems.kafka import PARTITIONS, of_partitions
+from real_systems.kafka import PARTITIONS, of_partitions, stays_down
 
 KAFKAS_ERRORS = {"REQUEST_TIMED_OUT": "TimeoutException", "NOT_ENOUGH_REPLICAS": "NotEnoughReplicasException"}
 """By error code: what the Java client raises."""
 
 
 class ClientLog:
-    """Notes the application's requests in a run, as a real client does. Times are in seconds."""
+    """Notes the application's requests and the group's commits in a run, as real clients do. Times are in seconds."""
 
     def __init__(self) -> None:
         self.requests: dict[int, Request] = {}
+        self.commits: list[float] = []
 
     def observe(self, seen: Observation) -> None:
-        if type(seen) is not Turn or seen.node != APPLICATION:
+        if type(seen) is not Turn:
             return
         at = seen.at / SECOND
+        match seen.event:
+            case Received(message=OffsetCommitResponse(error=Error.NONE)):
+                self.commits.append(at)
+        if seen.node != APPLICATION:
+            return
         for effect in seen.effects:
             if type(effect) is Invoke:
                 shard = _shard_of(effect.command)
@@ -115,6 +123,7 @@ def _with_details(experiment: Experiment, seed: int) -> dict[str, Any]:
     found = reported(result) | {"errors": figures.error_names(requests)}
     if service == "broker":
         found |= of_partitions(requests, timeline, replicas)
+        found["stays_down"] = stays_down(requests, log.commits, timeline)
     if service == "ring":
         fault = faults[0].at
         found |= around_death(requests, fault, [at - fault for at in verdicts.values()] or [None])

@@ -16,6 +16,7 @@ LABELS = {
     "outage_of_the_others": "outage of the others",
     "exactly_those_fail": "just the partitions below `min.insync.replicas` fail",
     "first_error_after": "time until the first error",
+    "stays_down": "stays down",
     "errors": "errors",
     "lost": "lost writes",
     "failed": "failed",

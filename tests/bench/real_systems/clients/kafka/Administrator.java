@@ -33,7 +33,7 @@ public final class Administrator {
             try {
                 answer = switch (words[0]) {
                     case "brokers" -> admin.describeCluster().nodes().get().size();
-                    case "create" -> create(admin, Integer.parseInt(words[1]), words[2]);
+                    case "create" -> create(admin, Integer.parseInt(words[1]), Short.parseShort(words[2]), words[3]);
                     case "in-sync" -> allPartitions(admin).allMatch(Administrator::isInSync);
                     case "elect" -> elect(admin);
                     case "describe" -> describe(admin, words[1]);
@@ -47,11 +47,11 @@ public final class Administrator {
         }
     }
 
-    private static boolean create(Admin admin, int partitions, String minIsr) throws Exception {
+    private static boolean create(Admin admin, int partitions, short replicas, String minIsr) throws Exception {
         if (admin.listTopics().names().get().contains(TOPIC)) {
             return true;
         }
-        NewTopic topic = new NewTopic(TOPIC, partitions, (short) 3).configs(Map.of("min.insync.replicas", minIsr));
+        NewTopic topic = new NewTopic(TOPIC, partitions, replicas).configs(Map.of("min.insync.replicas", minIsr));
         admin.createTopics(List.of(topic)).all().get();
         return true;
     }
