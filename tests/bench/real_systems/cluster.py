@@ -158,6 +158,8 @@ class Cluster(ABC):
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
+                # Linux shares the cores among sessions. In a single one, the cluster would starve on a busy machine.
+                start_new_session=True,
             )
 
     def start_client(self, name: str, command: list[str], logs: Path) -> None:
@@ -166,7 +168,7 @@ class Cluster(ABC):
         with (logs / f"{name}.events").open("ab") as events, (logs / f"{name}.log").open("ab") as log:
             group = network.group_of(name)
             self.processes[name] = subprocess.Popen(
-                command, group=group, stdin=subprocess.PIPE, stdout=events, stderr=log
+                command, group=group, stdin=subprocess.PIPE, stdout=events, stderr=log, start_new_session=True
             )
 
     def warm_up(self, logs: Path, requests: int = WARM_UP) -> None:
