@@ -122,6 +122,8 @@ class BrokerView(Record, frozen=True):
     """The groups that this broker coordinates."""
     transactions: tuple[TransactionView, ...]
     """The transactions that this broker coordinates."""
+    is_broker: bool = True
+    """False for a separate controller."""
 
 
 def view_of(state: State) -> BrokerView:
@@ -142,6 +144,7 @@ def view_of(state: State) -> BrokerView:
         replicas=tuple(_replica(each) for each in state.replicas.values()),
         groups=tuple(_group(each) for groups in state.groups.coordinated.values() for each in groups.values()),
         transactions=tuple(_transaction(each) for each in transactions),
+        is_broker=state.is_broker,
     )
 
 
