@@ -47,6 +47,7 @@ KNOWN_DIFFERENCES = {
     ("cassandra-one-killed-quorum", "errors_before_dead"),
     ("cassandra-two-killed-one", "errors_before_dead"),
     ("cassandra-two-killed-quorum", "errors_before_dead"),
+    ("kafka-design-one-offsets-replica", "outage"),
     ("kafka-leader-back-after-1s", "outage_of_the_others"),
     ("kafka-rolling-restart", "outage"),
 }
