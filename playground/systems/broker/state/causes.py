@@ -62,6 +62,8 @@ def why_down(state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequ
     if stuck and not state.can_fail_over:
         missing = {*state.servers.missing(state.voters), *state.unfenced}
         faults = absences(state.servers, [name for name in state.world.names if name in missing])
+        if state.is_controller_unheard:
+            return so([*faults, f"the controller {state.leader} reaches no broker"], "lost brokers are not replaced")
         return so(faults, "no controller has the majority to replace lost brokers")
     lacks = [lack for lack in _lacks(state, stuck, thin) if lack.records]
     if not lacks:

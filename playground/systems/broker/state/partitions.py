@@ -84,9 +84,19 @@ class PartitionState(ServiceState):
     def image(self) -> Image:
         """The newest metadata. Brokers that have restarted have them only on their disks until a controller leads."""
         images = [state.image for name, state in self.states.items() if name not in self.diverged]
+        if self.is_controller_unheard:  # Clients ask brokers, so its decisions count only once a broker has them.
+            images = [each.image for each in self.states.values() if each.is_broker and each.image.partitions] or images
         if not self.leader and self.timeline.memory is not None:
             images.append(self.timeline.memory)
         return max(images, key=lambda image: image.offset, default=None) or Image()
+
+    @cached_property
+    def is_controller_unheard(self) -> bool:
+        """Whether separate controllers have their majority, but reach none of the brokers that run."""
+        if not self.settings.separate_controllers or not self.leader:
+            return False
+        running = [name for name, state in self.states.items() if state.is_broker and self.servers.runs(name)]
+        return bool(running) and not self._served_by(self.leader, running)
 
     @cached_property
     def diverged(self) -> list[str]:
@@ -113,10 +123,10 @@ class PartitionState(ServiceState):
         If no controller can be elected, no side is the cluster.
         """
         servers, names = self.servers, [name for name in self.world.nodes if name in self.image.brokers]
-        if self.leader:
+        if self.leader and not self.is_controller_unheard:
             served = self._served_by(self.leader, names)
             return [name for name in names if name not in served or servers.is_shut_down(name)]
-        if any(map(self.reaches_majority, self.states)):
+        if self.can_fail_over:
             return servers.missing(names)
         return [name for name in names if not servers.runs(name)]
 
@@ -388,4 +398,6 @@ class PartitionState(ServiceState):
     @cached_property
     def can_fail_over(self) -> bool:
         """Whether a controller works, or can be elected."""
-        return bool(self.leader) or any(map(self.reaches_majority, self.states))
+        if self.leader:
+            return not self.is_controller_unheard
+        return any(map(self.reaches_majority, self.states))

@@ -93,10 +93,12 @@ class BrokerState(PartitionState):
         return Health.DOWN if 0 < len(refusing) == len(self.partitions) else Health.DEGRADED
 
     def _fail_over(self) -> Status | None:
-        if self.leader and not self.unfenced:
+        if self.leader and not self.unfenced and not self.is_controller_unheard:
             return None
         health = self._health
         headline = self._stuck_headline if self.stuck else "no controller"
+        if self.is_controller_unheard:
+            return Status(health, headline, f"The controller {self.leader} reaches no broker.")
         if self.leader:
             headline = headline if self.stuck else self.servers.short_absence(self.gone)
             hears = self.timeline.servers.hears

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from algorithms.broker.client.sender import transactional_id
 from algorithms.broker.discovery import GROUP, TRANSACTION, partition_of
-from algorithms.broker.image import Image
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import counted
@@ -28,23 +27,6 @@ FACTORS = {
 
 class AllPartitions(PartitionState):
     """The partitions of all topics, also the internal ones, as a client finds them that connects now."""
-
-    @cached_property
-    def image(self) -> Image:
-        """Clients get their metadata from brokers, so what controllers decide counts only once a broker has it."""
-        own = [state.image for state in self.states.values() if state.is_broker]
-        newest = max(own, key=lambda image: image.offset, default=Image())
-        return newest if self._is_controller_unheard and newest.partitions else super().image
-
-    @cached_property
-    def can_fail_over(self) -> bool:
-        return not self._is_controller_unheard and super().can_fail_over
-
-    @cached_property
-    def _is_controller_unheard(self) -> bool:
-        """Whether separate controllers have their majority, but reach no broker."""
-        brokers = [name for name, state in self.states.items() if state.is_broker]
-        return bool(self.leader) and not self.timeline.servers.reached(self.leader, brokers)
 
     @cached_property
     def partitions(self) -> list[PartitionRecord]:

@@ -62,6 +62,8 @@ def _held_up(state: BrokerState, status: Status, count: int) -> Response:
     are_stuck = f"{some} {'is' if is_one else 'are'} stuck"
     few = counted(count, "partition")
     shorter = f"{are_stuck}.", f"{few} stuck."
+    if state.is_controller_unheard:
+        return stuck(f"{are_stuck}: the controller is cut off.", *shorter)
     if not state.can_fail_over:
         return stuck(f"{are_stuck}: no majority is left to replace nodes.", *shorter)
     is_mending = status.episode or any(_gets_leader_back(state, record) for record in state.leaderless())

@@ -1,9 +1,10 @@
 """Controllers that are no brokers hold no replicas, and the brokers need them only to change the metadata."""
 
 import pytest
-from helpers.measured import scenario_of, script
+from helpers.measured import SECOND, scenario_of, script
 
 from playground.io.errors import BadInput
+from playground.runs.playing.run import Run
 from playground.systems.broker import lookup
 
 
@@ -40,6 +41,17 @@ def test_a_dead_broker_is_replaced_only_once_the_controllers_have_a_majority():
 def test_a_controller_that_is_shut_down_hands_over_before_any_election_timeout():
     steps = "let old = controller; shut down old; wait 50ms; expect controller(broker) != old"
     passed(f"{steps}; expect health() == degraded; wait 1ms", *design(3))
+
+
+def test_an_isolated_controller_fences_all_brokers_but_no_partition_is_shown_as_down():
+    session = Run(scenario_of("wait 1s", *design(1))).session
+    session.run_until(SECOND)
+    session.do("isolate n1")
+    session.run_until(3 * SECOND)
+    state = session.state("broker")
+    assert not state.states["n1"].image.active_brokers()
+    assert all(state.shard_leaders.values())
+    assert state.status.headline == "no controller"
 
 
 def test_too_few_nodes_for_controllers_and_replicas_are_refused():
