@@ -166,8 +166,12 @@ def _hint_rows(found: Found, knows_restart: bool, again: str) -> Iterator[Row]:
 
 def _survival_rows(examination: Examination, again: str) -> Iterator[Row]:
     """An exception in a thread may be harmless, so its reader needs to know what became of the data."""
-    held = examination.data_that_held
-    data = f"The data held: {held}." if held else "This test has not shown whether the data holds."
+    if held := examination.data_that_held:
+        data = f"The data held: {held}."
+    elif examination.retrial is not None and examination.retrial.failure is not None:
+        data = "This time only that failure was tried, so the data was not checked."
+    else:
+        data = "This test has not shown that the data holds."
     yield Row(f"Only a thread or task ended, and its program went on. {data}")
     yield Row(f"To check everything else: {again} --allow no-crash", "faint")
 
