@@ -176,7 +176,8 @@ def why_unmodelled(key: str, spec: Spec) -> str:
     for split in _splits(key, spec):
         for pattern, advice in _unmodelled(split.name, split.service.kind):
             product = _product(split.service.kind)
-            sentence = f'"{brief(key)}" is a setting of {product} that the playground does not model; {advice}'
+            sentence = f'"{brief(key)}" is a setting of {product} that the playground does not model'
+            sentence += f", so leave it out{advice and '; '}{advice}"
             # Between several systems, its dots, hyphens or underscores decide.
             if fnmatchcase(split.name.removeprefix("--"), pattern):
                 return sentence
@@ -187,7 +188,7 @@ def why_unmodelled(key: str, spec: Spec) -> str:
 def _unmodelled(name: str, kind: str) -> Iterator[tuple[str, str]]:
     """The system's patterns that match the name, each with its advice."""
     spelling, names = spelling_of(kind), _without_prefixes(name, kind)
-    for patterns, advice in (*spelling.instead.items(), (spelling.unmodelled, "leave it out")):
+    for patterns, advice in (*spelling.instead.items(), (spelling.unmodelled, "")):
         for pattern in patterns.split():
             if any(fnmatchcase(each, plain(pattern)) for each in names):
                 yield pattern, advice

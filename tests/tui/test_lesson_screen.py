@@ -206,6 +206,15 @@ async def test_a_goal_names_the_key_that_it_needs_and_the_one_that_starts_a_lost
         assert "Accepted:" in reader.sees
 
 
+async def test_a_command_that_does_not_start_time_says_how_to_see_its_effect():
+    async with reading(written(AIM)) as reader:
+        await reader.type("kill n3")
+        assert "Time stands still" not in reader.screen.console.plain
+        await reader.type("wait 10ms")
+        await reader.type("kill n4")
+        assert "Time stands still" in reader.screen.console.plain
+
+
 TRANSLATED = [(name, "zh") for name in names() if (Course().folder / "zh" / f"{name}.toml").exists()]
 
 

@@ -52,6 +52,8 @@ class ConsoleControl:
         self.forms: list[Form] = []
         """Further lines that the `readers` take, for help and hints."""
         self.readers: list[Reader] = [verbs(help=self._help, status=self._status)]
+        self.afterword: Callable[[], str] = lambda: ""
+        """What follows the answer to each command."""
 
     @cached_property
     def widget(self) -> Console:
@@ -134,7 +136,7 @@ class ConsoleControl:
         run = self._playback.run
         answer = carry_out(self._situation(), text, run.do)
         self._voice.say("")  # It was about the cluster as it was before.
-        return f"{run.now / 1e6:.3f} s  {answer}"
+        return f"{run.now / 1e6:.3f} s  {answer}{self.afterword()}"
 
 
 def verbs(**table: Reader) -> Reader:

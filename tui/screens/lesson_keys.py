@@ -62,6 +62,7 @@ class LessonControl:
         self._changed_at = self._file_time()
         self.was_running, self._deaf_until = False, 0.0
         controls.console.readers.insert(0, self._read)
+        controls.console.afterword = self._why_nothing_moves
         controls.console.forms += [each for each in STEPS if is_step(each.example)]
         del controls.console.keys["grow"]  # It turns the page here.
         controls.playback.after_new_pace.append(lambda: self.run.keep_pace())
@@ -429,6 +430,11 @@ class LessonControl:
             self.run.take_step(text)
             return text
         return None
+
+    def _why_nothing_moves(self) -> str:
+        """After a `wait`, a command no longer starts time, and a newcomer would wait for its effect in vain."""
+        is_held = self.player.stage is Stage.TRYING and self.run.taught.holds()
+        return f"\n{self.words('wait-to-see')}" if is_held else ""
 
     # ------------------------------------------------------------ answers
 

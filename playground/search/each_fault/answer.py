@@ -64,7 +64,8 @@ class Survey:
         domain = "server or zone" if any(fault.is_zone for fault in self.tried) else "server"
         longest = max((each.outage for each in self.effects if not each.strands_clients), default=0)
         outage = f", with outages of up to {lasting(longest)}" if longest else ""
-        return f"survives the failure of any one {domain}{outage}"
+        stale = ", but reads can be stale" if any(each.figures.stale_reads for each in self.effects) else ""
+        return f"survives the failure of any one {domain}{outage}{stale}"
 
     def failure(self) -> str:
         """What is in `failed`, as a clause."""

@@ -12,8 +12,9 @@ from playground.figures.wording import what_stopped
 from playground.io.escaping import visible
 from playground.runs.scenarios.single_fault import ISOLATE, PAUSE, SingleFault, fault_duration
 from playground.search.sweeps.batch import SeedResult
+from playground.session.plugin.registry import system_of
 from playground.session.production import parts_of
-from playground.session.spec import Spec
+from playground.session.spec import ServiceSpec, Spec
 from playground.status.stoppage import Lack, Stoppage, Work
 
 Results = Mapping[SingleFault, Sequence[SeedResult]]
@@ -30,6 +31,8 @@ class Effect(NamedTuple):
     service: str
     run: RunFigures
     duration: int
+    sort: tuple[bool, bool] = (False, False)
+    """Whether the fault hits several servers, and whether it hits only such as clients do not use."""
 
     @property
     def figures(self) -> ServiceFigures:
@@ -84,9 +87,9 @@ class Effect(NamedTuple):
         works = [work in self.stopped for work in Work]
         extent = sum(len(each.shards) / each.shard_count if each.shards else 1 for each in self.stoppages)
         if self.is_harmful:
-            return (True, bool(self.lost), works, extent)
+            return (True, self.lost, works, extent)
         is_stranded = self.strands_clients or self.strands_consumers
-        return (False, self.is_undecided, is_stranded, self.outage, self.figures.failed)
+        return (False, self.is_undecided, is_stranded, self.outage, self.figures.stale_reads or 0, self.figures.failed)
 
     def complaints(self) -> Iterator[str]:
         """Why the design does not pass, if it does not."""
@@ -105,12 +108,18 @@ def effects_of(results: Results, spec: Spec) -> list[Effect]:
     """The effects on the services that imitate a real system."""
     duration = fault_duration(spec)
     return [
-        Effect(fault, service.name, result.details.run, duration)
+        Effect(fault, service.name, result.details.run, duration, _sort_of(fault, service, spec))
         for service, _ in parts_of(spec)
         for fault, own in results.items()
         for result in own
         if service.name in result.details.run.services
     ]
+
+
+def _sort_of(fault: SingleFault, service: ServiceSpec, spec: Spec) -> tuple[bool, bool]:
+    hit = set(fault.servers(spec))
+    contacts = system_of(service.kind).machines.contacts(spec.members(service.name), service.settings)
+    return len(hit) > 1, bool(contacts) and hit.isdisjoint(contacts)
 
 
 def with_harm_checked(result: SeedResult, fault: SingleFault, spec: Spec) -> SeedResult:

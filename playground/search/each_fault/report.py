@@ -35,6 +35,7 @@ from playground.search.each_fault.table import (
     worst_of,
 )
 from playground.session.language import write_step
+from playground.session.plugin.registry import system_of
 from playground.session.production import parts_of
 from playground.status.stoppage import Lack, Stoppage, Work
 from playground.status.words import lasting
@@ -132,6 +133,8 @@ class FaultReport:
             yield visible(self._cure.in_words(with_outages=not is_brief))
         elif survey.harmful:
             yield "No cure was tried."
+        if not is_brief:
+            yield from self._caveats()
         yield from (visible(str(each)) for each in survey.results[NO_FAULT][0].details.run.shortfalls)
         services = [service.name for service, _ in parts_of(survey.spec)]
         if idle := [name for name in services if survey.spec.work(name) is None]:
@@ -139,10 +142,19 @@ class FaultReport:
         if others := [service.name for service in survey.spec.services if service.name not in services]:
             yield f"Left out of the table: {listed(others)}."
 
+    def _caveats(self) -> Iterator[str]:
+        """What a reader would wrongly conclude from the table alone."""
+        spec = self._survey.spec
+        for service, _ in parts_of(spec):
+            stopped = {work for each in self._survey.harmful if each.service == service.name for work in each.stopped}
+            yield from system_of(service.kind).fault_model.caveats(service, stopped)
+        if any(fault.kind == ISOLATE for fault in self._survey.tried):
+            yield "An isolation cuts the links to other servers, and not those to clients."
+
     def _causes(self) -> Iterator[str]:
         """One example of each cause. That of a kill is preferred, since it is the easiest to follow.
 
-        If nothing fails, they are those of the worst run's troubles.
+        If nothing fails, it is that of the worst run's main trouble.
         """
         survey = self._survey
         harmful = sorted(survey.harmful, key=lambda each: (each.fault != NO_FAULT, each.fault.kind != KILL))
@@ -157,9 +169,11 @@ class FaultReport:
                 yield f"{_subject(alike)}{place}: {alike[0].cause}."
         if not harmful and not survey.failed:
             worst = survey.worst
-            for sentence, outage in troubles(worst.service, worst.figures):
-                if outage not in worst.figures.cut_off.values():  # A single client's mostly repeats the service's.
-                    yield f"{faults_in_words([worst.fault], survey.tried)}, {sentence}"
+            fault = faults_in_words([worst.fault], survey.tried)
+            for sentence, _ in islice(troubles(worst.service, worst.figures), 1):
+                yield f"{fault}, {sentence}"
+            if worst.strands_consumers and (unread := worst.figures.unread) and unread.cause:
+                yield f"A stuck consumer: {unread.cause}."
 
     @property
     def watch(self) -> str:

@@ -77,7 +77,8 @@ def _merged(effects: Sequence[Effect], detail: Detail) -> list[list[Effect]]:
 
     def outline(effect: Effect) -> Hashable:
         stopped = effect.stopped[:1] if detail is Detail.BRIEF else effect.stopped
-        return effect.service, stopped, bool(effect.lost), effect.is_undecided
+        sort = effect.sort if effect.has_recovered else None  # Or a zone's outage would be blamed on any server.
+        return effect.service, stopped, bool(effect.lost), effect.is_undecided, sort
 
     def likeness(own: Sequence[Effect]) -> Hashable:
         # How long a recovery takes is what tells one harmless kind from another.
@@ -102,7 +103,7 @@ def faults_in_words(faults: Collection[SingleFault], tried: Sequence[SingleFault
 
 def targets_in_words(faults: Collection[SingleFault], tried: Sequence[SingleFault]) -> str:
     """`n1 or n2`, `any server`, `n1 or zone a`, or `any server or zone`."""
-    words = []
+    words: list[str] = []
     for is_zone, noun in ((False, "server"), (True, "zone")):
         known = list(dict.fromkeys(fault.place for fault in tried if fault.is_zone == is_zone))
         hit = [place for place in known if any(fault.place == place for fault in faults)]

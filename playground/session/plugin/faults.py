@@ -10,11 +10,14 @@ from playground.session.language.steps import StepActions
 from playground.session.language.values import Ask
 
 if TYPE_CHECKING:
+    from collections.abc import Collection, Iterable
+
     from algorithms.machine import Record
     from nodes.world import World
     from playground.checks.histories.history import Key
     from playground.session.plugin.cures import Cure, Exposure
     from playground.session.spec import ServiceSpec, Spec
+    from playground.status.stoppage import Work
 
 T = TypeVar("T")
 
@@ -157,6 +160,10 @@ class FaultModel:
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
         """The changes with which it should survive the loss of any one failure domain; None if it knows none."""
         return None
+
+    def caveats(self, service: ServiceSpec, stopped: Collection[Work]) -> Iterable[str]:
+        """Sentences on the risks of this design that single faults do not show. Those have `stopped` some work."""
+        return ()
 
     def election_timeout(self, settings: Any) -> int | None:
         """The longest election timeout (us), if any healthy majority serves clients whatever the other servers do."""

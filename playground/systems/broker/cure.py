@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import Any
 
 from msgspec.structs import replace
@@ -12,6 +12,7 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import Record
 from playground.session.plugin.cures import Cure, Exposure
 from playground.session.spec import ServiceSpec
+from playground.status.stoppage import Work
 from playground.systems.broker.settings import FACTORS
 
 USUAL_FACTOR = 3
@@ -40,7 +41,9 @@ class Replication:
 
     def factor(self, factor: int, minimum: int) -> int:
         """The replicas that a topic needs for this minimum. Raises TooFewBrokers."""
-        for candidate in (factor, *range(max(factor, USUAL_FACTOR), len(self._brokers) + 1)):
+        if self.survives(factor, minimum):
+            return factor
+        for candidate in range(max(factor, USUAL_FACTOR), len(self._brokers) + 1):
             if self.survives(candidate, minimum):
                 return candidate
         raise TooFewBrokers
@@ -57,6 +60,20 @@ def cure(service: ServiceSpec, exposure: Exposure) -> Cure | None:
             except TooFewBrokers:
                 return None
     return None
+
+
+def caveats(service: ServiceSpec, stopped: Collection[Work]) -> Iterator[str]:
+    """The weaknesses that need no cure to pass, or that are wider in a real cluster."""
+    settings: Any = service.settings
+    client: Any = service.client
+    if settings.separate_controllers and settings.controllers < 3:
+        yield "While a controller is away, no broker can be replaced or restarted. Three controllers prevent that."
+    if Work.COMMITS in stopped and Work.WRITES not in stopped:
+        yield "This is one group. The offsets of other groups are on other brokers, with the same risk."
+    if client.acks != "all":
+        yield "A leader does not wait for its followers, so a crash or a shutdown can lose its last records too."
+    if settings.min_insync_replicas < USUAL_MINIMUM or settings.unclean_leader_election_enable:
+        yield "A second fault can lose writes, unless min.insync.replicas is 2 and unclean elections are off."
 
 
 def _can_fail_over(settings: BrokerSettings, exposure: Exposure) -> bool:

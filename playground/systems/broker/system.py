@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, get_args
 
@@ -36,12 +36,13 @@ from playground.session.plugin.system import (
     Requests,
     System,
 )
+from playground.status.stoppage import Work
 from playground.systems.broker import checks
 from playground.systems.broker.checks.checker import BrokerChecker
 from playground.systems.broker.checks.reading import BrokerReading, answer
 from playground.systems.broker.checks.watcher import BrokerWatcher
 from playground.systems.broker.checks.weaknesses import weaknesses
-from playground.systems.broker.cure import cure
+from playground.systems.broker.cure import caveats, cure
 from playground.systems.broker.faults import variations as group_variations
 from playground.systems.broker.faults.kinds import faults_for
 from playground.systems.broker.faults.live import LiveBrokerFaults, operator_of
@@ -279,6 +280,9 @@ class BrokerFaultModel(FaultModel):
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
         return cure(service, exposure)
+
+    def caveats(self, service: ServiceSpec, stopped: Collection[Work]) -> Iterator[str]:
+        return caveats(service, stopped)
 
     def failover_time(self, settings: BrokerSettings) -> int:
         return settings.broker_session_timeout

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 from algorithms.ring.settings import RingSettings
@@ -19,6 +20,15 @@ def cure(service: ServiceSpec, exposure: Exposure) -> Cure | None:
                 values = (f"{service.name}.n={n}", f"{service.name}.r={r}", f"{service.name}.w={w}")
                 return Cure(values, remark="Existing data needs a full repair." if n > settings.n else "")
     return None
+
+
+def caveats(service: ServiceSpec) -> Iterator[str]:
+    """The weaknesses that need no cure to pass."""
+    settings: Any = service.settings
+    if settings.r + settings.w <= settings.n and not settings.sloppy_quorum:
+        yield "A read can miss a write, because R + W is not above the replication factor. QUORUM for both prevents it."
+    if not settings.hinted_handoff and not settings.anti_entropy:
+        yield "Without hints, a server that returns lacks the writes that it has missed, until a repair."
 
 
 def _quorums(settings: RingSettings, n: int) -> list[tuple[int, int]]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, get_args
@@ -42,13 +42,14 @@ from playground.session.plugin.system import (
     System,
     Welcome,
 )
+from playground.status.stoppage import Work
 from playground.systems.ring import checks
 from playground.systems.ring.checks.acknowledged import count_lost
 from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.reading import RingReading, answer
 from playground.systems.ring.checks.watcher import RingWatcher
 from playground.systems.ring.checks.weaknesses import as_shown, weaknesses
-from playground.systems.ring.cure import cure
+from playground.systems.ring.cure import caveats, cure
 from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.lookup import servers, store_of, value
@@ -246,6 +247,9 @@ class RingFaultModel(FaultModel):
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
         return cure(service, exposure)
+
+    def caveats(self, service: ServiceSpec, stopped: Collection[Work]) -> Iterator[str]:
+        return caveats(service)
 
     def failover_time(self, settings: RingSettings) -> int:
         return settings.suspicion_time

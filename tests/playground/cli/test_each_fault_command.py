@@ -123,3 +123,19 @@ def test_what_cannot_be_tried_is_refused_in_one_sentence(run, script, options, c
     ran = run(script, options)
     assert ran.code == 2
     assert complaint in ran.err
+
+
+@pytest.mark.parametrize(
+    ("script", "words"),
+    cases(
+        slow=[(CASSANDRA + header("nodes=2 replication_factor=2 consistency=ONE"), "A read can miss a write")],
+        long=[
+            (KAFKA + header("nodes=4 controllers=1 separate_controllers=true"), "any fault of n1 no outage"),
+            (KAFKA + header("nodes=5 controllers=2 separate_controllers=true"), "no broker can be replaced"),
+        ],
+    ),
+)
+def test_a_design_that_passes_is_told_what_it_still_risks(run, script, words):
+    ran = run(script)
+    assert ran.code == 0
+    assert words in " ".join(ran.out.split())

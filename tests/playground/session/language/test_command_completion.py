@@ -131,6 +131,7 @@ def test_behind_show_come_holdings_and_questions(ring: Session) -> None:
     assert offered_in(ring, "show h", "step") == [
         "holdings",
         "health(",
+        "held-back-for(",
         "holds(",
         "hint-age(",
         "hints(",

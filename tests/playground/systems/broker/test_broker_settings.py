@@ -26,7 +26,7 @@ def spec(text: str) -> Spec:
         ('[cluster.broker]\nreplica_fetch_timeout = "400ms"', "may not be shorter than replica_fetch_wait_max"),
         ('[cluster.broker]\nbroker_session_timeout = "100ms"', "must send heartbeats more often"),
         ('[cluster.broker]\ntruncation = "none"', "truncation"),
-        ("[cluster.broker]\nmin_isr = 2", 'did you mean "min_insync_replicas"'),
+        ("[cluster.broker]\nmin_insync = 2", 'did you mean "min_insync_replicas"'),
         ("[cluster.broker.client]\nmax_in_flight = 6", "which allows 5 batches"),
         ('[cluster.broker.client]\nacks = "1"\ntransactional_id = "a"', "a transactional producer needs acks"),
         ('[cluster.broker.client]\nheartbeat_interval = "9s"', "more often than its session_timeout"),
