@@ -75,6 +75,8 @@ def draw_file(canvas: Canvas, scene: Scene, spread: Spread, file: File, row_pitc
     room = max(1, canvas.width - left - (9 if canvas.width > 45 else 0))
     pitch, columns = max(1, min(4, room // max(1, file.chunks))), min(file.chunks, room)
     numbers = [column * file.chunks // columns for column in range(columns)]
+    # Neighbours in a narrow strip have no gap between them, so their sign must bring its own.
+    block = "▮" if pitch == 1 else "▆" * (pitch - 1)
     x = canvas.fitted(0, 0, visible(file.name), colors.bright, bold=True)
     sample = f", {columns} shown" if columns < file.chunks else ""
     canvas.fitted(x + 1, 0, f"{size_words(file.size)} in {counted(file.chunks, 'chunk')}{sample}")
@@ -85,26 +87,20 @@ def draw_file(canvas: Canvas, scene: Scene, spread: Spread, file: File, row_pitc
         y = row * row_pitch
         canvas.chip(0, y, name)
         for column, number in enumerate(numbers):
-            _copy(
-                canvas.part(left + column * pitch, y, max(1, pitch - 1), 1), spread, name, chunk_key(file.name, number)
-            )
+            cell = canvas.part(left + column * pitch, y, len(block), 1)
+            _copy(cell, block, spread, name, chunk_key(file.name, number))
         if room < canvas.width - left:
             held = sum(chunk_key(file.name, number) in spread.stored[name] for number in range(file.chunks))
             canvas.text(left + columns * pitch + 1, y, spread.idle.get(name, f"has {held}"))
     y, states = (len(servers) + 1) * row_pitch, _progress(scene, file)
     canvas.chip(0, y, file.client)
     for column, number in enumerate(numbers):
-        _transferred(canvas.part(left + column * pitch, y, max(1, pitch - 1), 1), states.get(number, ""))
+        _transferred(canvas.part(left + column * pitch, y, len(block), 1), block, states.get(number, ""))
     if scene.shows("notes") or scene.shows("table"):  # An older result would seem to answer a scene's question.
         canvas.fitted(0, y + row_pitch, *_result(canvas, scene, file, states), bold=True)
 
 
-def _block(cell: Canvas) -> str:
-    """Neighbours in a narrow strip have no gap between them, so their sign must bring its own."""
-    return "▮" if cell.width == 1 else "▆" * cell.width
-
-
-def _copy(cell: Canvas, spread: Spread, node: str, name: str) -> None:
+def _copy(cell: Canvas, block: str, spread: Spread, node: str, name: str) -> None:
     glyphs, color = cell.look.glyphs, cell.color_of(node)
     homes = spread.new.homes(name, spread.settings.n) if name in spread.keys else ()
     if name in spread.stored[node]:
@@ -113,7 +109,7 @@ def _copy(cell: Canvas, spread: Spread, node: str, name: str) -> None:
         elif homes and node not in homes:
             cell.sign(0, 0, glyphs.compacted * cell.width, color, "a chunk that this node hands over")
         else:
-            cell.sign(0, 0, _block(cell), color, "a chunk that this node holds")
+            cell.sign(0, 0, block, color, "a chunk that this node holds")
     elif node in homes:
         cell.sign(0, 0, glyphs.open_block, color, "a chunk that belongs on this node, and is not there yet")
     else:
@@ -131,12 +127,12 @@ def _progress(scene: Scene, file: File) -> dict[int, str]:
     return transfer.progress() if transfer is not None else {}
 
 
-def _transferred(cell: Canvas, state: str) -> None:
+def _transferred(cell: Canvas, block: str, state: str) -> None:
     colors = cell.colors
     if state == "done":
         style = ink(mix(cell.ground, colors.text, 0.85), cell.ground)
-        cell.put(0, 0, _block(cell), style)
-        cell.explain(_block(cell)[:1], style, "a chunk that the client has written or read")
+        cell.put(0, 0, block, style)
+        cell.explain(block[:1], style, "a chunk that the client has written or read")
     elif state == "asked":
         cell.sign(0, 0, "▃" * cell.width, colors.gold, "a chunk that the client waits for")
     elif state == "lost":
