@@ -7,6 +7,8 @@ from functools import cached_property
 from itertools import islice
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from playground.figures.wording import troubles
 from playground.io.escaping import visible
 from playground.io.wording import listed
@@ -147,7 +149,8 @@ class FaultReport:
         spec = self._survey.spec
         for service, _ in parts_of(spec):
             stopped = {work for each in self._survey.harmful if each.service == service.name for work in each.stopped}
-            yield from system_of(service.kind).fault_model.caveats(service, stopped)
+            with_members = replace(service, members=spec.members(service.name))
+            yield from system_of(service.kind).fault_model.caveats(with_members, stopped)
         if any(fault.kind == ISOLATE for fault in self._survey.tried):
             yield "An isolation cuts the links to other servers, and not those to clients."
 

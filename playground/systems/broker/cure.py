@@ -67,9 +67,10 @@ def caveats(service: ServiceSpec, stopped: Collection[Work]) -> Iterator[str]:
     settings: Any = service.settings
     client: Any = service.client
     if settings.separate_controllers and settings.controllers < 3:
-        yield "While a controller is away, no broker can be replaced or restarted. Three controllers prevent that."
-    if Work.COMMITS in stopped and Work.WRITES not in stopped:
-        yield "This is one group. The offsets of other groups are on other brokers, with the same risk."
+        yield "While a controller is away, no leader fails over and no broker restarts. Three controllers prevent that."
+    is_on_every_broker = settings.offsets_topic_replication_factor >= len(settings.brokers(service.members))
+    if Work.COMMITS in stopped and not is_on_every_broker:
+        yield "The rows show one group. Others keep their offsets on other brokers, so other faults can stop them."
     if client.acks != "all":
         yield "A leader does not wait for its followers, so a crash or a shutdown can lose its last records too."
     if settings.min_insync_replicas < USUAL_MINIMUM or settings.unclean_leader_election_enable:

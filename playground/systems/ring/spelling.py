@@ -156,7 +156,7 @@ SPELLING = Spelling(
     notations=NOTATIONS,
     unmodelled=UNMODELLED,
     instead={
-        "endpoint_snitch rack dc": "it has one datacenter; for racks, write zones=3",
+        "endpoint_snitch rack dc": "there is one datacenter, and zones, as in zones=3, are its racks",
         "request_timeout request_timeout_in_ms": (
             "it has read_request_timeout, write_request_timeout and the driver's basic.request.timeout"
         ),

@@ -131,7 +131,7 @@ def test_what_cannot_be_tried_is_refused_in_one_sentence(run, script, options, c
         slow=[(CASSANDRA + header("nodes=2 replication_factor=2 consistency=ONE"), "A read can miss a write")],
         long=[
             (KAFKA + header("nodes=4 controllers=1 separate_controllers=true"), "any fault of n1 no outage"),
-            (KAFKA + header("nodes=5 controllers=2 separate_controllers=true"), "no broker can be replaced"),
+            (KAFKA + header("nodes=5 controllers=2 separate_controllers=true"), "no leader fails over"),
         ],
     ),
 )
@@ -139,3 +139,11 @@ def test_a_design_that_passes_is_told_what_it_still_risks(run, script, words):
     ran = run(script)
     assert ran.code == 0
     assert words in " ".join(ran.out.split())
+
+
+@pytest.mark.long
+def test_a_zone_that_spares_the_one_group_is_not_taken_to_spare_all(run):
+    """Three replicas in two zones: each zone has two of them for some partitions of the offsets."""
+    ran = run(KAFKA + header("nodes=4 zones=2 default.replication.factor=4 min.insync.replicas=2"))
+    assert ran.code == 1
+    assert "other faults can stop them" in " ".join(ran.out.split())
