@@ -40,7 +40,8 @@ NEEDS = {"group_remote_assignor": 'group_protocol = "consumer"\n'}
 
 
 def scenario(system: str, table: str, name: str, value: str) -> Scenario:
-    head = f'title = "A choice"\nsteps = "wait 20ms"\n[cluster]\nnodes = 3\nservices = ["{system}"]\n'
+    nodes = 6 if name == "separate_controllers" else 3
+    head = f'title = "A choice"\nsteps = "wait 20ms"\n[cluster]\nnodes = {nodes}\nservices = ["{system}"]\n'
     return read_scenario(f"{head}[{table}]\n{name} = {value}\n{NEEDS.get(name, '')}", "choice", "choice.toml")
 
 

@@ -78,6 +78,8 @@ def test_beyond_its_ends_a_setting_is_refused(system: str) -> None:
     for table, settings, ranges in places(system):
         for name, is_time, allowed in numbers(settings, ranges):
             for beyond in (allowed.least - 1, allowed.most + 1):
+                if (name, beyond) == ("retention_bytes", -1):  # That is how Kafka writes "no limit".
+                    beyond = -2
                 with pytest.raises(BadInput, match=r"^end.toml, line 7: "):  # noqa: PT012
                     scenario(system, table, name, written(beyond, is_time))
                     pytest.fail(f"{table}.{name} takes {beyond}.")

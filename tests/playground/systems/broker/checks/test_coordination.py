@@ -161,7 +161,7 @@ def test_the_input_of_a_crashed_transaction_counts_only_if_it_asked_to_commit(lo
 
 
 def test_two_transactions_must_not_commit_with_the_same_input() -> None:
-    bug = "client.delivery:Delivery.to_commit", "each.to_commit(each.consumed)", "each.to_commit(each.consumed - 1)"
+    bug = "client.delivery:Delivery.to_commit", "each.to_commit(offset)", "each.to_commit(offset - 1)"
     assert "twice: two transactions of c3" in found("processed-once", *bug, scenario())
 
 
