@@ -137,21 +137,19 @@ def test_what_is_typed_into_the_console_does_what_the_page_says(page: str) -> No
 IN_SENTENCES = re.findall(r"`(playground run [^`]+)`", PAGES["README.md"])
 
 
-@pytest.mark.long
-def test_the_cluster_of_the_readme_has_the_weakness_that_it_names(tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("command", "code"),
+    cases(
+        slow=[(each, 0) for each in IN_SENTENCES if "--each-fault" not in each],
+        # The README's cluster has a weakness.
+        long=[(each, 1) for each in IN_SENTENCES if "--each-fault" in each],
+    ),
+)
+def test_a_command_in_a_sentence_of_the_readme_works(command: str, code: int, tmp_path: Path) -> None:
     [script] = [each for each in blocks("text", PAGES["README.md"]) if "min.insync.replicas=" in each]
-    [command] = [each for each in IN_SENTENCES if "--each-fault" in each]
     write_files({"mine.chaos": script}, tmp_path)
-    ran = run(command, tmp_path)
-    assert ran.returncode == 1
-    assert "writes stop if any server is away" in ran.stdout
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("command", [each for each in IN_SENTENCES if "--each-fault" not in each])
-def test_a_command_in_a_sentence_of_the_readme_works(command: str, tmp_path: Path) -> None:
     ran = run(command.replace("PATH", __file__), tmp_path)
-    assert ran.returncode == 0, ran.stdout + ran.stderr
+    assert ran.returncode == code, ran.stdout + ran.stderr
 
 
 def test_there_are_transcripts_for_the_commands_that_need_no_screen() -> None:

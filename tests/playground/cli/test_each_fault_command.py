@@ -126,24 +126,18 @@ def test_what_cannot_be_tried_is_refused_in_one_sentence(run, script, options, c
 
 
 @pytest.mark.parametrize(
-    ("script", "words"),
+    ("script", "code", "words"),
     cases(
-        slow=[(CASSANDRA + header("nodes=2 replication_factor=2 consistency=ONE"), "A read can miss a write")],
+        slow=[(CASSANDRA + header("nodes=2 replication_factor=2 consistency=ONE"), 0, "A read can miss a write")],
         long=[
-            (KAFKA + header("nodes=4 controllers=1 separate_controllers=true"), "any fault of n1 no outage"),
-            (KAFKA + header("nodes=5 controllers=2 separate_controllers=true"), "no leader fails over"),
+            (KAFKA + header("nodes=4 controllers=1 separate_controllers=true"), 0, "any fault of n1 no outage"),
+            (KAFKA + header("nodes=5 controllers=2 separate_controllers=true"), 0, "no leader fails over"),
+            # The offsets have three replicas, so either zone has two of them for some groups.
+            (KAFKA + header("nodes=4 zones=2 default.replication.factor=4"), 1, "other faults can stop them"),
         ],
     ),
 )
-def test_a_design_that_passes_is_told_what_it_still_risks(run, script, words):
+def test_a_design_is_told_the_risks_that_its_table_does_not_show(run, script, code, words):
     ran = run(script)
-    assert ran.code == 0
+    assert ran.code == code
     assert words in " ".join(ran.out.split())
-
-
-@pytest.mark.long
-def test_a_zone_that_spares_the_one_group_is_not_taken_to_spare_all(run):
-    """Three replicas in two zones: each zone has two of them for some partitions of the offsets."""
-    ran = run(KAFKA + header("nodes=4 zones=2 default.replication.factor=4 min.insync.replicas=2"))
-    assert ran.code == 1
-    assert "other faults can stop them" in " ".join(ran.out.split())
