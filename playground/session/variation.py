@@ -139,20 +139,20 @@ def asked_by(settings: Iterable[str]) -> dict[str, Any]:
 
 
 def is_setting(spec: Spec, name: str, value: str) -> bool:
-    """Whether the cluster has a setting of this name. The value only helps to tell, and need not be valid."""
+    """Whether this is our own full name of a setting. The value only helps to tell, and need not be valid."""
     from playground.session.settings_in_force import set_lines  # Few runs need it.
 
-    if spec.production and not name.isalpha() and why_unmodelled(name, spec):
-        return True
-    if meanings := meanings_of(name, spec):
-        if "." not in name:  # A word such as `retries` or `batch_size` is also a likely key.
-            return any(each.real_name for each in meanings) and spec.production and not name.isalpha()
-        return True
-    with suppress(BadInput):
-        return bool(varied(spec, [f"{name}={value}"]))
+    if not meanings_of(name, spec):
+        with suppress(BadInput):
+            return bool(varied(spec, [f"{name}={value}"]))
     if key_of(name) in ("zones", "zone_aware", "client_zones", "real_timings"):  # No line has them while they are off.
         return True
     return any(line.startswith(f"set {key_of(name)}=") for line in set_lines(spec))
+
+
+def is_other_name_of_setting(spec: Spec, name: str) -> bool:
+    """Whether this is a setting's short name, or its name in the real system."""
+    return bool(meanings_of(name, spec) or (spec.production and why_unmodelled(name, spec)))
 
 
 def _refuse_several_values(spec: Spec, setting: str, where: str) -> None:

@@ -52,7 +52,15 @@ from playground.session.language.values import Named
 from playground.session.production import longest_reaction
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, REAL_START
-from playground.session.variation import USE, asked_by, in_words, is_setting, remarks_on, varied
+from playground.session.variation import (
+    USE,
+    asked_by,
+    in_words,
+    is_other_name_of_setting,
+    is_setting,
+    remarks_on,
+    varied,
+)
 
 SCRIPT_SUFFIX = ".chaos"
 MOST_MISTAKES = 5
@@ -121,7 +129,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     if not steps and FAULT not in asked_by(settings):
         advice = 'write one on each line, such as "kill leader" and then "wait 2s"'
         raise BadInput(f"{where} has no commands; {advice}{', or run it with --each-fault' if texts else ''}")
-    _refuse_setting_without_equals(texts, where)
+    doubts = tuple(_settings_without_equals(texts, where, is_strict=FAULT in asked_by(settings)))
     header = _read_header(texts, steps[0][0] if steps else source.count("\n") + 1, where)
     alternatives = undecided(header.alternatives, settings)
     further = (*first_design(alternatives), *without_fault(settings))
@@ -146,15 +154,16 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
         settle=settle,
         alternatives=alternatives,
         cluster=asked_by(all_settings).get(USE, header.cluster),
-        remarks=tuple(remarks_on(spec, all_settings)),
+        remarks=(*doubts, *remarks_on(spec, all_settings)),
         settings=all_settings,
     )
 
 
-def _refuse_setting_without_equals(texts: Sequence[NumberedText], where: str) -> None:
+def _settings_without_equals(texts: Sequence[NumberedText], where: str, is_strict: bool) -> Iterator[str]:
     """`set` is also a word for `put`, so `set nodes 3` would write a key, and leave the cluster as it is.
 
-    Below another step, or with a name that no setting has, that is what it is taken for.
+    Below another step, or with a name that no setting has, that is what it is taken for. Our own names raise BadInput.
+    Others, such as `retention.ms`, are keys in released scripts, so they only yield a remark unless `is_strict`.
     """
     opening = list(takewhile(lambda each: _HEADER.fullmatch(each[1]) or _BARE_SET.fullmatch(each[1]), texts))
     suspects = [(number, found) for number, text in opening if (found := _BARE_SET.fullmatch(text))]
@@ -166,10 +175,13 @@ def _refuse_setting_without_equals(texts: Sequence[NumberedText], where: str) ->
         spec = varied(spec, tuple(header.settings.values()))
     for number, found in suspects:
         name, value = found.groups()
-        if name == SETTLE or is_setting(spec, name, value):
-            setting = f'"set {name}={brief(value)}"'
+        setting = f'"set {name}={brief(value)}"'
+        is_doubtful = is_other_name_of_setting(spec, name)
+        if name == SETTLE or is_setting(spec, name, value) or (is_strict and is_doubtful):
             request = f'"put {name} {brief(value)}"'
             raise BadInput(f"{where}, line {number}: write {setting} for the setting, or {request} to write that key")
+        if is_doubtful:
+            yield f"Line {number} writes a key. For the setting, write {setting}"
 
 
 def _refuse_unknown_names(lines: Sequence[Line], spec: Spec, where: str) -> None:

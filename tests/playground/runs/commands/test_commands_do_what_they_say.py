@@ -53,6 +53,13 @@ def test_a_setting_without_its_equals_sign_is_refused_with_both_spellings(above,
     assert f'"put {name} {value}"' in said
 
 
+@pytest.mark.parametrize("name", ["retention.ms", "min.insync.replicas", "acks"])
+def test_a_real_name_without_its_equals_sign_still_writes_a_key_and_gets_a_remark(name):
+    scenario = scenario_of(f"set {name} 1")
+    assert scenario.spec == scenario_of("set x 1").spec
+    assert [f'"set {name}=1"' in remark for remark in scenario.remarks] == [True]
+
+
 @pytest.mark.parametrize("text", ["set x 3", "wait 1s\nset nodes 3", "put nodes 3", "set nodes 3 on app1"])
 def test_set_still_writes_a_key_below_a_step_or_with_another_name(text):
     assert len(scenario_of(text).spec.nodes) == 5
