@@ -138,11 +138,20 @@ def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
         yield from of_misread(service, figures, kind)
 
 
+def lesser_sentences(service: str, figures: ServiceFigures) -> Iterator[str]:
+    """Those of `sentences_of` that only add to a told outage, and may go where room is short."""
+    yield from (trouble.sentence for trouble in troubles(service, figures) if trouble.is_lesser)
+    for stoppage in untold_stoppages(figures):
+        if figures.outage and stoppage not in figures.stayed_down:
+            yield of_stoppage(service, stoppage, figures)
+
+
 class Trouble(NamedTuple):
     """A sentence on requests, and the outage that it tells of, if it does."""
 
     sentence: str
     outage: Outage | None = None
+    is_lesser: bool = False
 
 
 def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
@@ -162,7 +171,8 @@ def troubles(service: str, figures: ServiceFigures) -> Iterator[Trouble]:
     told = {_causes(outage) for outage in outages}
     for outage in figures.further_outages:
         why = ", for the same reason." if _causes(outage) in told else _because(_causes(outage), figures)
-        yield Trouble(f"{service}: also {what_is_down(outage, figures.shard_noun)} {_time_of(outage)}{why}", outage)
+        sentence = f"{service}: also {what_is_down(outage, figures.shard_noun)} {_time_of(outage)}{why}"
+        yield Trouble(sentence, outage, is_lesser=not outage.is_open)
         told = {_causes(outage)}
     has_waited_long = figures.why_slow and (figures.longest_wait or 0) >= SECOND
     is_troubled = figures.failed or figures.waiting or (figures.slow and (figures.hindrance or has_waited_long))
@@ -170,7 +180,7 @@ def troubles(service: str, figures: ServiceFigures) -> Iterator[Trouble]:
     if is_troubled and not outages and not figures.cut_off:
         yield Trouble(f"{service}: no outage, but {_setbacks(figures)}")
     elif figures.why_failed and figures.why_failed not in _told_causes(figures):
-        yield Trouble(f"{service}: also, {_setbacks(figures)}")
+        yield Trouble(f"{service}: also, {_setbacks(figures)}", is_lesser=True)
     elif figures.slow + figures.waiting and outages and is_long_hindered:
         yield Trouble(f"{service}: also, {_late(figures)}{_because(figures.hindrance, figures)}")
     for client, own in figures.cut_off.items():

@@ -17,7 +17,7 @@ from playground.checks.harm import Harm
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import sentences_of, value_of
+from playground.figures.wording import lesser_sentences, sentences_of, value_of
 from playground.io.escaping import visible
 from playground.runs.playing.background import in_background
 from playground.runs.playing.result import LIVENESS, STEPS, outcome_of
@@ -50,6 +50,7 @@ VERDICTS = {
 }
 
 FIRST_REMARKS = 4
+FEW_TROUBLES = 4
 FEWEST_FOR_MEDIAN = 10
 
 
@@ -132,13 +133,22 @@ def conclude(ending: Ending) -> Conclusion:
         notes.append(Cell(unmet[0], "bad"))
     if allowed := [service.title for service in services if service.figures.stale_reads and not service.broken]:
         notes.append(Cell(f"No check forbids the stale reads: {they(allowed, 'does', 'do')} not promise fresh ones."))
-    notes += (Cell(line, "waiting") for name, own in figures.items() for line in sentences_of(name, own))
+    notes += (Cell(line, "waiting") for line in _troubles(figures))
     if counting and rows and rows[0].label == first_sentence.ANSWERED:
         notes.append(Cell(counting))
     remarks = [*ending.remarks, *(_untold_answers(ending, gist, nodes) if is_as_written else ())]
     # A long list of remarks must not push the checks off the screen.
     below = (*remarks, *notes) if len(remarks) <= FIRST_REMARKS else (*notes, *remarks)
     return Conclusion(headline, tuple(figures), rows, harm, below, sentence, gist.told, is_late)
+
+
+def _troubles(figures: Mapping[str, ServiceFigures]) -> list[str]:
+    """What the services went through. After many faults, all of it would push their pictures off the screen."""
+    lines = [line for name, own in figures.items() for line in sentences_of(name, own)]
+    if len(lines) <= FEW_TROUBLES:
+        return lines
+    lesser = {line for name, own in figures.items() for line in lesser_sentences(name, own)}
+    return [line for line in lines if line not in lesser]
 
 
 def _what_counts(run: Run, uncounted: set[int]) -> Iterator[str]:
