@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from playground.figures.wording import troubles
+from playground.figures.wording import of_requests
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.playing.weaknesses import LOST
@@ -173,7 +173,7 @@ class FaultReport:
         if not harmful and not survey.failed:
             worst = survey.worst
             fault = faults_in_words([worst.fault], survey.tried)
-            for sentence, _ in islice(troubles(worst.service, worst.figures), 1):
+            for sentence in islice(of_requests(worst.service, worst.figures), 1):
                 yield f"{fault}, {sentence}"
             if worst.strands_consumers and (unread := worst.figures.unread) and unread.cause:
                 yield f"A stuck consumer: {unread.cause}."
