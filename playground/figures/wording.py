@@ -139,7 +139,7 @@ def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
 
 
 def lesser_sentences(service: str, figures: ServiceFigures) -> Iterator[str]:
-    """Those of `sentences_of` that only add to a told outage, and may go where room is short."""
+    """The sentences that only add to a told outage, and may go where room is short."""
     yield from (trouble.sentence for trouble in troubles(service, figures) if trouble.is_lesser)
     for stoppage in untold_stoppages(figures):
         if figures.outage and stoppage not in figures.stayed_down:
