@@ -123,6 +123,7 @@ nav:
       - reference/programs.md
       - reference/variables.md
       - reference/grpc.md
+      - reference/lesson-files.md
       - reference/limits.md
       - reference/api.md
       - reference/compatibility.md

@@ -1,8 +1,8 @@
 """Lessons: texts with a cluster and questions that the cluster answers.
 
-A lesson is a Markdown file in this folder; docs/guide/lessons.md describes the format. `parser` makes a `Lesson` of it,
-`LessonPlayer` plays that sans-IO on a `Scene`, and `sheet` says what the reader sees, which `slides` divides into
-captions. The screen, `plain`, `check` and `grading` all drive the same player.
+A lesson is a Markdown file in this folder; docs/reference/lesson-files.md describes the format. `parser` makes a
+`Lesson` of it, `LessonPlayer` plays that sans-IO on a `Scene`, and `sheet` says what the reader sees, which `slides`
+divides into captions. The screen, `plain`, `check` and `grading` all drive the same player.
 
 Start with `lesson`, then read `player`. Nothing here knows the screen.
 """

@@ -7,6 +7,6 @@ reach. It then lets them take the next step, and reads the answer from what they
 `catalogue` finds the kinds, `answers` reads what a learner types, `quiz` chooses the next case, and `progress`
 remembers how far the learner is. `text` prints cases, and `plain` asks them without a screen.
 
-A new kind needs a second statement of its rule in `tests/playground/teaching/practice`, its obvious shortcuts in
-`tests/helpers/practice_shortcuts.py`, and a row in the guide.
+A new kind needs a second statement of its rule in `tests/playground/teaching/practice`, and its obvious shortcuts in
+`tests/helpers/practice_shortcuts.py`. docs/guide/lessons.md gives the number of kinds.
 """
