@@ -2,6 +2,9 @@
 
 Both importers find students and columns by what their own exports hold, so only the cells of the marks are changed.
 
+Students are matched by the platform's id, or else by student number, address, login or name. Moodle's groups are
+matched by their names, because its worksheet lacks their ids.
+
 Some marks are left to the teacher. A zero for work that was not graded might be unfair. A mark would replace an excuse
 in Canvas, and Moodle's importer would ignore it in a locked row.
 """

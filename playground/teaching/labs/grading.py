@@ -2,6 +2,9 @@
 
 Each part also runs the search, for a fixed number of steps, and for longer if it has passed every test. The search has
 no points of its own, but a part in which it or a test shows the code to be unsafe keeps less than half of its points.
+
+A test runs under one visible and one hidden seed. If its part is not searched, it gets two of each, unless the code
+runs in real time. Without a secret the hidden seeds are fixed, so only a change in behaviour changes the mark.
 """
 
 from __future__ import annotations
