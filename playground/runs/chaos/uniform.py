@@ -51,7 +51,11 @@ def _random_faults(injector: Injector) -> Lines:
 
 
 def _disorder(injector: Injector) -> Line:
-    """It begins just after the other faults have ended, because their ends restore the links."""
+    """Reorder the messages on all links between servers and services, for the end of the run.
+
+    The end matters most, because a later write hides one that was overtaken. This begins just after the other faults
+    have ended, because their ends restore the links.
+    """
     spec = injector.spec
     with_services = [client for client in spec.clients if client in spared_clients(spec)] or spec.clients[:1]
     ends = named((*spec.nodes, *with_services))

@@ -3,6 +3,9 @@
 SQLite does its I/O in C, but through a table of functions that an application may replace (sqlite.org/vfs.html). Ours
 use the node's files, clock and random numbers. So SQLite's own journal decides what survives a kill or a power loss.
 All connections are in this process, which makes its locks and its shared memory plain Python objects.
+
+A commit survives a kill. A power loss never leaves half a transaction, unless `synchronous` is `OFF`. It can undo a
+recent commit, unless `synchronous` is `EXTRA`, or `FULL` with a write-ahead log.
 """
 
 from __future__ import annotations
