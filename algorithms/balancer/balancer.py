@@ -2,6 +2,9 @@
 
 Balancers do not talk to each other: each counts its own jobs and probes for itself. The timers are `probe`, and one
 `try ID` for each request in progress.
+
+Of one client's `members` commands the later one wins, even if it arrives first. Those of different clients have no
+defined order.
 """
 
 from __future__ import annotations

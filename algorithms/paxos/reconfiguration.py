@@ -4,6 +4,9 @@ Machine").
 New acceptors first learn what is chosen and promise the leader's ballot. Then the configuration is proposed like any
 value. Chosen in slot i, it counts from slot i + alpha on, and the leader fills the slots up to there with no-ops. The
 old acceptors are needed until a quorum of the new ones has on disk that all slots before are chosen.
+
+A change can replace every acceptor. If the leader fails before the new acceptors have learned of the change, the former
+acceptors keep contacting them until they have.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 Each part has a setting. With `forward_requests`, a follower passes a request on to its leader and the answer back, and
 a member without a leader holds it. Nobody repeats a write, so one that went to a dead leader waits out its timeout.
 `member.py` adds the connections.
+
+In etcd's source, forwarding is in `stepFollower`, `node.run` and `requestCurrentIndex`, the ticks are in `tickElection`
+and `tickHeartbeat`, and the client's rule for retries is `isSafeRetryMutableRPC`.
 """
 
 from __future__ import annotations

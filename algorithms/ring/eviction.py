@@ -5,6 +5,9 @@ it by themselves after `mon_osd_down_out_interval`. Here the setting `remove_dea
 
 The operator is no machine of its own, which a fault could take away. Each member that takes a node for dead counts
 down, polls the others, and proposes the change like any other (`epochs`). An evicted node does the same for its return.
+
+A node that dies while it joins has its join taken back. An evicted node that is back first hands its old keys to their
+owners, and joins again after twice `hint_interval`.
 """
 
 from __future__ import annotations

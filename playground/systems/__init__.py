@@ -22,7 +22,7 @@ A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-i
 6. Add the new packages to the import contracts in `pyproject.toml`, and to the first table of
    `docs/design/architecture.md`. Tests name any that are missing.
 7. Write `docs/systems/NAME.md`: what is implemented, what is left out, and each setting that turns a rule off, with the
-   scenario that then fails. Run `make tables`.
+   scenario that then fails. Differences from a real product go into `docs/reference/compared.md`. Run `make tables`.
 
 | entry | holds |
 | --- | --- |

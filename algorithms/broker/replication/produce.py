@@ -5,6 +5,9 @@ the leader knows the batch by producer id, epoch and sequence: it does not appen
 first time.
 
 With acks=1 a record is acknowledged when the leader has it, with acks=all when every in-sync replica has it.
+
+Without TCP, a request can arrive twice. A leader that has refused a batch therefore refuses its duplicate too, but it
+remembers only its latest refusals, and none from before a restart.
 """
 
 from __future__ import annotations
