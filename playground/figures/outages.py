@@ -9,9 +9,13 @@ cut off. A stretch is therefore an outage only if it lasts as long as a slow req
 - the state of the servers has shown that the shard could not serve, or
 - several requests have failed or waited very long, and these came from all clients.
 
-`full_outages` adds the times in which nothing at all was served. Behind slow or lossy links, such a time must be very
-long to count: a service whose answers come late is slow, and not down. Nor is one whose clients ask all servers in
-turn, when a few requests in a row happen to go to one that is missing.
+`full_outages` adds the times in which nothing at all was served. In three cases a few slow requests in a row are
+common, so such a time must be longer to count. Where a request is slow from 100 ms on, the least lengths are these:
+
+- Behind slow or lossy links, a second. A service whose answers come late is slow, and not down.
+- In a sharded service whose servers show nothing down, 300 ms, or a second if there was only one request.
+- If clients ask all servers in turn, as those of etcd and Cassandra do, a missing server fails only its share. The time
+  must then last a second, and either cover ten requests or last as long as the clients' timeout.
 
 An outage ends with its last request if no client asks for more than a second, unless the servers' state shows that the
 shard stays down. If the shard is asked rarely, `downtimes` give the beginning and the end.

@@ -48,7 +48,7 @@ class Phases:
     def told(self, main: str, with_first: bool) -> tuple[Phase, ...]:
         """The phases that are worth telling; none if the `main` cause says it all.
 
-        `with_first` keeps the first however short it was, because a trouble can outlast its trigger.
+        `with_first` keeps the first however short it was: a brief fault can start an overload that retries keep up.
         """
         if not self._all:
             return ()

@@ -35,9 +35,9 @@ SHARED = ("availability", OUTAGE, *HARM)
 MAIN = (*SHARED, *OBJECTIVES, SHARDS_DOWN, CLIENT_OUTAGE)
 """The figures that keep their rows even if only chance may make them differ."""
 LARGE = 1.25
-"""The ratio of two medians above which any other figure gets a row, unless the seeds put that in doubt."""
+"""The ratio of two medians above which any other figure gets a row, unless the difference may be chance."""
 VERY_LARGE = 2
-"""The ratio of two medians above which a figure gets a row even so."""
+"""The ratio of two medians above which a figure gets a row although the difference may be chance."""
 NONE = {OUTAGE: "no outage", "lost_writes": "no lost write", "stale_reads": "no stale read"}
 
 
