@@ -28,7 +28,8 @@ async def open_cluster(
     **settings: Any,
 ) -> AsyncIterator[Cluster]:
     """Start a cluster that uses Trio's time until the end of the block. It takes a `Spec`, or the arguments of the
-    marker `cluster`, as in `open_cluster("side-by-side", nodes=7)`.
+    marker `cluster`, as in `open_cluster("side-by-side", nodes=7)`. It has no random faults, checks or figures, and
+    no `limit` unless you give one.
 
     This requires a `SteppingClock`: use `run_simulated`, or a pytest-trio fixture that returns one.
     """

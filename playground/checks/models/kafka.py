@@ -11,6 +11,18 @@ Of committed offsets, Maelstrom's workload promises little. A server may keep th
 servers may lag behind each other. So two things are held against what `list_committed_offsets` returns: a consumer that
 resumed there would skip a record that nobody has committed, or the server has forgotten a commit that it acknowledged
 itself.
+
+| anomalies | meaning |
+| --- | --- |
+| `lost-write`, `unseen` | No poll returned a committed record. It is lost if polls returned later ones. |
+| `duplicate`, `inconsistent-offsets` | A value is at two offsets, or an offset has two values. |
+| `aborted-read` (G1a), `unexpected` | A poll returned a record whose send failed, or that nobody sent. |
+| `precommitted-read` | A transaction polled a record that it had sent itself. |
+| `G1c`, `G1c-realtime` | Transactions polled each other's records, or a record was polled before it was sent. |
+| `poll-skip`, `nonmonotonic-poll` | A consumer skipped a record, or went back. |
+| `nonmonotonic-send` | A producer's records are out of order. |
+| the last three with `int-` in front | That happened within one operation. |
+| `uncommitted-offset`, `lost-commit` | A committed offset is too high or too low, as described above. |
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 The checks of `log_anomalies` compare what clients saw with the logs. A file has no logs, so they are put together from
 what was polled and acknowledged. These histories lack seeks, aborts and deletions, so only offsets are compared.
+
+A topic that was deleted and created again counts as one.
 """
 
 from __future__ import annotations

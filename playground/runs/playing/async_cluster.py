@@ -152,7 +152,9 @@ class Cluster(TypedFaults):
         return in_seconds(checked.figures(Inquiry(self.session).service(service))[service])
 
     async def do(self, line: str) -> Any:
-        """Carry out a command, or any lines of a script. Returns the outcome of a single request, and otherwise None.
+        """Carry out a command, or any lines of a script. Returns the outcome of a single request, and otherwise
+        None. Only the outcomes `Failed` and `Unknown` are false. A refused `cas` is `Ok(False)`, so read its
+        `value`.
 
         Raises BadInput for a mistake, and AssertionError if an `expect`, a `wait until` or another step fails.
         """
@@ -178,7 +180,8 @@ class Cluster(TypedFaults):
 
     @block
     async def fault(self, line: str) -> AsyncIterator[None]:
-        """Keep the fault of a script's line, such as `disk n1 full`, in force until the block ends in any way."""
+        """Keep the fault of a script's line, such as `disk n1 full`, in force until the block ends in any way. Like
+        every block, it leaves other faults in force. A command or a random fault can end it early."""
         command = parse(line, "the block", names=names_now(self.session, self._names))
         await trio.lowlevel.checkpoint()
         await self._until_elected(command)

@@ -35,7 +35,8 @@ LONGEST_REQUEST = 500
 
 
 class RequestError(Exception):
-    """Raised for a request that did not succeed. It is a `RequestFailed` or an `UnknownOutcome`."""
+    """Raised for a request that did not succeed. It is a `RequestFailed` or an `UnknownOutcome`. Its `reason` is
+    part of the message, so `pytest.raises(RequestError, match="NONODE")` works."""
 
     meaning: ClassVar[str] = "did not succeed"
 
@@ -51,7 +52,8 @@ class RequestError(Exception):
 
 
 class RequestFailed(RequestError):
-    """Raised for a request that was not carried out, and never will be. It is safe to repeat."""
+    """Raised for a request that was not carried out, and never will be. It is safe to repeat. A read that gets no
+    answer raises it too."""
 
     meaning = "has failed"
 
@@ -130,7 +132,7 @@ class ServiceClient:
 
     @property
     def node(self) -> str:
-        """The client node that sends its requests."""
+        """The client node that sends its requests. If it is dead, they fail. If it is paused, they wait."""
         return self._caller.node
 
     @property

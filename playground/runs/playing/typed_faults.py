@@ -38,7 +38,8 @@ class TypedFaults(ABC):
         await self.do(f"kill {_listed(nodes)}")
 
     def killed(self, *nodes: str) -> Block:
-        """Kill these nodes, and restart them at the end of the block."""
+        """Kill these nodes, and restart them at the end of the block. A node stays dead if it was dead before, if
+        another block still has it killed, or if you `kill` it inside the block."""
         return self.fault(f"kill {_listed(nodes)}")
 
     async def restart(self, *nodes: str) -> None:
@@ -60,11 +61,12 @@ class TypedFaults(ABC):
     # ------------------------------------------------------------ groups of nodes
 
     async def partition(self, *groups: Nodes) -> None:
-        """Separate these groups; a node in two of them is a bridge, and a node in none keeps its links."""
+        """Separate these groups; a node in two of them is a bridge, and a node in none keeps its links. It replaces
+        an earlier partition."""
         await self.do(_partition(groups))
 
     def partitioned(self, *groups: Nodes) -> Block:
-        """Separate these groups until the end of the block."""
+        """Separate these groups until the end of the block. An outer block's partition then returns."""
         return self.fault(_partition(groups))
 
     async def isolate(self, *nodes: str) -> None:
@@ -82,7 +84,8 @@ class TypedFaults(ABC):
         await self.do(f"cut {_listed([source])} -> {_listed([target])}")
 
     async def disconnect(self, a: Nodes, b: Nodes, *, one_way: bool = False) -> None:
-        """Drop all packets between `a` and `b`, or only those from `a` to `b`."""
+        """Drop all packets between `a` and `b`, or only those from `a` to `b`. Each is a name, a list of names, or
+        `"*"` for all other nodes, including clients."""
         await self.do(f"cut {_links(a, b, one_way)}")
 
     def disconnected(self, a: Nodes, b: Nodes, *, one_way: bool = False) -> Block:

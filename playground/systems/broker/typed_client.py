@@ -37,7 +37,8 @@ class BrokerClient(ServiceClient):
     async def create_topic(
         self, topic: str, *, partitions: int = 1, replicas: int | None = None, min_insync_replicas: int | None = None
     ) -> None:
-        """Create a topic. What is None is taken from the brokers' settings."""
+        """Create a topic. What is None is taken from the brokers' settings. Fails with `TOPIC_ALREADY_EXISTS` if it
+        exists."""
         if min_insync_replicas is not None:
             min_insync_replicas = checked_number(min_insync_replicas, "min_insync_replicas", NODES)
         request = commands.CreateTopic(
@@ -58,7 +59,8 @@ class BrokerClient(ServiceClient):
         partition: int | None = None,
         acks: Literal[0, 1, "all"] | None = None,
     ) -> TopicRecord:
-        """Append a record to this partition, or to that of its key. Returns it with its offset (-1 with acks=0)."""
+        """Append a record to this partition, or to that of its key. Returns it with its offset (-1 with acks=0). All
+        records without a key share a partition."""
         if acks is not None and str(acks) not in ("0", "1", "all"):
             raise BadInput(f'acks must be 0, 1 or "all", not {acks!r}')
         request = commands.ProduceRecord(
@@ -73,7 +75,8 @@ class BrokerClient(ServiceClient):
         return record_of(commands.Consumed(produced.partition, produced.offset, request.key, request.value))
 
     async def fetch(self, topic: str, partition: int = 0, *, offset: int | None = None) -> list[TopicRecord]:
-        """Read one partition from `offset`, or from its beginning, up to its high watermark. It needs no group."""
+        """Read one partition from `offset`, or from its beginning, up to its high watermark. It needs no group. It
+        waits out a fail-over."""
         place = _partition(topic, partition)
         position = -1 if offset is None else checked_number(offset, "offset", OFFSETS)
         records: list[TopicRecord] = []

@@ -65,7 +65,8 @@ def settings_of(caller: Caller) -> BrokerClientSettings:
 
 class Consumer:
     """What `cluster.broker.consumer` gives to its block. It ends with the block, when its node is killed, or when
-    another consumer begins on that node."""
+    another consumer begins on that node. It then raises RequestFailed. It starts at its group's committed offsets,
+    or else where `auto_offset_reset` says."""
 
     def __init__(self, caller: Caller, subscription: commands.Consume) -> None:
         self._caller = caller
@@ -103,7 +104,8 @@ class Consumer:
         return self._hand_over(ready[:count])
 
     async def commit(self) -> None:
-        """Commit the group's offsets up to the last records that `poll` and `take` have returned."""
+        """Commit the group's offsets up to the last records that `poll` and `take` have returned. It can raise a
+        RequestError during a rebalance or a fail-over."""
         if not self._subscription.group:
             raise BadInput('only a member of a group can commit; write consumer(TOPIC, group="NAME")')
         await self._require_running()

@@ -42,7 +42,9 @@ VERSION = re.compile(r"version (\d+),")
 
 
 class KeeperClient(ServiceClient):
-    """`cluster.keeper`: a client of ZooKeeper. Each client node has one session, and reads from one server."""
+    """`cluster.keeper`: a client of ZooKeeper. Each client node has one session, and reads from one server. A
+    refused request raises RequestFailed with ZooKeeper's reason, such as `NONODE`, `NODEEXISTS`, `BADVERSION` or
+    `NOTEMPTY`."""
 
     kind = "keeper"
 
@@ -67,7 +69,7 @@ class KeeperClient(ServiceClient):
         return int(outcome.value)
 
     async def version(self, path: str) -> int:
-        """How often the data of a znode has been replaced."""
+        """How often the data of a znode has been replaced. For a conditional `set`, read it before the data."""
         outcome = await self._caller.read(commands.GetStat(_path(path)))
         found = VERSION.match(outcome.value)
         assert found is not None, f"A stat begins with the version, unlike {outcome.value}."
@@ -98,8 +100,8 @@ class KeeperClient(ServiceClient):
         await self._caller.request(commands.CloseSession())
 
     async def lock(self, path: str, *, timeout: float | None = None) -> int:
-        """Wait for a lock, and return its fencing token. Raises RequestFailed after `timeout` seconds, or with
-        `timeout=0` as soon as it finds the lock taken."""
+        """Wait for a lock, creating its path, and return its fencing token, which grows with each holder. Raises
+        RequestFailed after `timeout` seconds, by default 30, or with `timeout=0` as soon as it finds the lock taken."""
         wait = 0 if timeout is None else max(1, microseconds(timeout, "timeout"))
         is_try = timeout == 0
         await self._caught_up()

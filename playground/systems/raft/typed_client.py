@@ -32,7 +32,8 @@ class RaftClient(ServiceClient):
         await self._caller.request(Append(checked_text(key, "a key"), checked_text(text, "the text")))
 
     async def leader(self, *, other_than: str | None = None, within: float = LEADER_WAIT) -> str:
-        """Wait for a running leader, and return the one with the highest term. Raises TimeoutError."""
+        """Wait for a running leader, and return the one with the highest term. Raises TimeoutError. A leader that is
+        paused or cut off still counts, so ask for one `other_than` it."""
         return await self._leader(lambda: self._session.leader(self.service), self.service, other_than, within)
 
 

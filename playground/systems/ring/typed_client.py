@@ -11,12 +11,13 @@ from playground.systems.ring.language.verbs import Delete
 
 
 class RingClient(ServiceClient):
-    """`cluster.ring`: a key-value store with quorums. A write replaces only what its client node has seen."""
+    """`cluster.ring`: a key-value store with quorums. With vector clocks, the default, a write replaces only what
+    its client node has seen."""
 
     kind = "ring"
 
     async def put(self, key: str, value: Value, *, w: int | None = None) -> None:
-        """Set a key, and wait until `w` nodes have stored it."""
+        """Set a key, and wait until `w` nodes have stored it. None is stored like any value."""
         await self._caller.request(Put(checked_text(key, "a key"), checked_value(value)), w=_quorum(w, "w"))
 
     async def get(self, key: str, *, r: int | None = None) -> Value:
