@@ -14,15 +14,16 @@ from playground.io.errors import BadInput
 from playground.session.plugin.catalogue import OWN_CODE, system_called
 
 GROUPS = {
-    "Watch and learn": ("play", "learn", "practice", "list", "lab", "placement", "web"),
-    "Inject faults and check the result": ("run", "sweep", "history", "explore", "museum", "coverage"),
+    "Watch": ("play", "list", "web"),
+    "Script faults": ("run", "sweep", "history", "explore", "museum", "coverage"),
+    "Learn": ("learn", "practice", "lab", "grade", "placement"),
     "Test your own code": ("test", "serve", "do", "ask", OWN_CODE, "check"),
     "Understand a failure": ("why", "shrink", "blame", "trace", "diff", "events"),
     "Repeat and share a run": ("replay", "open", "share", "export"),
-    "Other": ("grade", "completion"),
+    "Other": ("completion",),
 }
 """Every command that is not hidden is in one group."""
-FIRST = ("play", "learn", "list", "lab", "run", "sweep", "test", "serve", "check", "open")
+FIRST = ("play", "list", "run", "sweep", "learn", "practice", "lab", "test", "serve", "check", "open")
 """The commands that `--help` shows. `--help-all` shows the others too."""
 
 ELSEWHERE = {

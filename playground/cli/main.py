@@ -52,7 +52,7 @@ OF_A_STREAM = (errno.ENOSPC, errno.EFBIG, errno.EDQUOT, errno.EIO, errno.EAGAIN,
 """Errors of a stream that cannot be written."""
 
 one_seed = click.option(
-    "--seed", type=a_seed, metavar="NUMBER", help="The seed of all random numbers; by default the scenario's own."
+    "--seed", type=a_seed, metavar="NUMBER", help="The seed of all random numbers; by default the scenario's."
 )
 as_json = click.option("--json", is_flag=True, help="Print JSON.")
 several_jobs = click.option(
@@ -123,9 +123,9 @@ def app(context: click.Context) -> int:
 
     \b
     Start with one of these:
-      playground             watch three systems side by side, and break them
-      playground learn       take a lesson
-      playground test FILE   find the bug in your own code
+      playground                    watch three systems, and break them
+      playground run FILE           script faults, such as "kill leader for 2s"
+      playground learn first-look   learn from a real run, step by step
     """
     if context.invoked_subcommand is not None:
         return 0
@@ -137,16 +137,20 @@ def app(context: click.Context) -> int:
 
 
 RUN_SECTIONS = {
-    "Common options": "--seed --use --set --profile --verbose --html",
+    "Common options": "--seed --use --set --verbose --html",
     "What if": "--each-fault --show-settings --compare --seeds --jobs --dask",
+    "Harder tests": "--profile --unfair --plant --verify-determinism",
     "Files": "--json --junit --save --history --input --force",
     "The event log": "--events --events-to --only --around --routine --ids",
     "For your own servers": "--node --with --real-time --lockstep",
-    "Harder tests": "--unfair --plant --verify-determinism",
 }
+RUN_EXIT_CODES = (
+    "The exit code is 0 if all checks pass, 1 if one fails, and 3 if one is undecided. "
+    "Ctrl-C reports the run up to that moment, with exit code 130."
+)
 
 
-@app.command(cls=Sectioned, sections=RUN_SECTIONS)
+@app.command(cls=Sectioned, sections=RUN_SECTIONS, epilog=RUN_EXIT_CODES)
 @scenarios_argument
 @one_seed
 @use_option
@@ -210,13 +214,16 @@ def run(
     show_settings: bool = False,
     each_fault: bool = False,
 ) -> int:
-    """Run scenarios at full speed and report which checks pass.
+    """Run a chaos script or a scenario, and report outages and checks.
 
-    NAME is a scenario from `playground list`, or a system such as kafka for its first scenario. FILE is a chaos
-    script (one command on each line) or a TOML scenario, and - reads one from standard input. Exit code 0 if all
-    checks pass, 1 if one fails, 3 if one is undecided. Ctrl-C reports the run up to that moment, with exit code 130.
+    NAME is a scenario from `playground list`, or a system such as kafka for its first scenario. FILE is a TOML scenario
+    or a chaos script, and - reads one from standard input. A chaos script has a step on each line:
 
-    The README has a table of the most useful lines of a script, under "A chaos script".
+    \b
+      wait 1s
+      kill leader for 2s
+      partition n1 n2 | n3 n4 n5 for 2s
+      expect lost-writes() == 0
     """
     from playground.cli.event_options import EventOptions
     from playground.cli.handlers.run import Options, print_settings, run_all

@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 import pytest
 
-from playground.cli.contents import GROUPS, summary
+from playground.cli.contents import FIRST, GROUPS, summary
 from playground.cli.main import _main, app
 from playground.runs.scenarios.listing import entries
 from playground.runs.scenarios.scenario import load
@@ -34,23 +34,23 @@ def test_every_command_is_in_one_group_of_the_help() -> None:
     assert sorted(grouped) == sorted(name for name, each in app.commands.items() if not each.hidden)
 
 
-def test_the_help_begins_with_watching_and_learning(capsys) -> None:
+def test_the_help_begins_with_watching_scripting_and_learning(capsys) -> None:
     assert _main(["--help"]) == 0
-    assert re.findall(r"^  (\w+)  ", capsys.readouterr().out.partition("Watch and learn:")[2], re.MULTILINE)[:2] == [
-        "play",
-        "learn",
-    ]
+    text = capsys.readouterr().out
+    assert re.findall(r"^    playground (\w*)", text, re.MULTILINE) == ["", "run", "learn"]
+    first_of_each_group = re.findall(r"^\w.*:\n  (\w+)", text, re.MULTILINE)
+    assert first_of_each_group[:3] == ["play", "run", "learn"]
 
 
-def test_the_help_shows_ten_commands_and_says_how_to_see_the_rest(capsys) -> None:
+def test_the_help_shows_the_main_commands_and_says_how_to_see_the_rest(capsys) -> None:
     def commands(option):
         assert _main([option]) == 0
         text = capsys.readouterr().out
-        return re.findall(r"^  (\w+)  ", text.partition("Watch and learn:")[2], re.MULTILINE), text
+        return re.findall(r"^  (\w+)  ", text, re.MULTILINE), text
 
     few, text = commands("--help")
-    assert len(few) == 10
-    assert "test" in few
+    assert few == list(FIRST)
+    assert {"practice", "test"} <= set(few)
     assert "--help-all" in text
     assert commands("--help-all")[0] == [name for names in GROUPS.values() for name in names]
 
