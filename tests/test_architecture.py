@@ -8,7 +8,6 @@ from __future__ import annotations
 import re
 import subprocess
 import sys
-import tomllib
 from graphlib import TopologicalSorter
 from pathlib import Path
 
@@ -16,14 +15,15 @@ import grimp
 import pytest
 from click.testing import CliRunner
 from helpers.call_order import PAGE, calls, first_not_called, functions_named
+from helpers.contracts import CONTRACTS, is_extra
 
+from playground import runs
 from playground.cli.main import app
 from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.session import Session
 from playground.session.spec import Spec
 
 ROOT = Path(__file__).parent.parent
-CONTRACTS = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["importlinter"]["contracts"]
 A_WHILE = 3_000_000
 """Microseconds, enough for an election."""
 
@@ -102,6 +102,18 @@ def test_the_first_table_calls_every_package_core_or_extra() -> None:
     packages = {path.parent for parent in ("", *parents) for path in (ROOT / parent).glob("*/__init__.py")}
     listed = packages - {ROOT / each for each in (*parents, "tests")}
     assert {".".join(path.relative_to(ROOT).parts) for path in listed} - named == set()
+
+
+def test_the_contract_that_keeps_the_core_free_names_the_extras_of_the_page() -> None:
+    rows = re.findall(r"^\| extra: (?:users' code|served protocols|grading) \|(.*?)\|", PAGE, re.MULTILINE)
+    named = [path.replace("/", ".") for row in rows for path in re.findall(r"`([\w/]+)`", row)]
+    assert len(rows) == 3
+    assert [name for name in named if not is_extra(name)] == []
+
+
+def test_the_map_of_runs_has_its_packages_in_the_order_of_their_contract() -> None:
+    (layers,) = (each["layers"] for each in CONTRACTS if each.get("containers") == ["playground.runs"])
+    assert re.findall(r"^    (\w+)  ", runs.__doc__, re.MULTILINE) == re.findall(r"\w+", " ".join(layers))
 
 
 @pytest.mark.parametrize("package", ["playground", "tui"])

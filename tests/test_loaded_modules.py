@@ -5,6 +5,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from helpers.contracts import is_extra
 
 ROOT = Path(__file__).parents[1]
 COMMAND_LINE = {"playground.cli", "playground.io", "playground.session"}
@@ -38,3 +39,12 @@ def test_an_entry_point_loads_only_its_own_packages(program: str, allowed: set[s
     layers = {name for name in loaded if name.startswith("playground.") and name.count(".") == 1}
     assert layers | (loaded & (SLOW_LIBRARIES | OF_LATER_KEYS)) == allowed
     assert not loaded & {f"playground.{name}" for name in BY_NEED.split()}
+    assert list(filter(is_extra, loaded)) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["run examples/outage.chaos", "learn first-look --check"])
+def test_a_script_and_a_lesson_load_no_extra(command):
+    """The import contract cannot see the modules that are looked up by name."""
+    loaded = modules_of(f"from playground.cli.main import _main; assert not _main({command.split()})")
+    assert list(filter(is_extra, loaded)) == []

@@ -1,8 +1,8 @@
 """Scenarios, and how they are read, played and reported. Each package imports only those below it.
 
     reports      a run's result as text, as JSON and on the screen
-    narration    a live run in words: its story, captions, walkthroughs and the console's answers
     playing      Run plays a scenario, and gives a result
+    narration    a live run in words: its story, captions, walkthroughs and the console's answers
     scenarios    reads scenarios and chaos scripts, and varies their settings
     advice       what to type in place of a line that is refused
     chaos        random faults

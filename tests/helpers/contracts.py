@@ -1,0 +1,14 @@
+"""The import contracts of `pyproject.toml`."""
+
+import tomllib
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+PROJECT = tomllib.loads((Path(__file__).parents[2] / "pyproject.toml").read_text(encoding="utf-8"))
+CONTRACTS = PROJECT["tool"]["importlinter"]["contracts"]
+(EXTRAS,) = (each["protected_modules"] for each in CONTRACTS if each["type"] == "protected")
+
+
+def is_extra(module):
+    """Whether the contract that keeps the core free of the extras names this module or package."""
+    return any(fnmatchcase(module, pattern) for pattern in EXTRAS)
