@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from algorithms.machine import Answer, Asked, Failed, Invoke, Record, Unknown
+from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Record, Unknown
 from algorithms.units import SECOND
 from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Turn
@@ -199,6 +199,11 @@ class ServiceMeter:
         if operation in self._kind.blocking:
             self.lengthy[client, number] = OpenRequest(client, number, turn.at, command, Kind.BLOCKING)
             return
+        if is_asked and self._needs_no_server(turn, number):
+            self.lengthy[client, number] = OpenRequest(
+                client, number, turn.at, command, Kind.LOCAL, is_read=operation in READING
+            )
+            return
         shards = self._kind.shards_of(self._timeline, client, number, command)
         request = OpenRequest(client, number, turn.at, command, shards=shards, is_read=operation in READING)
         self.open[client, number] = request
@@ -206,6 +211,13 @@ class ServiceMeter:
             self.client_outages[client] = Outages(self.patience, bool(self.shard_noun))
         self.outages.begin(request)
         self.client_outages[client].begin(request)
+
+    def _needs_no_server(self, turn: Turn, number: int) -> bool:
+        """Whether the request succeeds on a client in the very turn in which it is asked."""
+        if turn.node in self._timeline.servers:
+            return False
+        answers = (effect for effect in turn.effects if type(effect) is Answer)
+        return any(answer.request_id == number and type(answer.result) is Ok for answer in answers)
 
     def _take_answer(self, turn: Turn, answer: Answer) -> Request | None:
         key = (turn.node, answer.request_id)

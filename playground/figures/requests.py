@@ -18,6 +18,8 @@ class Kind(Enum):
     PLAIN = "plain"
     BLOCKING = "blocking"
     """It may take any time in a healthy service, as taking a lock does. It counts once it has ended."""
+    LOCAL = "local"
+    """Its client has carried it out alone, as in ceasing to wait for a lock. It counts, but it ends no outage."""
     UNCOUNTED = "uncounted"
     """No history records it, as for creating a topic. Only the screen shows its end."""
 

@@ -227,3 +227,10 @@ def test_more_healthy_partitions_never_hide_a_dead_one(partitions, rate):
 def test_more_healthy_clients_never_hide_one_that_is_cut_off(clients):
     figures = experiment("isolate c1\nwait 2s", RAFT.replace("clients = 2", f"clients = {clients}"))
     assert (figures.longest_outage, figures.cut_off["c1"].length) == (0, about(2, 0.2))
+
+
+@pytest.mark.parametrize(("wait", "give_up"), [("lock /l", "unlock /l"), ("elect /boss", "resign /boss")])
+def test_a_request_that_needs_no_server_does_not_end_an_outage(wait, give_up):
+    keeper = '[cluster]\nservices = ["keeper"]\nclients = 2\n[workload.keeper]\nclients = ["c1"]\n'
+    steps = f"kill n1 n2 n3\nwait 900ms\n{wait} on c2\nwait 100ms\n{give_up} on c2\nwait 1s"
+    assert experiment(steps, keeper).longest_outage == about(2, 0.2)
