@@ -128,22 +128,20 @@ def what_stopped(stoppage: Stoppage, noun: str) -> str:
 # ---------------------------------------------------------------- sentences
 
 
-def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
-    """What a service that has suffered went through, and why. Clients and consumers that fared worse follow."""
-    yield from of_requests(service, figures)
-    yield from (of_stoppage(service, stoppage, figures) for stoppage in untold_stoppages(figures))
+def sentences_of(service: str, figures: ServiceFigures, *, is_brief: bool = False) -> Iterator[str]:
+    """What a service that has suffered went through, and why. Clients and consumers that fared worse follow.
+
+    A brief account leaves out the troubles that have ended and only add to the main outage.
+    """
+    yield from (trouble.sentence for trouble in troubles(service, figures, is_brief=is_brief))
+    for stoppage in untold_stoppages(figures):
+        if is_brief and figures.outage and stoppage not in figures.stayed_down:
+            continue
+        yield of_stoppage(service, stoppage, figures)
     yield from of_lag(service, figures)
     yield from of_held_back(service, figures)
     for kind in (NEVER_READ, READ_TWICE):
         yield from of_misread(service, figures, kind)
-
-
-def lesser_sentences(service: str, figures: ServiceFigures) -> Iterator[str]:
-    """The sentences that only add to a told outage, and may go where room is short."""
-    yield from (trouble.sentence for trouble in troubles(service, figures) if trouble.is_lesser)
-    for stoppage in untold_stoppages(figures):
-        if figures.outage and stoppage not in figures.stayed_down:
-            yield of_stoppage(service, stoppage, figures)
 
 
 class Trouble(NamedTuple):
@@ -151,7 +149,6 @@ class Trouble(NamedTuple):
 
     sentence: str
     outage: Outage | None = None
-    is_lesser: bool = False
 
 
 def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
@@ -159,7 +156,7 @@ def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
     return (trouble.sentence for trouble in troubles(service, figures))
 
 
-def troubles(service: str, figures: ServiceFigures) -> Iterator[Trouble]:
+def troubles(service: str, figures: ServiceFigures, *, is_brief: bool = False) -> Iterator[Trouble]:
     """Its outages, its slow and failed requests, and then the clients that fared worse than the others."""
     outages = sorted(filter(None, (figures.outage, figures.wider_outage)), key=lambda one: one.since)
     for _, alike in groupby(outages, _causes):
@@ -170,9 +167,11 @@ def troubles(service: str, figures: ServiceFigures) -> Iterator[Trouble]:
         yield Trouble(f"{service}: {', and '.join(times)}{_because(_causes(first), figures)}", longest)
     told = {_causes(outage) for outage in outages}
     for outage in figures.further_outages:
+        if is_brief and not outage.is_open:
+            continue
         why = ", for the same reason." if _causes(outage) in told else _because(_causes(outage), figures)
         sentence = f"{service}: also {what_is_down(outage, figures.shard_noun)} {_time_of(outage)}{why}"
-        yield Trouble(sentence, outage, is_lesser=not outage.is_open)
+        yield Trouble(sentence, outage)
         told = {_causes(outage)}
     has_waited_long = figures.why_slow and (figures.longest_wait or 0) >= SECOND
     is_troubled = figures.failed or figures.waiting or (figures.slow and (figures.hindrance or has_waited_long))
@@ -180,7 +179,8 @@ def troubles(service: str, figures: ServiceFigures) -> Iterator[Trouble]:
     if is_troubled and not outages and not figures.cut_off:
         yield Trouble(f"{service}: no outage, but {_setbacks(figures)}")
     elif figures.why_failed and figures.why_failed not in _told_causes(figures):
-        yield Trouble(f"{service}: also, {_setbacks(figures)}", is_lesser=True)
+        if not is_brief:
+            yield Trouble(f"{service}: also, {_setbacks(figures)}")
     elif figures.slow + figures.waiting and outages and is_long_hindered:
         yield Trouble(f"{service}: also, {_late(figures)}{_because(figures.hindrance, figures)}")
     for client, own in figures.cut_off.items():

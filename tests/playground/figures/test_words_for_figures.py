@@ -204,3 +204,12 @@ def test_a_backlog_is_told_for_all_the_time_in_which_the_group_was_behind():
     assert lagging(longest, behind, at_least=("unread_for",)) == [
         'the group "g" is behind from 1.0 s on, by ≥ 3 s: until 2.0 s, A; then B.'
     ]
+
+
+def test_a_brief_account_gives_the_cause_that_it_has_left_out_with_an_ended_outage():
+    ended = Outage(4 * SECOND, 5 * SECOND, cause="B")
+    lasting = Outage(6 * SECOND, 7 * SECOND, is_open=True, cause="B")
+    figures = replace(CALM, outage=replace(OUTAGE, cause="A"), further_outages=(ended, lasting))
+    first, _, last = sentences_of("db", figures)
+    assert last == "db: also down from 6.0 s on, for the same reason."
+    assert list(sentences_of("db", figures, is_brief=True)) == [first, "db: also down from 6.0 s on: B."]

@@ -17,7 +17,7 @@ from playground.checks.harm import Harm
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import lesser_sentences, sentences_of, value_of
+from playground.figures.wording import sentences_of, value_of
 from playground.io.escaping import visible
 from playground.runs.playing.background import in_background
 from playground.runs.playing.result import LIVENESS, STEPS, outcome_of
@@ -147,8 +147,7 @@ def _troubles(figures: Mapping[str, ServiceFigures]) -> list[str]:
     lines = [line for name, own in figures.items() for line in sentences_of(name, own)]
     if len(lines) <= FEW_TROUBLES:
         return lines
-    lesser = {line for name, own in figures.items() for line in lesser_sentences(name, own)}
-    return [line for line in lines if line not in lesser]
+    return [line for name, own in figures.items() for line in sentences_of(name, own, is_brief=True)]
 
 
 def _what_counts(run: Run, uncounted: set[int]) -> Iterator[str]:
