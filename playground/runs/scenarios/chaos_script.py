@@ -163,7 +163,7 @@ def _settings_without_equals(texts: Sequence[NumberedText], where: str, is_stric
     """`set` is also a word for `put`, so `set nodes 3` would write a key, and leave the cluster as it is.
 
     Below another step, or with a name that no setting has, that is what it is taken for. Our own names raise BadInput.
-    Others, such as `retention.ms`, are keys in released scripts, so they only yield a remark unless `is_strict`.
+    Others, such as `retention.ms`, may be keys in older scripts, so they only yield a remark unless `is_strict`.
     """
     opening = list(takewhile(lambda each: _HEADER.fullmatch(each[1]) or _BARE_SET.fullmatch(each[1]), texts))
     suspects = [(number, found) for number, text in opening if (found := _BARE_SET.fullmatch(text))]

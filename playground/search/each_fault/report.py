@@ -7,8 +7,6 @@ from functools import cached_property
 from itertools import islice
 from typing import Any, NamedTuple
 
-from msgspec.structs import replace
-
 from playground.figures.wording import of_requests
 from playground.io.escaping import visible
 from playground.io.wording import listed
@@ -149,8 +147,7 @@ class FaultReport:
         spec = self._survey.spec
         for service, _ in parts_of(spec):
             stopped = {work for each in self._survey.harmful if each.service == service.name for work in each.stopped}
-            with_members = replace(service, members=spec.members(service.name))
-            yield from system_of(service.kind).fault_model.caveats(with_members, stopped)
+            yield from system_of(service.kind).fault_model.caveats(service, spec.members(service.name), stopped)
         if any(fault.kind == ISOLATE for fault in self._survey.tried):
             yield "An isolation cuts the links to other servers, and not those to clients."
 

@@ -161,7 +161,7 @@ class FaultModel:
         """The changes with which it should survive the loss of any one failure domain; None if it knows none."""
         return None
 
-    def caveats(self, service: ServiceSpec, stopped: Collection[Work]) -> Iterable[str]:
+    def caveats(self, service: ServiceSpec, members: tuple[str, ...], stopped: Collection[Work]) -> Iterable[str]:
         """Sentences on the risks of this design that single faults do not show. Those have `stopped` some work."""
         return ()
 

@@ -62,13 +62,13 @@ def cure(service: ServiceSpec, exposure: Exposure) -> Cure | None:
     return None
 
 
-def caveats(service: ServiceSpec, stopped: Collection[Work]) -> Iterator[str]:
+def caveats(service: ServiceSpec, members: tuple[str, ...], stopped: Collection[Work]) -> Iterator[str]:
     """The weaknesses that need no cure to pass, or that are wider in a real cluster."""
     settings: Any = service.settings
     client: Any = service.client
     if settings.separate_controllers and settings.controllers < 3:
         yield "While a controller is away, no leader fails over and no broker restarts. Three controllers prevent that."
-    is_on_every_broker = settings.offsets_topic_replication_factor >= len(settings.brokers(service.members))
+    is_on_every_broker = settings.offsets_topic_replication_factor >= len(settings.brokers(members))
     if Work.COMMITS in stopped and not is_on_every_broker:
         yield "The rows show one group. Others keep their offsets on other brokers, so other faults can stop them."
     if client.acks != "all":

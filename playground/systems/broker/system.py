@@ -281,8 +281,8 @@ class BrokerFaultModel(FaultModel):
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
         return cure(service, exposure)
 
-    def caveats(self, service: ServiceSpec, stopped: Collection[Work]) -> Iterator[str]:
-        return caveats(service, stopped)
+    def caveats(self, service: ServiceSpec, members: tuple[str, ...], stopped: Collection[Work]) -> Iterator[str]:
+        return caveats(service, members, stopped)
 
     def failover_time(self, settings: BrokerSettings) -> int:
         return settings.broker_session_timeout

@@ -248,7 +248,7 @@ class RingFaultModel(FaultModel):
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
         return cure(service, exposure)
 
-    def caveats(self, service: ServiceSpec, stopped: Collection[Work]) -> Iterator[str]:
+    def caveats(self, service: ServiceSpec, members: tuple[str, ...], stopped: Collection[Work]) -> Iterator[str]:
         return caveats(service)
 
     def failover_time(self, settings: RingSettings) -> int:

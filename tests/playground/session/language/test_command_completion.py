@@ -9,6 +9,7 @@ import pytest
 from helpers.tiers import cases
 
 from playground.io.errors import BadInput
+from playground.session.default_cluster import side_by_side
 from playground.session.language import COMMANDS, complete, parse
 from playground.session.language.complete import WORD
 from playground.session.language.grammar import literals, parser
@@ -77,6 +78,14 @@ def test_conditions_have_questions() -> None:
 
 def test_a_completion_in_the_middle_looks_only_at_what_is_before() -> None:
     assert complete("kill  n2", 5, Spec())[:2] == ["n1", "n2"]
+
+
+def test_a_flag_that_needs_a_group_is_offered_only_behind_the_group() -> None:
+    def after(text):
+        return complete(text, len(text), side_by_side())
+
+    assert "--auto-store false" not in after("consume orders ")
+    assert "--auto-store false" in after("consume orders --group billing ")
 
 
 def test_behind_a_mistake_nothing_is_offered() -> None:
