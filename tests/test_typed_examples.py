@@ -1,4 +1,4 @@
-"""The types of the Python API hold: the manual's examples pass `mypy --strict`, and the guide has every signature."""
+"""The types of the Python API hold: the manual's examples pass `mypy --strict`, and it has every signature."""
 
 import inspect
 import re
@@ -10,8 +10,8 @@ from helpers.manual import ROOT, blocks
 
 import playground
 
-GUIDE = "docs/guide/pytest-plugin.md"
-PAGES = ("README.md", GUIDE, "docs/reference/api.md")
+REFERENCE = "docs/reference/api.md"
+PAGES = ("README.md", "docs/guide/pytest-plugin.md", REFERENCE)
 
 BEYOND_THE_PAGES = """
 from typing import assert_type
@@ -51,17 +51,17 @@ def test_the_examples_have_no_type_error(tmp_path):
     assert ran.returncode == 0, ran.stdout + ran.stderr
 
 
-def as_in_the_guide(name, method):
+def as_in_the_reference(name, method):
     """The signature without `self`. A block has the type of what it gives."""
     text = f"{name}{inspect.signature(method)}".replace("self, ", "").replace("(self)", "()")
-    text = re.sub(r"(: |-> )(['\"])(.*?)\2", r"\1\3", text).replace("'", '"')
+    text = re.sub(r"(: |-> )(['\"])(.*?)\2", r"\1\3", text)
     return re.sub(r"AsyncIterator\[(.*)\]$", r"\1", text)
 
 
 @pytest.mark.parametrize("name", ["RaftClient", "RingClient", "BrokerClient", "Consumer", "KeeperClient"])
-def test_the_guide_has_the_signature_of_every_method(name):
-    guide = (ROOT / GUIDE).read_text(encoding="utf-8")
+def test_the_reference_has_the_signature_of_every_method(name):
+    page = (ROOT / REFERENCE).read_text(encoding="utf-8")
     methods = inspect.getmembers(getattr(playground, name), inspect.isfunction)
-    signatures = [as_in_the_guide(*each) for each in methods if each[1].__doc__ and not each[0].startswith("_")]
+    signatures = [as_in_the_reference(*each) for each in methods if each[1].__doc__ and not each[0].startswith("_")]
     assert signatures
-    assert [each for each in signatures if f"{each}`" not in guide] == []
+    assert [each for each in signatures if f"{each}`" not in page] == []

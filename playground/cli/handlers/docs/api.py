@@ -57,16 +57,29 @@ def _fields(kind: type) -> tuple[str, ...]:
 
 
 def _signature(name: str, function: Callable[..., Any]) -> str:
-    """How it is called, without annotations. A default that is no literal is shown as `...`."""
+    """How it is called, and the type of what the call, its `await` or its block gives."""
     found = inspect.signature(function)
-    plain = [each.replace(annotation=each.empty) for each in found.parameters.values() if each.name != "self"]
-    text = re.sub(r"=<function .*? at 0x\w+>", "=...", str(inspect.Signature(plain)))
+    parameters = [_unquoted(each) for each in found.parameters.values() if each.name != "self"]
+    call = name + re.sub(r"<function .*? at 0x\w+>", "...", str(inspect.Signature(parameters)))
+    result = found.return_annotation
+    if result == "Block":
+        return f"async with {call}"
     inner = inspect.unwrap(function)
-    if found.return_annotation == "Block" or (inner is not function and inspect.isasyncgenfunction(inner)):
-        return f"async with {name}{text}"
-    if inner is not function and inspect.isgeneratorfunction(inner):
-        return f"with {name}{text}"
-    return f"{'await ' * inspect.iscoroutinefunction(function)}{name}{text}"
+    if inner is not function and (given := re.fullmatch(r"(?:Async)?Iterator\[(.*)\]", result)):
+        keyword = "async with" if inspect.isasyncgenfunction(inner) else "with"
+        return f"{keyword} {call} -> {given[1]}"
+    return f"{'await ' * inspect.iscoroutinefunction(function)}{call} -> {result}"
+
+
+class _Source(str):
+    """An annotation's text, which `inspect` would otherwise print in quotes."""
+
+    def __repr__(self) -> str:
+        return str(self)
+
+
+def _unquoted(parameter: inspect.Parameter) -> inspect.Parameter:
+    return parameter.replace(annotation=_Source(parameter.annotation))
 
 
 def _summary(value: object) -> str:
