@@ -25,8 +25,8 @@ USUAL_SEEDS = 20
 MARKERS = (
     "cluster(scenario=None, seed=1, workload=None, may_fail=(), settle='5s', limit='10min', **settings): what the "
     "fixture `cluster` is made of, such as 'side-by-side'; the settings are those of a scenario's table [cluster]",
-    f"chaos(seeds={USUAL_SEEDS}, profile='swarm', **settings): run the test under a storm for each seed; the settings "
-    "are those of a scenario's table [chaos]",
+    f"chaos(seeds={USUAL_SEEDS}, profile='swarm', **settings): run the test under random faults for each seed; "
+    "the settings are those of a scenario's table [chaos]",
     "served_cluster(*systems_or_scenario, nodes=3, settings={}, chaos='', seed=1, real_timings=False, may_fail=()): "
     "what the fixture `served_cluster` serves, as for `playground serve`",
     f"simulated(*programs, seeds={USUAL_SEEDS}, **settings): run this plain test in virtual time under faults, with "
@@ -35,10 +35,10 @@ MARKERS = (
 
 
 def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
-    add = parser.getgroup("chaos", "storms of the cluster playground").addoption
+    add = parser.getgroup("chaos", "random faults of the cluster playground").addoption
     add("--chaos-seeds", type=int, metavar="N", help="run each chaos test under the seeds 1 to N")
     add("--chaos-seed", type=int, metavar="K", help="run under this seed only")
-    add("--chaos-schedule", metavar="FILE", help="with --chaos-seed: play these faults instead of the seed's storm")
+    add("--chaos-schedule", metavar="FILE", help="with --chaos-seed: play these faults instead of random ones")
     add("--chaos-shrink", type=float, default=30, metavar="SECONDS", help="time for shrinking a failure (default: 30)")
     add("--chaos-reports", metavar="FOLDER", help="where the pages of failures go (default: pytest's cache)")
     _keep_asserts(pluginmanager.rewrite_hook)

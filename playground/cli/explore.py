@@ -22,16 +22,18 @@ OF_CLASSES = ("steps", "seed", "jobs", "verbose", "varied")
 @click.command()
 @click.argument("model", required=False, metavar="[MODEL|FILE.py]")
 @click.option(
-    "--steps", type=click.IntRange(1, 10**15), metavar="N", help="For a class: stop after N steps, not 200,000."
+    "--steps", type=click.IntRange(1, 10**15), metavar="N", help="For a node: stop after N steps, not 200,000."
 )
-@click.option("--seed", type=a_seed, metavar="NUMBER", help="For a class: try other runs than those of seed 1.")
-@click.option(
-    "--jobs", type=click.IntRange(1, MOST_JOBS), metavar="N", help="For a class: processes, not one per core."
-)
-@click.option("-v", "--verbose", is_flag=True, help="For a class: tell every step of a long run.")
+@click.option("--seed", type=a_seed, metavar="NUMBER", help="For a node: try other runs than those of seed 1.")
+@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), metavar="N", help="For a node: processes, not one per core.")
+@click.option("-v", "--verbose", is_flag=True, help="For a node: print every step of a long run.")
 @click.option("--states", type=click.IntRange(1), default=100_000_000, help="Stop after this many states.")
 @click.option("--memory", type=click.IntRange(1), default=2_000, show_default=True, help="Stop at this many megabytes.")
-@time_option("limit", "Stop after this much processor time, such as 90s.", former_name("--limit", click.IntRange(1)))
+@time_option(
+    "limit",
+    "Stop after about this long, such as 90s: processor time, or real time for a program.",
+    former_name("--limit", click.IntRange(1)),
+)
 @click.option("--crashes", type=click.IntRange(0, 100), help="The most crashes; by default the model's.")
 @click.option("--timeouts", type=click.IntRange(0, 100), help="The most timeouts; by default the model's.")
 @click.option("--tick", metavar="TIME", help='Let time advance in steps such as "50ms"; "0s" ignores time.')

@@ -47,7 +47,8 @@ def shrink(
     """Reduce a failing run to a small scenario.
 
     It removes faults, operations, time, nodes, clients and settings for as long as the same check fails. The scenario
-    fixes the random choices that the failure needs, so it fails under any seed. Ctrl-C keeps the best one so far.
+    fixes the random choices that the failure needs, so it usually fails under other seeds too. Ctrl-C keeps the best
+    one so far.
 
     If your own class fails a safety check under random faults, the search of `playground explore` is tried first.
     """

@@ -24,7 +24,7 @@ a_store = click.option(
     "--store",
     envvar="PLAYGROUND_STORE",
     metavar="FILE",
-    help="The SQLite file of results; by default in your data folder.",
+    help="The SQLite file of results; by default in your state folder, such as ~/.local/state.",
 )
 as_json = click.option("--json", is_flag=True, help="Print JSON.")
 a_count = click.IntRange(1, 10**9)

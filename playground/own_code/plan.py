@@ -3,7 +3,7 @@
 `node_plan` and `programs.plan` make one. They keep to these rules:
 
 - A flag always wins.
-- Names of files, comments and stray words decide nothing.
+- Comments and stray words decide nothing. A file's name decides only that code is meant for a single server.
 - In doubt, test more. A failure that may be due to that says so, and gives the flag.
 - A pass lists each choice that has narrowed the test.
 """
