@@ -16,15 +16,21 @@ MOST_NAMED = 3
 
 def unrecovered_line(services: Mapping[str, ServiceFigures]) -> str:
     """What was down at the last step, or else the groups that were behind; empty if all had recovered."""
-    names = [service for service, figures in services.items() if _down(figures) or _behind(figures)]
-    if not names:
+    if not any(_down(figures) or _behind(figures) for figures in services.values()):
         return ""
     if len(services) > 1:  # Each has its sentence below the table.
-        return f"Not recovered: {listed(names)}."
+        return _names_only(services)
     (figures,) = services.values()
     if down := _down(figures):
         return f"Still down at the last step: {listed(down, MOST_NAMED)}."
     return f"Still behind at the last step: {listed(_behind(figures), MOST_NAMED)}."
+
+
+def _names_only(services: Mapping[str, ServiceFigures]) -> str:
+    if down := [name for name, figures in services.items() if _down(figures)]:
+        return f"Down at the end: {listed(down)}."
+    behind = [name for name, figures in services.items() if _behind(figures)]
+    return f"Behind at the end: {listed(behind)}."
 
 
 def _down(figures: ServiceFigures) -> list[str]:

@@ -1,7 +1,10 @@
 """A report hides no harm that lasts, invents no outage, and names only settings that matter."""
 
+import re
+
 import pytest
 from helpers.measured import MS, SECOND, MadeUp, feed, figures_after, flowing, report, scenario_of, script, turn
+from helpers.releases import playground
 from helpers.tiers import cases
 
 from algorithms.kv import Get
@@ -38,6 +41,24 @@ def test_the_first_lines_say_what_stayed_down_and_the_run_still_passes():
     _, result = script("kill n1 n2\nwait 2s", *RAFT)
     assert report(result).splitlines()[1] == "  Still down at the last step: writes for 2 s."
     assert result.exit_code == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("fault", "line"),
+    [("kill n1 n2", "Down at the end: raft and broker."), ("kill c1 c2", "Behind at the end: broker.")],
+)
+def test_a_report_of_several_services_tells_those_that_are_down_from_those_that_are_behind(fault, line):
+    _, result = script(f"{fault}\nwait 3s", 'services=["raft","broker"]', *SMALL)
+    assert report(result).splitlines()[1].endswith(line)
+
+
+@pytest.mark.slow
+def test_a_comparison_does_not_say_that_the_death_of_all_nodes_hit_no_range(tmp_path):
+    file = tmp_path / "dead.chaos"
+    file.write_text('set services=["ring"]\nset ring.sloppy_quorum=false\nkill n1 n2 n3\nwait 3s\n', encoding="utf-8")
+    table = playground("run", str(file), "--compare", "nodes=3,5", "--seeds", "1", "--jobs", "1", "-v").out
+    assert re.search(r"ranges it hit +- +\d+ of 10", table)
 
 
 def test_a_script_can_forbid_that_something_stays_down():
