@@ -98,9 +98,10 @@ def test_a_dropped_run_replaces_the_shown_one_which_is_downloaded(page, tmp_path
     (tmp_path / "program.toml").write_bytes((ROOT / "examples/web/broken.toml").read_bytes())
     page.drop(tmp_path / "program.toml")
     page.until("a browser has no")
-    (tmp_path / "other.json").write_bytes(save(recorded(named("raft-leader-crash@3"))))
+    other = recorded(named("raft-leader-crash@3"))
+    (tmp_path / "other.json").write_bytes(save(other))
     page.drop(tmp_path / "other.json")
-    page.until("seed 3")
+    page.until(rf"{other.until / 1_000_000:.2f} s +❚❚ the end")
     assert read_stored(str(page.downloaded("seed-1-*.json"))).recording == before
 
 
@@ -108,7 +109,7 @@ def test_a_finger_is_enough_on_an_upright_phone(page):
     page.browser.call("Emulation.setTouchEmulationEnabled", enabled=True)
     page.open(width=390, height=720)
     assert page.browser.texts("#small:not([hidden])") == []
-    for word, shown in (("Pause", "Resume"), ("Kill", "Killed n3"), ("+2 more", "╭ Paxos"), ("Library", "Search")):
+    for word, shown in (("Pause", "Resume"), ("Kill", "✕n3"), ("+2 more", "╭ Paxos"), ("Library", "Search")):
         page.click_on(word, with_finger=True)
         page.until(shown)
     assert page.browser.texts("#keyboard:not([hidden])") == ["Keyboard"]
