@@ -79,5 +79,5 @@ class Request(NamedTuple):
     def meets(self, deadline: int) -> bool | None:
         """Whether it was served within this time. None if it still may be, or if it was free to take any time."""
         if self.is_served:
-            return self.took <= deadline if self.kind is Kind.PLAIN else None
+            return self.took <= deadline if self.kind in (Kind.PLAIN, Kind.LOCAL) else None
         return None if self.end is End.WAITING and self.took <= deadline else False

@@ -234,3 +234,9 @@ def test_a_request_that_needs_no_server_does_not_end_an_outage(wait, give_up):
     keeper = '[cluster]\nservices = ["keeper"]\nclients = 2\n[workload.keeper]\nclients = ["c1"]\n'
     steps = f"kill n1 n2 n3\nwait 900ms\n{wait} on c2\nwait 100ms\n{give_up} on c2\nwait 1s"
     assert experiment(steps, keeper).longest_outage == about(2, 0.2)
+
+
+def test_a_request_that_needs_no_server_is_served_in_time():
+    steps = "kill n1 n2 n3\nwait 900ms\nlock /l\nwait 100ms\nunlock /l\nwait 100ms"
+    figures = experiment(steps, '[cluster]\nservices = ["keeper"]\n')
+    assert (figures.served, figures.failed, figures.served_in_time) == (1, 1, 50)
