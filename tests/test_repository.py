@@ -60,6 +60,17 @@ PLANTS = {
         "In the playground only a system's own",
     ),
     "a step that knows its report": ("playground.runs.steps.show", "playground.runs.reports.strips", "The packages of"),
+    "a system that knows its served protocol": (
+        "playground.systems.broker.cure",
+        "playground.systems.broker.kafka.adapter",
+        "The core is free",
+    ),
+    "a dashboard that knows grading": ("tui.dashboard.tour", "playground.teaching.labs.lab", "The core is free"),
+    "a comparison that knows users' code": (
+        "playground.cli.handlers.compare",
+        "playground.own_code.saving",
+        "The core is free",
+    ),
     "a system in another one's package": (
         "playground.systems.raft.system",
         "playground.systems.ring.language.spool",

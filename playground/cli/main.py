@@ -125,7 +125,7 @@ def app(context: click.Context) -> int:
     Start with one of these:
       playground                    watch three systems, and break them
       playground run FILE           script faults, such as "kill leader for 2s"
-      playground learn first-look   learn from a real run, step by step
+      playground learn first-look   learn the algorithms, step by step
     """
     if context.invoked_subcommand is not None:
         return 0
