@@ -155,7 +155,7 @@ def test_a_sweep_that_passes_exits_0(folder: Path, capsys: pytest.CaptureFixture
 MISTAKES = [
     (["rnu"], 'there is no command "rnu"', "run"),
     (["sweeep", "good.toml"], 'there is no command "sweeep"', "sweep"),
-    (["xyzzy"], 'there is no command "xyzzy"', "there are play, learn, practice"),
+    (["xyzzy"], 'there is no command "xyzzy"', "there are play, list, web, run"),
     (["run"], "Missing argument", ""),
     (["replay"], "Missing argument", ""),
     (["run", "good.toml", "--sed", "5"], "No such option", "--seed"),
