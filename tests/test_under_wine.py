@@ -33,12 +33,8 @@ SCENARIO = 'title = "Zoë"\nsteps = """\nwait 1s\nput "größe" 1\nkill leader(r
 
 @pytest.fixture(scope="module")
 def windows():
-    wine.start()
-    try:
-        with closing(wine.Playground(PLAYGROUND_DEBUG="1")) as playground:
-            yield playground
-    finally:
-        wine.stop()
+    with wine.running(), closing(wine.Playground(PLAYGROUND_DEBUG="1")) as playground:
+        yield playground
 
 
 @pytest.fixture(autouse=True)

@@ -14,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 import tomllib
+from contextlib import contextmanager
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
@@ -61,7 +62,22 @@ def wine(*command, cwd=FOLDER, typed=b"", **variables):
     return subprocess.run(command, cwd=cwd, env=env, input=typed, capture_output=True, timeout=PATIENCE)
 
 
-def start():
+@contextmanager
+def running():
+    """Wine, for one process of pytest at a time. They share its folder, and stopping it ends the programs of all."""
+    import fcntl  # Windows lacks it, and imports this module to skip the tests.
+
+    FOLDER.mkdir(parents=True, exist_ok=True)
+    with (FOLDER / "lock").open("w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        try:
+            _start()
+            yield
+        finally:
+            _stop()
+
+
+def _start():
     """Install what is missing, and start Wine's own processes. Started later, they would inherit a command's pipes."""
     (FOLDER / "prefix").mkdir(parents=True, exist_ok=True)
     quiet = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.DEVNULL)
@@ -94,9 +110,10 @@ def _help_trio():
         source.write_bytes(content.replace(lacking, b"which=WSAIoctls.SIO_BASE_HANDLE"))
 
 
-def stop():
+def _stop():
     """End Wine, and every program of this prefix."""
     subprocess.run(["wineserver", "--kill"], env=environment())
+    subprocess.run(["wineserver", "--wait"], env=environment(), timeout=PATIENCE)
 
 
 class Playground:
