@@ -80,8 +80,21 @@ def _reading(cluster: Table, entry: _Entry, spec: Spec) -> Reading | None:
         in_service = is_quoted or len(entry.parts) == 2 or _place(cluster, entry)[0].path != cluster.path
     reading = read_setting(spec, entry.key, entry.value, in_service)
     if reading is None and (reason := why_no_setting(entry.key, spec)):
+        if _is_in_unknown_table(cluster, entry, spec):
+            return None  # The reader of tables names that one mistake, and not each key below it.
         raise BadInput(reason)
     return reading._replace(is_translated=True) if reading and is_quoted else reading
+
+
+def _is_in_unknown_table(cluster: Table, entry: _Entry, spec: Spec) -> bool:
+    """Whether it stands in a table that is neither [cluster], nor that of a service or of its clients."""
+    table, key = _place(cluster, entry)
+    heading = table.path[len(cluster.path) :]
+    is_inline = ".".join((*heading, key)) != entry.key
+    path = entry.parts[:-1] if is_inline else heading
+    within_a_service = ((), ("client",), *(("client", name) for name in spec.clients))
+    known = [(service.name, *rest) for service in spec.services for rest in within_a_service]
+    return bool(path) and path not in known
 
 
 def _place(cluster: Table, entry: _Entry) -> tuple[Table, str]:

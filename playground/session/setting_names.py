@@ -22,6 +22,8 @@ from playground.session.spec_tables import TAKEN
 
 OF_THE_CLUSTER = (*TAKEN, *Spec.__struct_fields__)
 """A key that begins with one of these belongs to no service."""
+SCOPES = ("producer", "consumer", "topic")
+"""The words that frameworks put before a setting's name."""
 SIMILAR = 0.85
 """How alike two names are if one is a typing mistake. Different real settings share most of their letters."""
 
@@ -149,7 +151,7 @@ def why_no_setting(key: str, spec: Spec) -> str:
     if reason := why_unmodelled(key, spec):
         return reason
     name = min((split.name for split in _splits(key, spec)), key=len, default=key)
-    if name.isidentifier() and name != key:
+    if (name.isidentifier() and name != key) or _is_for_missing_client(key, spec):
         return ""
     if meant := _similar_name(name[:LONGEST], spec):
         return f'there is no setting "{brief(key)}"{did_you_mean(key.removesuffix(name) + meant)}'
@@ -160,12 +162,21 @@ def why_no_setting(key: str, spec: Spec) -> str:
     return f'there is no setting "{brief(key)}" here; "playground run FILE --show-settings" lists all that there are'
 
 
+def _is_for_missing_client(key: str, spec: Spec) -> bool:
+    """Whether only the client is wrong, as in `broker.client.c9.acks` without a c9."""
+    for split in _splits(key, spec, in_service=True):
+        client, _, name = split.name.partition(".")
+        if split.table == CLIENT and client not in SCOPES and _meanings(split._replace(name=name)):
+            return True
+    return False
+
+
 def _similar_name(name: str, spec: Spec) -> str:
     """The name that this one ends with, as `producer.acks` does, or that it misspells; empty if there is none."""
     if name in ("brokers", "servers"):
         return "nodes"
     real = {plain(each): each for service in spec.services for each in reversed(real_names_of(service.kind))}
-    unscoped = re.sub(r".*(producer|consumer|topic)_(properties_)?", "", plain(name))
+    unscoped = re.sub(rf".*({'|'.join(SCOPES)})_(properties_)?", "", plain(name))
     close = [unscoped] if unscoped in real else get_close_matches(plain(name), real, n=1, cutoff=SIMILAR)
     return real[close[0]] if close else ""
 

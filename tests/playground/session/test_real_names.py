@@ -210,6 +210,21 @@ def test_all_wrong_settings_are_reported_at_once_and_no_others():
     assert [each.partition(":")[0] for each in found] == ["t, line 5", "t, line 6"]
 
 
+@pytest.mark.parametrize(
+    ("text", "table"),
+    [
+        ('[cluster.second]\nkind = "ring"\nsloppy_quorum = false', "second"),
+        ('[cluster]\nsecond = {kind = "ring", sloppy_quorum = false}', "second"),
+        ("[cluster.broker.clients]\nmax_poll_records = 1\nfetch_min_bytes = 1", "broker.clients"),
+        ("[cluster.broker.client]\nc99 = {max_poll_records = 1, fetch_min_bytes = 1}", "broker.client.c99"),
+        ("[cluster.broker.client]\nc99.max.poll.records = 1\nc99.fetch_min_bytes = 1", "broker.client.c99"),
+    ],
+)
+def test_a_table_that_does_not_exist_is_one_mistake_whatever_it_holds(text, table):
+    (found,) = mistakes(toml, text)
+    assert f'"cluster.{table}"' in found
+
+
 def test_nodes_may_have_hyphens_in_their_names():
     steps = "kill kafka-1 for 1s\nwait 2s\nadd node\ncut kafka-2--kafka-4\nwait 100ms"
     scenario = script(f'set services=["broker"]\nset nodes=["kafka-1", "kafka-2", "kafka-3"]\n{steps}')
