@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 import pytest
 
-from playground.cli.contents import FIRST, GROUPS, summary
+from playground.cli.contents import GROUPS, summary
 from playground.cli.main import _main, app
 from playground.runs.scenarios.listing import entries
 from playground.runs.scenarios.scenario import load
@@ -49,8 +49,7 @@ def test_the_help_shows_the_main_commands_and_says_how_to_see_the_rest(capsys) -
         return re.findall(r"^  (\w+)  ", text, re.MULTILINE), text
 
     few, text = commands("--help")
-    assert few == list(FIRST)
-    assert {"practice", "test"} <= set(few)
+    assert few == ["play", "list", "run", "sweep", "learn", "practice", "lab", "test", "serve", "check", "open"]
     assert "--help-all" in text
     assert commands("--help-all")[0] == [name for names in GROUPS.values() for name in names]
 
