@@ -8,11 +8,12 @@ import shutil
 import signal
 import sys
 from collections.abc import Iterator
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
 from helpers import tiers
+from helpers.xdist_workers import is_worker, one_worker_at_a_time
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
@@ -90,28 +91,11 @@ def pytest_collection() -> Iterator[None]:
         gc.enable()
 
 
-def _is_worker() -> bool:
-    return "PYTEST_XDIST_WORKER" in os.environ
-
-
-@contextmanager
-def _one_worker_at_a_time(path: Path) -> Iterator[None]:
-    """For work that fills a cache on the disk. All workers collect in step, so each would find the cache empty."""
-    if not _is_worker() or sys.platform == "win32":
-        yield
-        return
-    import fcntl
-
-    with path.open("rb") as file:
-        with suppress(OSError):  # Some network file systems have no locks.
-            fcntl.flock(file, fcntl.LOCK_EX)
-        yield
-
-
 @pytest.hookimpl(wrapper=True)
 def pytest_make_collect_report(collector: pytest.Collector) -> Iterator[None]:
     """The first worker that imports a file rewrites its asserts and compiles it, with all that it imports."""
-    with _one_worker_at_a_time(collector.path) if isinstance(collector, pytest.Module) else nullcontext():
+    # All workers collect in step, so without the lock each would find the cache on the disk empty.
+    with one_worker_at_a_time(collector.path) if isinstance(collector, pytest.Module) else nullcontext():
         return (yield)
 
 
@@ -123,7 +107,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item], config: pytest.Confi
     """
     _refuse_functions_that_ci_never_runs(items, config)
     yield
-    if _is_worker():
+    if is_worker():
         screen = f"{Path(__file__).parent / 'tui'}{os.sep}"
         items.sort(key=lambda item: not str(item.path).startswith(screen))
 

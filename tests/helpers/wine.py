@@ -17,6 +17,8 @@ import tomllib
 from contextlib import contextmanager
 from pathlib import Path
 
+from helpers.xdist_workers import one_worker_at_a_time
+
 ROOT = Path(__file__).parents[2]
 FOLDER = Path(os.environ.get("WINE_FOLDER") or ROOT / "build" / "wine").absolute()
 PYTHON = FOLDER / "python"
@@ -65,11 +67,7 @@ def wine(*command, cwd=FOLDER, typed=b"", **variables):
 @contextmanager
 def running():
     """Wine, for one process of pytest at a time. They share its folder, and stopping it ends the programs of all."""
-    import fcntl  # Windows lacks it, and imports this module to skip the tests.
-
-    FOLDER.mkdir(parents=True, exist_ok=True)
-    with (FOLDER / "lock").open("w", encoding="utf-8") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with one_worker_at_a_time(Path(__file__)):
         try:
             _start()
             yield
