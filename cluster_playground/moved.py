@@ -472,6 +472,7 @@ MOVED = {
         "playground.runs.results.overview playground.figures.record playground.figures.experience "
         "playground.figures.recovery"
     ),
+    "playground.figures.wording": "playground.figures.measures",
     "playground.runs.statistics:percentile": "playground.figures.latencies",
     "playground.runs.results.screen_figures": "playground.runs.results.screen_services",
     "playground.systems.broker.lookup:lag": "cluster_playground.earlier_figures",

@@ -16,6 +16,7 @@ from playground.session.events.happening import Happening
 from playground.session.events.lines import event, text_lines
 from playground.session.events.run_log import RunLog
 from playground.session.language.conditions import Call, Word
+from playground.session.language.figures import BY_QUESTION, Topic
 from playground.session.language.steps import Expect, ExpectFor, WaitUntil
 from playground.session.language.table import FIGURES
 from playground.session.recording import Recording
@@ -88,20 +89,23 @@ def unmet_calls(running: Run, result: RunResult) -> list[Call]:
 
 def trouble_behind(call: Call, running: Run) -> Trouble | None:
     """The longest outage or wait that a question about the figures has counted; None if there is none."""
+    if call.function not in BY_QUESTION:
+        return None
+    topic = BY_QUESTION[call.function].topic
     words = [argument.text for argument in call.arguments if isinstance(argument, Word)]
     found: list[Trouble] = []
     for name, experience in running.experiences().items():
         figures = experience.figures
-        if call.function in ("unread-for", "peak-lag"):
+        if topic is Topic.LAG:
             groups = (own for group, own in figures.groups.items() if words in ([], [name], [group]))
             waits = (group.longest for group in groups if group.longest)
             found += (Trouble(name, "time with unread records", wait.since, wait.until) for wait in waits)
         elif words[:1] not in ([], [name]):
             continue
-        elif call.function in ("outage", "outages", "total-outage", "full-outage"):
+        elif topic is Topic.OUTAGES:
             outage = figures.client_outages.get(words[1]) if words[1:] else figures.outage
             found += [Trouble(name, "outage", outage.since, outage.until)] if outage else []
-        elif call.function in ("availability", "served-within", "latency"):
+        elif topic is Topic.REQUESTS:
             slow = (request for request in experience.requests if request.is_troubled(experience.patience))
             found += (Trouble(name, "wait", request.began, request.ended) for request in slow)
     return max(found, key=lambda trouble: trouble.until - trouble.since, default=None)

@@ -1,14 +1,15 @@
-"""The figures of a service in words: the same labels, values and sentences wherever they are shown."""
+"""The figures of a service in words: the same sentences wherever they are shown."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator
 from itertools import groupby
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.figures.diagnosis import NEARLY_ALL
+from playground.figures.measures import written
 from playground.figures.record import Outage, ServiceFigures
 from playground.io.escaping import brief, visible
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
@@ -16,90 +17,9 @@ from playground.status.phases import SHORTEST
 from playground.status.stoppage import Stoppage, Work
 from playground.status.words import lasting, listed
 
-AT_LEAST = "≥ "
 LONGEST_ERROR = 100
-FURTHER = 1.5
-"""The outages are worth counting if together they last so many times as long as the longest."""
 MOST_CAUSES = 2
 MOST_STOPPAGES = 3
-
-
-class Measure(NamedTuple):
-    """A figure that is one number: its label, and how a value is written."""
-
-    label: str
-    written: Callable[[Any], str]
-    is_more_better: bool = False
-
-
-def _percent(share: float) -> str:
-    """Rounded down, so that 100% means all."""
-    return f"{int(share)}%"
-
-
-def _time_or_none(time: int) -> str:
-    return lasting(time) if time else "none"
-
-
-MEASURES = {
-    "availability": Measure("served", _percent, is_more_better=True),
-    "served_in_time": Measure("served in 1 s", _percent, is_more_better=True),
-    "longest_outage": Measure("longest outage", _time_or_none),
-    "outage_count": Measure("outages", "{:,}".format),
-    "total_outage": Measure("total outage", _time_or_none),
-    "stayed_down_for": Measure("stayed down for", _time_or_none),
-    "latency_p50": Measure("latency p50", lasting),
-    "latency_p99": Measure("latency p99", lasting),
-    "unread_for": Measure("unread for", _time_or_none),
-    "peak_lag": Measure("peak lag", "{:,}".format),
-    "held_back_for": Measure("held back for", _time_or_none),
-    "lost_writes": Measure("lost writes", "{:,}".format),
-    "stale_reads": Measure("stale reads", "{:,}".format),
-    NEVER_READ: Measure("never read", "{:,}".format),
-    READ_TWICE: Measure("read twice", "{:,}".format),
-}
-"""By the field of `ServiceFigures`."""
-DETAILS = {
-    "longest_full_outage": Measure("longest full outage", _time_or_none),
-    "longest_wait": Measure("longest wait", _time_or_none),
-}
-"""The fields that no table has by default."""
-
-
-def measure_of(name: str) -> Measure:
-    """That of a field, or else of a count, such as a kind of recovery."""
-    return MEASURES.get(name) or DETAILS.get(name) or Measure(name.replace("-", " "), "{:,}".format)
-
-
-def numbers_of(figures: ServiceFigures) -> dict[str, float]:
-    """The `MEASURES` that were taken, and the work of recovery, by name."""
-    values = {name: getattr(figures, name) for name in MEASURES} | figures.recovery
-    return {name: value for name, value in values.items() if value is not None}
-
-
-def adds_nothing(numbers: Mapping[str, float], name: str) -> bool:
-    """Whether a figure only repeats what the other `numbers_of` a service say, so that a table can do without it."""
-    if name in ("outage_count", "total_outage"):
-        is_single = numbers.get("outage_count", 0) <= 1
-        return is_single or numbers["total_outage"] < FURTHER * numbers["longest_outage"]
-    if name == "served_in_time":
-        return name not in numbers or int(numbers[name]) >= int(numbers.get("availability", 0))
-    if name == "stayed_down_for":
-        return numbers.get(name, 0) < max(SHORTEST, FURTHER * numbers.get("longest_outage", 0))
-    return name in (NEVER_READ, READ_TWICE, "held_back_for") and not numbers.get(name)
-
-
-def written(name: str, value: float | None, is_lower_bound: bool = False) -> str:
-    """A value of the figure with this name."""
-    if value is None:
-        return "-"
-    text = measure_of(name).written(value)
-    return AT_LEAST + text if is_lower_bound else text
-
-
-def value_of(figures: ServiceFigures, name: str) -> str:
-    """One of `MEASURES` or `DETAILS` as text."""
-    return written(name, getattr(figures, name), name in figures.at_least)
 
 
 def extent_of(outage: Outage, noun: str) -> str:

@@ -34,6 +34,13 @@ def lasting(microseconds: int) -> str:
     return f"{microseconds / 1e6:,.1f} s".replace(".0 s", " s")
 
 
+def at_least(microseconds: int) -> str:
+    """Like `lasting`, but rounded down, for a time that has not ended: 1.975 s is `1.9 s`. The caller adds the sign."""
+    if microseconds < 1_000_000:
+        return f"{microseconds // 1_000} ms"
+    return lasting(microseconds - microseconds % 100_000)
+
+
 def in_tenths(microseconds: int) -> str:
     """`0.2 s`, `12.0 s`: for a time that is watched while it grows, and so keeps its unit."""
     return f"{max(0.1, microseconds / 1e6):,.1f} s"

@@ -12,10 +12,10 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from algorithms.units import MS
 from playground.debug.reports.comparison_table import LARGE
+from playground.figures.measures import measure_of
 from playground.figures.record import Outage
-from playground.figures.wording import measure_of
 from playground.status.backlog import Unread
-from playground.status.words import in_tenths, lasting
+from playground.status.words import at_least, in_tenths, lasting
 from tui.live.effects import Effect
 from tui.systems.questions import Count
 
@@ -186,7 +186,7 @@ def _length(time: Outage | Unread | None) -> int:
 
 
 def _time(time: Outage | Unread) -> str:
-    return f"at least {in_tenths(time.length)}" if time.is_open else in_tenths(time.length)
+    return f"at least {at_least(time.length)}" if time.is_open else in_tenths(time.length)
 
 
 def _stopped(outage: Outage) -> str:

@@ -18,6 +18,7 @@ from playground.io.errors import BadInput
 from playground.runs.checking.checked_session import LOOK, CheckedSession
 from playground.runs.checking.second_run import SecondRun
 from playground.runs.conditions.subjects import Subjects
+from playground.session.language.figures import BY_QUESTION, Figure, Topic
 from playground.session.language.names import no_such
 from playground.session.language.validity import checks_of
 from playground.session.session import Session
@@ -75,9 +76,21 @@ def _figures(inquiry: Subjects, service: str) -> list[ServiceFigures]:
     return [experience.figures for experience in _run(inquiry).experiences(*inquiry.services(service)).values()]
 
 
-def _availability(inquiry: Subjects, service: str = "") -> float | None:
-    shares = (figures.availability for figures in _figures(inquiry, service))
-    return min((share for share in shares if share is not None), default=None)
+def _is_plain(figure: Figure) -> bool:
+    """Whether `_worst` can answer its question: that takes only a service, and needs no checker."""
+    if figure.question is None or figure.topic in (Topic.CONSISTENCY, Topic.DELIVERY):
+        return False
+    return figure.question.form.endswith("([SERVICE])")
+
+
+def _worst(figure: Figure, inquiry: Subjects, service: str = "") -> float | None:
+    """The figure of one service, or the worst among all. A time is in milliseconds."""
+    values = (getattr(figures, figure.field) for figures in _figures(inquiry, service))
+    measured: list[float] = [value for value in values if value is not None]
+    if not measured:
+        return None
+    worst = min(measured) if figure.is_more_better else max(measured)
+    return worst / MS if figure.unit.is_time else worst
 
 
 def _longest(times: list[int | None]) -> float | None:
@@ -104,23 +117,6 @@ def _served_within(inquiry: Subjects, service: str, time: str) -> float | None:
         raise BadInput(f'"{time}" is not a time; write served-within({service}, 1s)')
     (experience,) = _run(inquiry).experiences(inquiry.service(service)).values()
     return experience.served_within(round(float(time) * MS))
-
-
-def _outages(inquiry: Subjects, service: str = "") -> int | None:
-    counts = (figures.outage_count for figures in _figures(inquiry, service))
-    return max((count for count in counts if count is not None), default=None)
-
-
-def _total_outage(inquiry: Subjects, service: str = "") -> float | None:
-    return _longest([figures.total_outage for figures in _figures(inquiry, service)])
-
-
-def _full_outage(inquiry: Subjects, service: str = "") -> float | None:
-    return _longest([figures.longest_full_outage for figures in _figures(inquiry, service)])
-
-
-def _stayed_down(inquiry: Subjects, service: str = "") -> float | None:
-    return _longest([figures.stayed_down_for for figures in _figures(inquiry, service)])
 
 
 def _groups(inquiry: Subjects, name: str) -> list[GroupFigures]:
@@ -201,27 +197,27 @@ def _sampled(answer: Answer, inquiry: Subjects, *arguments: str) -> Value:
     return last.value
 
 
+_OF_FIGURES: dict[str, Answer] = {
+    **{name: partial(_worst, figure) for name, figure in BY_QUESTION.items() if _is_plain(figure)},
+    "outage": _outage,
+    "served-within": _served_within,
+    "unread-for": _unread_for,
+    "held-back-for": _held_back,
+    "peak-lag": _peak_lag,
+    "never-read": partial(_misread, NEVER_READ),
+    "read-twice": partial(_misread, READ_TWICE),
+    "lost-writes": _lost_writes,
+    "stale-reads": _stale_reads,
+}
+
 ANSWERS: dict[str, Answer] = {
     "messages": partial(_sent, 0),
     "bytes": partial(_sent, 1),
     "lost": lambda inquiry, cause: _second(inquiry).traffic.lost[cause],
     "requests": _requests,
     "rate": _rate,
+    **{name: partial(_sampled, answer) for name, answer in _OF_FIGURES.items()},
     "latency": _latency,
-    "availability": partial(_sampled, _availability),
-    "outage": partial(_sampled, _outage),
-    "served-within": partial(_sampled, _served_within),
-    "outages": partial(_sampled, _outages),
-    "total-outage": partial(_sampled, _total_outage),
-    "full-outage": partial(_sampled, _full_outage),
-    "unread-for": partial(_sampled, _unread_for),
-    "held-back-for": partial(_sampled, _held_back),
-    "stayed-down-for": partial(_sampled, _stayed_down),
-    "peak-lag": partial(_sampled, _peak_lag),
-    "never-read": partial(_sampled, partial(_misread, NEVER_READ)),
-    "read-twice": partial(_sampled, partial(_misread, READ_TWICE)),
-    "lost-writes": partial(_sampled, _lost_writes),
-    "stale-reads": partial(_sampled, _stale_reads),
     "recovery": _recovery,
     "faults": lambda inquiry: _second(inquiry).faults,
     "broken": _broken,

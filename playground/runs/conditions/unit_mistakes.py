@@ -15,14 +15,13 @@ from playground.session.language.conditions import (
     ValueComparison,
     Word,
 )
+from playground.session.language.figures import BY_QUESTION, Unit
 from playground.session.language.write import write_term
 from playground.session.plugin.catalogue import all_forms
 from playground.session.spec import Spec
 
 UNITS = {
-    **dict.fromkeys(("availability", "served-within"), "%"),
-    **dict.fromkeys(("outage", "total-outage", "full-outage", "unread-for", "latency"), "ms"),
-    **dict.fromkeys(("stayed-down-for", "held-back-for"), "ms"),
+    name: "ms" if figure.unit.is_time else "%" for name, figure in BY_QUESTION.items() if figure.unit is not Unit.COUNT
 }
 """By question: the unit of its answer."""
 

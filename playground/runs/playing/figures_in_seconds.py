@@ -7,16 +7,12 @@ from typing import Any, NamedTuple
 from msgspec.structs import asdict
 
 from algorithms.units import SECOND
+from playground.figures.measures import TIMES
 from playground.figures.record import ServiceFigures
 
 # As in typeshed, Any stands for a None that callers need not rule out. `longest_outage < 1` is meant to fail on None.
 Measured = float | Any
 Counted = int | Any
-
-TIMES = (
-    "longest_outage", "longest_full_outage", "total_outage", "latency_p50", "latency_p99", "unread_for",
-    "stayed_down_for", "held_back_for",
-)  # fmt: skip
 
 
 class _ReleasedFigures(NamedTuple):
@@ -38,6 +34,7 @@ class Figures(_ReleasedFigures):
     The later figures are attributes only, so that a test can go on unpacking the first nine.
     """
 
+    # Type checkers and editors need the names written out. A test compares them with the declared figures.
     failed: int = 0
     waiting: int = 0
     longest_full_outage: Measured = None
@@ -50,6 +47,7 @@ class Figures(_ReleasedFigures):
     read_twice: Counted = None
     stayed_down_for: Measured = None
     held_back_for: Measured = None
+    longest_wait: Measured = None
     at_least: tuple[str, ...] = ()
     served_share: Measured = None
     """The share of the requests that were served, from 0 to 1. `availability` is the same in percent."""

@@ -10,8 +10,9 @@ from textwrap import wrap
 from typing import Any
 
 from algorithms.machine import counted
+from playground.figures.measures import MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import MEASURES, adds_nothing, extent_of, measure_of, numbers_of, value_of, written
+from playground.figures.wording import extent_of
 from playground.runs.playing.overview import Overview
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE
 

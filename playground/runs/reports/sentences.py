@@ -10,17 +10,9 @@ from enum import IntEnum
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import CheckResult, in_total
+from playground.figures.measures import FURTHER, value_of
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import (
-    FURTHER,
-    of_held_back,
-    of_lag,
-    of_misread,
-    of_stoppage,
-    troubles,
-    untold_stoppages,
-    value_of,
-)
+from playground.figures.wording import of_held_back, of_lag, of_misread, of_stoppage, troubles, untold_stoppages
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.chaos.drawing import AT_THE_BUDGET

@@ -15,16 +15,16 @@ from playground.runs.steps.request_outcomes import complaint
 from playground.runs.steps.state import LONGEST_WAIT, ScriptState
 from playground.session.language import write_duration, write_step
 from playground.session.language.conditions import Both, Call, Condition, Either, ValueComparison, asks
+from playground.session.language.figures import BY_QUESTION, RECOVERY, Unit
 from playground.session.language.steps import Expect, ExpectFor, Wait, WaitUntil, introduced
-from playground.session.language.table import FIGURES
 
 MOST_NAMED = 1_000
 """How many failed steps a report names. The limit is only for generated scenarios."""
 
 OF_THE_NEWEST = ("answer", "reason")
 """Questions about the outcome of the newest request."""
-SHARES = ("availability", "served-within")
-GROWING = tuple(name for name in FIGURES if name not in (*SHARES, "stayed-down-for"))
+SHARES = tuple(name for name, figure in BY_QUESTION.items() if figure.unit is Unit.PERCENT)
+GROWING = (*(name for name, figure in BY_QUESTION.items() if not figure.can_fall), RECOVERY.name)
 """The figures that never fall."""
 
 

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from playground.io.problems import Problem
 from playground.session.language import wire
 from playground.session.language.faults import DESCRIPTIONS
+from playground.session.language.figures import DECLARED, LATENCY, RECOVERY
 from playground.session.language.names import no_such
 from playground.session.plugin.catalogue import all_forms, cached_per_language, forms, package_of, plugins
 from playground.session.plugin.forms import NUMBER, TRUTH, Form, Forms, Gives, Question
@@ -48,97 +49,12 @@ MOST_ARGUMENTS = 16
 CAUSES = ("cut", "loss", "full queue", "dead")
 """Why a packet can be lost."""
 
-
-def _figure(form: str, least: int, meaning: str, example: str) -> Question:
-    return Question(form.partition("(")[0], least, form.count(",") + 1, form, meaning, example, gives=NUMBER)
-
-
 FIGURES = {
     question.name: question
-    for question in (
-        _figure("availability([SERVICE])", 0, "the percentage of requests served so far", "availability(raft) >= 95%"),
-        _figure(
-            "outage([SERVICE [, CLIENT]])",
-            0,
-            "the longest outage so far, of the worst shard or of one client; nothing if no client was asking",
-            "outage(raft) < 1s",
-        ),
-        _figure(
-            "served-within(SERVICE, TIME)",
-            2,
-            "the percentage of requests so far that were served within this time",
-            "served-within(raft, 1s) >= 99%",
-        ),
-        _figure(
-            "outages([SERVICE])",
-            0,
-            "the number of outages so far; those of several shards at one time count as one",
-            "outages(raft) <= 2",
-        ),
-        _figure(
-            "total-outage([SERVICE])",
-            0,
-            "the time so far in which the service, or a shard of it, was down",
-            "total-outage(raft) < 5s",
-        ),
-        _figure(
-            "full-outage([SERVICE])",
-            0,
-            "the longest time so far in which no request at all was served",
-            "full-outage(raft) < 1s",
-        ),
-        _figure(
-            "stayed-down-for([SERVICE])",
-            0,
-            "how long something has been down that still is, even if no client asks for it; 0 if nothing is",
-            "stayed-down-for(raft) == 0",
-        ),
-        _figure(
-            "unread-for([SERVICE | GROUP])",
-            0,
-            "the longest time so far for which a consumer group has left a record unread",
-            "unread-for() < 2s",
-        ),
-        _figure(
-            "held-back-for([SERVICE | GROUP])",
-            0,
-            "the longest time so far for which an acknowledged record was not readable; 0 below a second",
-            "held-back-for() < 5s",
-        ),
-        _figure(
-            "peak-lag([SERVICE | GROUP])",
-            0,
-            "the most records that one consumer group has had to read at one moment",
-            "peak-lag() < 50",
-        ),
-        _figure(
-            "never-read([SERVICE | GROUP])",
-            0,
-            "the number of acknowledged records that a consumer group will never get",
-            "never-read() == 0",
-        ),
-        _figure(
-            "read-twice([SERVICE | GROUP])",
-            0,
-            "the number of records that a consumer group has got more than once",
-            "read-twice() == 0",
-        ),
-        _figure("lost-writes([SERVICE])", 0, "the number of acknowledged writes that are gone", "lost-writes() == 0"),
-        _figure(
-            "stale-reads([SERVICE])",
-            0,
-            "the number of reads that missed an acknowledged write",
-            "stale-reads(raft) == 0",
-        ),
-        _figure(
-            "recovery(SERVICE, WORK)",
-            2,
-            "the number of elections, leader-changes, rebalances, reassignments, hints or copied-keys so far",
-            "recovery(raft, elections) <= 2",
-        ),
-    )
+    for question in (*(figure.question for figure in DECLARED), RECOVERY)
+    if question and question is not LATENCY
 }
-"""The questions about the table of a report, by name."""
+"""The questions about the table of a report, by name, apart from `LATENCY`."""
 
 _QUESTIONS: tuple[Question, ...] = (
     Question(
@@ -264,15 +180,7 @@ _QUESTIONS: tuple[Question, ...] = (
         "rate(raft) >= 15",
         gives=NUMBER,
     ),
-    Question(
-        "latency",
-        2,
-        2,
-        "latency(SERVICE, PERCENTILE)",
-        "the time that requests have taken or waited so far: p50, p99, p100 or any other percentile",
-        "latency(raft, p99) < 50ms",
-        gives=NUMBER,
-    ),
+    LATENCY,
     *FIGURES.values(),
     Question(
         "faults", 0, 0, "faults()", "the number of commands so far that broke something", "faults() <= 3", gives=NUMBER

@@ -4,19 +4,9 @@ import pytest
 from helpers.measured import MS, SECOND
 from msgspec.structs import replace
 
+from playground.figures.measures import DETAILS, MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
 from playground.figures.record import GroupFigures, Outage, ServiceFigures
-from playground.figures.wording import (
-    DETAILS,
-    MEASURES,
-    adds_nothing,
-    extent_of,
-    measure_of,
-    numbers_of,
-    sentences_of,
-    value_of,
-    what_is_down,
-    written,
-)
+from playground.figures.wording import extent_of, sentences_of, what_is_down
 from playground.status.backlog import Unread
 from playground.status.phases import Phase
 

@@ -16,8 +16,9 @@ from algorithms.machine import counted
 from playground.checks.harm import Harm
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import LINEARIZABLE, CheckResult
+from playground.figures.measures import value_of
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import sentences_of, value_of
+from playground.figures.wording import sentences_of
 from playground.io.escaping import visible
 from playground.runs.playing.background import in_background
 from playground.runs.playing.result import LIVENESS, STEPS, outcome_of

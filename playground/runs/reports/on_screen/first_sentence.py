@@ -13,7 +13,7 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
-from playground.figures.wording import written
+from playground.figures.measures import written
 from playground.runs.playing.result import LIVENESS
 from playground.runs.reports.on_screen.ending import POINT, Shown
 from playground.runs.reports.on_screen.services import ServiceResult

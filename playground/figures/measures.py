@@ -1,0 +1,91 @@
+"""Labels and writes the figures that `playground.session.language.figures` declares, alike wherever they are shown."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any, NamedTuple
+
+from playground.figures.record import ServiceFigures
+from playground.session.language.figures import DECLARED, Figure, Unit
+from playground.status.backlog import NEVER_READ, READ_TWICE
+from playground.status.phases import SHORTEST
+from playground.status.words import at_least, lasting
+
+AT_LEAST = "≥ "
+FURTHER = 1.5
+"""The outages are worth counting if together they last so many times as long as the longest."""
+TIMES = tuple(figure.field for figure in DECLARED if figure.unit.is_time)
+"""The fields of `ServiceFigures` that are figures in microseconds."""
+
+
+class Measure(NamedTuple):
+    """A figure that is one number: its label, and how a value is written."""
+
+    label: str
+    written: Callable[[Any], str]
+    is_more_better: bool = False
+
+
+def _percent(share: float) -> str:
+    """Rounded down, so that 100% means all."""
+    return f"{int(share)}%"
+
+
+def _time_or_none(time: int) -> str:
+    return lasting(time) if time else "none"
+
+
+_FORMATS: dict[Unit, Callable[[Any], str]] = {
+    Unit.COUNT: "{:,}".format,
+    Unit.PERCENT: _percent,
+    Unit.DURATION: _time_or_none,
+    Unit.LATENCY: lasting,
+}
+
+
+def _measure(figure: Figure) -> Measure:
+    return Measure(figure.label, _FORMATS[figure.unit], figure.is_more_better)
+
+
+MEASURES = {figure.field: _measure(figure) for figure in DECLARED if not figure.is_detail}
+"""By the field of `ServiceFigures`."""
+DETAILS = {figure.field: _measure(figure) for figure in DECLARED if figure.is_detail}
+"""The fields that no table has by default."""
+
+
+def measure_of(name: str) -> Measure:
+    """That of a field, or else of a count, such as a kind of recovery."""
+    return MEASURES.get(name) or DETAILS.get(name) or Measure(name.replace("-", " "), _FORMATS[Unit.COUNT])
+
+
+def numbers_of(figures: ServiceFigures) -> dict[str, float]:
+    """The `MEASURES` that were taken, and the work of recovery, by name."""
+    values = {name: getattr(figures, name) for name in MEASURES} | figures.recovery
+    return {name: value for name, value in values.items() if value is not None}
+
+
+def adds_nothing(numbers: Mapping[str, float], name: str) -> bool:
+    """Whether a figure only repeats what the other `numbers_of` a service say, so that a table can do without it."""
+    if name in ("outage_count", "total_outage"):
+        is_single = numbers.get("outage_count", 0) <= 1
+        return is_single or numbers["total_outage"] < FURTHER * numbers["longest_outage"]
+    if name == "served_in_time":
+        return name not in numbers or int(numbers[name]) >= int(numbers.get("availability", 0))
+    if name == "stayed_down_for":
+        return numbers.get(name, 0) < max(SHORTEST, FURTHER * numbers.get("longest_outage", 0))
+    return name in (NEVER_READ, READ_TWICE, "held_back_for") and not numbers.get(name)
+
+
+def written(name: str, value: float | None, is_lower_bound: bool = False) -> str:
+    """A value of the figure with this name. A lower bound is rounded down, so that it stays true."""
+    if value is None:
+        return "-"
+    if is_lower_bound and name in TIMES:
+        return AT_LEAST + at_least(int(value))
+    text = measure_of(name).written(value)
+    return AT_LEAST + text if is_lower_bound else text
+
+
+def value_of(figures: ServiceFigures, name: str) -> str:
+    """One of `MEASURES` or `DETAILS` as text."""
+    return written(name, getattr(figures, name), name in figures.at_least)

@@ -1,0 +1,239 @@
+"""Declares each figure of a service once: its field, its label, its unit, and the question that asks for it.
+
+Tables, conditions, their messages and the Python API are made from `DECLARED`. The declaration lies below
+`playground.figures`, which measures the values, because the language needs the questions.
+"""
+
+from __future__ import annotations
+
+from enum import Enum, auto
+from typing import NamedTuple
+
+from playground.session.plugin.forms import NUMBER, Question
+
+
+class Unit(Enum):
+    """What kind of number a figure is. A time is microseconds in JSON, ms in conditions, and seconds in Python."""
+
+    COUNT = auto()
+    PERCENT = auto()
+    """A share of the requests that went well, from 0 to 100."""
+    DURATION = auto()
+    """How long some harm has lasted, so 0 is written as "none"."""
+    LATENCY = auto()
+
+    @property
+    def is_time(self) -> bool:
+        return self in (Unit.DURATION, Unit.LATENCY)
+
+
+class Topic(Enum):
+    """What a figure sums up, and so what explains its value when a condition on it fails."""
+
+    REQUESTS = auto()
+    OUTAGES = auto()
+    STAYED_DOWN = auto()
+    LAG = auto()
+    HELD_BACK = auto()
+    DELIVERY = auto()
+    CONSISTENCY = auto()
+
+
+class Figure(NamedTuple):
+    """One number on how a service did."""
+
+    field: str
+    """Its name in `ServiceFigures`, in JSON and in Python."""
+    label: str
+    unit: Unit
+    topic: Topic
+    question: Question | None
+    """How a condition asks for it. Only a detail may have none."""
+    can_fall: bool = False
+    """Whether it can become smaller as the run goes on."""
+    is_detail: bool = False
+    """Whether tables leave it out by default."""
+
+    @property
+    def is_more_better(self) -> bool:
+        return self.unit is Unit.PERCENT
+
+
+def _question(form: str, meaning: str, example: str) -> Question:
+    """A question with a numeric answer. In its form, the arguments from the first `[` on are optional."""
+    name, _, arguments = form.removesuffix(")").partition("(")
+    required = arguments.partition("[")[0]
+    least = required.count(",") + 1 if required else 0
+    most = arguments.count(",") + 1
+    return Question(name, least, most, form, meaning, example, gives=NUMBER)
+
+
+LATENCY = _question(
+    "latency(SERVICE, PERCENTILE)",
+    "the time that requests have taken or waited so far: p50, p99, p100 or any other percentile",
+    "latency(raft, p99) < 50ms",
+)
+RECOVERY = _question(
+    "recovery(SERVICE, WORK)",
+    "the number of elections, leader-changes, rebalances, reassignments, hints or copied-keys so far",
+    "recovery(raft, elections) <= 2",
+)
+"""The work of recovery is no `Figure`, because each system names its own kinds."""
+
+DECLARED = (
+    Figure(
+        "availability",
+        "served",
+        Unit.PERCENT,
+        Topic.REQUESTS,
+        _question("availability([SERVICE])", "the percentage of requests served so far", "availability(raft) >= 95%"),
+        can_fall=True,
+    ),
+    Figure(
+        "served_in_time",
+        "served in 1 s",
+        Unit.PERCENT,
+        Topic.REQUESTS,
+        _question(
+            "served-within(SERVICE, TIME)",
+            "the percentage of requests so far that were served within this time",
+            "served-within(raft, 1s) >= 99%",
+        ),
+        can_fall=True,
+    ),
+    Figure(
+        "longest_outage",
+        "longest outage",
+        Unit.DURATION,
+        Topic.OUTAGES,
+        _question(
+            "outage([SERVICE [, CLIENT]])",
+            "the longest outage so far, of the worst shard or of one client; nothing if no client was asking",
+            "outage(raft) < 1s",
+        ),
+    ),
+    Figure(
+        "outage_count",
+        "outages",
+        Unit.COUNT,
+        Topic.OUTAGES,
+        _question(
+            "outages([SERVICE])",
+            "the number of outages so far; those of several shards at one time count as one",
+            "outages(raft) <= 2",
+        ),
+    ),
+    Figure(
+        "total_outage",
+        "total outage",
+        Unit.DURATION,
+        Topic.OUTAGES,
+        _question(
+            "total-outage([SERVICE])",
+            "the time so far in which the service, or a shard of it, was down",
+            "total-outage(raft) < 5s",
+        ),
+    ),
+    Figure(
+        "longest_full_outage",
+        "longest full outage",
+        Unit.DURATION,
+        Topic.OUTAGES,
+        _question(
+            "full-outage([SERVICE])",
+            "the longest time so far in which no request at all was served",
+            "full-outage(raft) < 1s",
+        ),
+        is_detail=True,
+    ),
+    Figure(
+        "stayed_down_for",
+        "stayed down for",
+        Unit.DURATION,
+        Topic.STAYED_DOWN,
+        _question(
+            "stayed-down-for([SERVICE])",
+            "how long something has been down that still is, even if no client asks for it; 0 if nothing is",
+            "stayed-down-for(raft) == 0",
+        ),
+        can_fall=True,
+    ),
+    Figure("latency_p50", "latency p50", Unit.LATENCY, Topic.REQUESTS, LATENCY, can_fall=True),
+    Figure("latency_p99", "latency p99", Unit.LATENCY, Topic.REQUESTS, LATENCY, can_fall=True),
+    Figure("longest_wait", "longest wait", Unit.DURATION, Topic.REQUESTS, question=None, is_detail=True),
+    Figure(
+        "unread_for",
+        "unread for",
+        Unit.DURATION,
+        Topic.LAG,
+        _question(
+            "unread-for([SERVICE | GROUP])",
+            "the longest time so far for which a consumer group has left a record unread",
+            "unread-for() < 2s",
+        ),
+    ),
+    Figure(
+        "peak_lag",
+        "peak lag",
+        Unit.COUNT,
+        Topic.LAG,
+        _question(
+            "peak-lag([SERVICE | GROUP])",
+            "the most records that one consumer group has had to read at one moment",
+            "peak-lag() < 50",
+        ),
+    ),
+    Figure(
+        "held_back_for",
+        "held back for",
+        Unit.DURATION,
+        Topic.HELD_BACK,
+        _question(
+            "held-back-for([SERVICE | GROUP])",
+            "the longest time so far for which an acknowledged record was not readable; 0 below a second",
+            "held-back-for() < 5s",
+        ),
+    ),
+    Figure(
+        "lost_writes",
+        "lost writes",
+        Unit.COUNT,
+        Topic.CONSISTENCY,
+        _question("lost-writes([SERVICE])", "the number of acknowledged writes that are gone", "lost-writes() == 0"),
+    ),
+    Figure(
+        "stale_reads",
+        "stale reads",
+        Unit.COUNT,
+        Topic.CONSISTENCY,
+        _question(
+            "stale-reads([SERVICE])", "the number of reads that missed an acknowledged write", "stale-reads(raft) == 0"
+        ),
+    ),
+    Figure(
+        "never_read",
+        "never read",
+        Unit.COUNT,
+        Topic.DELIVERY,
+        _question(
+            "never-read([SERVICE | GROUP])",
+            "the number of acknowledged records that a consumer group will never get",
+            "never-read() == 0",
+        ),
+    ),
+    Figure(
+        "read_twice",
+        "read twice",
+        Unit.COUNT,
+        Topic.DELIVERY,
+        _question(
+            "read-twice([SERVICE | GROUP])",
+            "the number of records that a consumer group has got more than once",
+            "read-twice() == 0",
+        ),
+    ),
+)
+"""In the order of a table's rows."""
+
+BY_QUESTION = {figure.question.name: figure for figure in DECLARED if figure.question}
+"""What each question asks for. The percentiles share a question, and the last stands for all."""
