@@ -61,8 +61,9 @@ class Intervention(Record, frozen=True, omit_defaults=True):
     """A resolved command that was carried out at true time `at` (microseconds).
 
     `reason` is only for display: why the command was refused, or why its outcome is unknown. `typed` is the command
-    before it was resolved, if that differs, and `names` are those in it. These two do not count in comparisons, since
-    the run is the same however a command was typed.
+    before it was resolved, if that differs, and `names` are those in it. `lasts` is the time of its `for` (us), whose
+    end is recorded as further commands. These three do not count in comparisons, since the run is the same however a
+    command was typed.
     """
 
     at: int
@@ -70,6 +71,7 @@ class Intervention(Record, frozen=True, omit_defaults=True):
     reason: str = ""
     typed: str = ""
     names: tuple[Name, ...] = ()
+    lasts: int = 0
 
     @property
     def is_request(self) -> bool:

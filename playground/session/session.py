@@ -171,7 +171,14 @@ class Session:
 
     def repeat(self, recorded: Intervention, where: str) -> Done:
         """Carry out a recorded command now, and keep how it was typed. Raises BadInput like `do`."""
-        return self._carry_out(self._read(recorded.text, where, {}), recorded.typed, recorded.names)
+        done = self._carry_out(self._read(recorded.text, where, {}), recorded.typed, recorded.names)
+        if recorded.lasts:
+            self.note_duration(recorded.lasts)
+        return done
+
+    def note_duration(self, lasts: int) -> None:
+        """Note that the last command was given with `for` and this time (us)."""
+        self.interventions[-1] = msgspec.structs.replace(self.interventions[-1], lasts=lasts)
 
     def note_name(self, name: str, who: Who, node: str) -> None:
         """Note that `name` denotes `node` from now on because `who` did, for the commands that use the name."""

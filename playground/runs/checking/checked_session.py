@@ -21,7 +21,9 @@ from playground.figures.record import ServiceFigures
 from playground.figures.recovery import RecoveryWork
 from playground.io.deadline import check_time
 from playground.runs.checking.checked_service import checked_service
-from playground.runs.commands.fault_spans import FaultSpan, fault_spans, removal_spans
+from playground.runs.commands.fault_spans import FaultSpan, fault_spans, halt_spans, removal_spans
+from playground.runs.commands.given_commands import Given, given_commands
+from playground.runs.commands.halts import Halts
 from playground.session.language.validity import checks_of
 from playground.session.plugin.registry import system_of
 from playground.session.recording import Intervention
@@ -53,6 +55,8 @@ class CheckedSession:
         histories = (Watch(service.history.observe, service.name, clients) for service in self._services)
         self.session = session = Session(spec, seed, (*histories, *observers), given, stops_at_boot=True)
         self._attach_checkers()
+        self._first_nodes = session.world.names
+        self._halts = Halts(session).found
         self.recovery = {name: RecoveryWork(session, name) for name in session.timelines}
         followers = {name: session.system(name).inspection.deliveries(session, name) for name in session.timelines}
         self._deliveries = {name: deliveries for name, deliveries in followers.items() if deliveries is not None}
@@ -185,19 +189,24 @@ class CheckedSession:
         return {name: self._deliveries[name].misread() for name in services if name in self._deliveries}
 
     def fault_spans(self) -> tuple[FaultSpan, ...]:
-        """When each fault was in force up to the final healing, and when a service had removed a node by itself."""
+        """When each fault was in force up to the final healing, and when nodes had crashed or been removed."""
         end = self._healed_at
         removals = (span for name, work in self.recovery.items() for span in removal_spans(name, work.removals, end))
-        return tuple(sorted((*self._spans_of_commands(), *removals), key=lambda span: span.since))
+        spans = (*self._spans_of_commands(), *halt_spans(self._halts, end), *removals)
+        return tuple(sorted(spans, key=lambda span: span.since))
+
+    def given_commands(self) -> list[Given]:
+        """The faults, repairs and requests up to the final healing, without the commands that they have implied."""
+        return given_commands(self._before_settling(), self._first_nodes, self._halts)
 
     def _spans_of_commands(self) -> tuple[FaultSpan, ...]:
-        return fault_spans(self._before_settling(), self._healed_at, self.session.world.names)
+        return fault_spans(self._before_settling(), self._healed_at, self._first_nodes, self._halts)
 
     def _first_and_all_spans(self) -> Iterator[Sequence[FaultSpan]]:
         """Random faults are hundreds of commands, and each must be parsed. The first few usually answer a question."""
         commands = self._before_settling()
         if len(commands) > FIRST_COMMANDS:
-            yield fault_spans(commands[:FIRST_COMMANDS], commands[FIRST_COMMANDS].at, self.session.world.names)
+            yield fault_spans(commands[:FIRST_COMMANDS], commands[FIRST_COMMANDS].at, self._first_nodes)
         yield self._spans_of_commands()
 
     def _experience(self, name: str) -> Experience:

@@ -42,6 +42,8 @@ class Stats(Record, frozen=True):
     """The longest outage of any service, followed beyond the last step to its end."""
     longest_wait: int = 0
     """The longest time that a client has waited for the end of one request."""
+    crashed_nodes: tuple[str, ...] = ()
+    """The nodes that have crashed by themselves or failed to start, each once. `crashes` counts every time."""
 
     @property
     def operations_failed(self) -> int:
@@ -56,6 +58,7 @@ class Statistics:
         self.lost: dict[str, int] = {}
         """The number of lost packets by reason."""
         self._faults = self._crashes = self._boots = 0
+        self._crashed_nodes: dict[str, None] = {}
 
     def watches(self) -> tuple[Watch, ...]:
         """What is to be observed: whatever is no turn."""
@@ -69,6 +72,7 @@ class Statistics:
                 self._faults += 1
             case Crashed():
                 self._crashes += 1
+                self._crashed_nodes[observation.node] = None
             case Booted():
                 self._boots += 1
 
@@ -97,6 +101,7 @@ class Statistics:
             longest_gap(operations),
             outage,
             wait,
+            tuple(self._crashed_nodes),
         )
 
 

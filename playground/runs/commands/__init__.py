@@ -4,6 +4,8 @@
     add_and_remove_nodes   adds, removes and shuts down a node for all its services at once
     topology               who can reach whom under the partitions and cuts in force
     standing_faults        which faults are in force, and how one is ended without the others
+    halts                  when nodes have stopped without a command
+    given_commands         the commands that a person gave, read back from a recording
     fault_spans            from when to when each fault was in force
     no_effect              whether a fault changes nothing, and why
     shortfalls             the commands that have done less than they seem to

@@ -14,15 +14,17 @@ from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
 from playground.session.language import Command, faults_of, parse
 from playground.session.language.faults import undoing
-from playground.session.language.values import Named, OnLinks, OnNodes
+from playground.session.language.values import Named, OnLinks, OnNodes, SetLoad
 from playground.session.session import Session
 
+DOWN = (faults.Kill, faults.PowerLoss, faults.ShutDown)
+"""The faults that keep a node down until it is restarted."""
 _REBOOTS = (faults.Kill, faults.PowerLoss, faults.Restart)
 _HEALS = (faults.Heal, faults.HealLink)
 _ON_LINKS = (faults.Cut, faults.Delay, faults.Slow, faults.Lose, faults.Duplicate, faults.Reorder, faults.Limit)
 _ON_DISKS = (faults.SlowDisk, faults.LyingDisk, faults.UnreadableDisk, faults.FullDisk)
 ENDED_BY: dict[type, tuple[type, ...]] = {
-    **dict.fromkeys((faults.Kill, faults.PowerLoss, faults.ShutDown), (faults.Restart,)),
+    **dict.fromkeys(DOWN, (faults.Restart,)),
     **dict.fromkeys((faults.Partition, *_ON_LINKS), _HEALS),
     **dict.fromkeys(_ON_DISKS, (faults.MendDisk,)),
     **dict.fromkeys((faults.SlowNode, faults.Drift), ()),
@@ -36,6 +38,7 @@ Place = tuple[str, ...]
 """A node or a link, followed by a service or a type of message if only that is concerned. Empty for everywhere."""
 Part = tuple[type, Place]
 """A kind of fault in one place."""
+_LOAD: Part = (SetLoad, ())
 
 
 def _part_of(fault: Fault) -> Part:
@@ -43,6 +46,18 @@ def _part_of(fault: Fault) -> Part:
         return type(fault.fault), (fault.source, fault.target, fault.kind)
     fields = ("node", "service", "source", "target")
     return type(fault), tuple(getattr(fault, field) for field in fields if hasattr(fault, field))
+
+
+def is_repair(fault: Fault) -> bool:
+    """Whether it can only end other faults. A restart can do more, since it kills a node that is up."""
+    match fault:
+        case faults.OfKind():
+            return is_repair(fault.fault)
+        case faults.StartService() | faults.Drift(ppm=0) | faults.Skew(offset=0):
+            return True
+        case faults.Lose() | faults.Duplicate() | faults.Reorder():
+            return fault.probability == 0
+    return fault_line(fault)[0] is Sort.HEALED
 
 
 def lasting_parts(fault: Fault, nodes: Sequence[str]) -> Iterator[Part]:
@@ -54,7 +69,7 @@ def lasting_parts(fault: Fault, nodes: Sequence[str]) -> Iterator[Part]:
     elif isinstance(fault, faults.Mute | faults.Deafen):
         outgoing = ((fault.node, other) for other in nodes if other != fault.node)
         yield from ((faults.Cut, link if kind is faults.Mute else link[::-1]) for link in outgoing)
-    elif kind in ENDED_BY and fault_line(fault)[0] is not Sort.HEALED and getattr(fault, "probability", 1) > 0:
+    elif kind in ENDED_BY and not is_repair(fault):
         yield kind, place
 
 
@@ -66,7 +81,7 @@ def ended_parts(done: Iterable[Fault], parts: Iterable[Part]) -> list[Part]:
         areas = [place[:length] for length in range(len(place) + 1)]
         return any((other, area) in enders for other in (faults.Calm, kind, *ENDED_BY[kind]) for area in areas)
 
-    return [part for part in parts if is_ended(*part)]
+    return [part for part in parts if part != _LOAD and is_ended(*part)]
 
 
 @dataclass(eq=False)
@@ -79,7 +94,6 @@ class Standing:
     parts: dict[Part, None]
     size: int
     """How many parts it had at first."""
-    has_ended_others: bool = False
     ended_at: int | None = None
     """When a later command ended its last part (us)."""
 
@@ -121,29 +135,41 @@ class StandingFaults:
         """
         done = faults_of(command)
         parts = dict.fromkeys(part for fault in done for part in lasting_parts(fault, nodes))
+        if isinstance(command, SetLoad) and (command.factor != 1 or is_timed):
+            parts[_LOAD] = None
         covering = {kind for kind, _ in parts} if is_timed else set()
         new = Standing(command, at, line, parts, len(parts))
-        for older in self._all if done else ():
+        for older in self._all:
             for part in ended_parts(done, [part for part in older.parts if part[0] not in covering]):
                 del older.parts[part]
-                new.has_ended_others = True
+            if isinstance(command, SetLoad) and not is_timed:
+                older.parts.pop(_LOAD, None)
             if not older.parts:
                 older.ended_at = at
         self._all = [each for each in (*self._all, new) if each.parts]
         return new
 
     def take_back(self, standing: Standing) -> list[Command]:
+        """Forget this fault. Returns its `ending`, which the caller carries out."""
+        commands = self.ending(standing)
+        if commands:
+            self._all = [each for each in self._all if each is not standing]
+        return commands
+
+    def ending(self, standing: Standing) -> list[Command]:
         """The commands that end this fault, followed by those that restore the others that they end too."""
+        others = [each for each in self._all if each is not standing]
+        if _LOAD in standing.parts:
+            return [next((each.command for each in reversed(others) if _LOAD in each.parts), SetLoad(1.0))]
         undo = undoing(standing.command)
         if undo is None or (standing.size and not standing.parts):
             return []
-        self._all = [each for each in self._all if each is not standing]
         if isinstance(undo, OnLinks) and isinstance(standing.command, OnNodes):  # The links that `*` has stood for.
             sources, targets = (dict.fromkeys(Named(place[end]) for _, place in standing.parts) for end in (0, 1))
             undo = replace(undo, sources=tuple(sources), targets=tuple(targets))
         commands = standing.narrowed(undo, standing.parts)
         done = [fault for command in commands for fault in faults_of(command)]
-        for other in self._all:
+        for other in others:
             if parts := ended_parts(done, other.parts):
                 commands += other.narrowed(other.command, parts)
         return commands

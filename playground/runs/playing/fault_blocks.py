@@ -7,15 +7,12 @@ from contextlib import contextmanager
 
 from nodes import faults
 from playground.io.errors import BadInput
-from playground.runs.commands.standing_faults import Part, Standing, StandingFaults
+from playground.runs.commands.standing_faults import DOWN, Part, Standing, StandingFaults
 from playground.runs.steps.script import Script
 from playground.session.language import Command, parse, write
 from playground.session.language.faults import undoing
 from playground.session.language.values import Group
 from playground.session.session import Session
-
-DOWN = (faults.Kill, faults.PowerLoss, faults.ShutDown)
-"""The faults that keep a node down until it is restarted."""
 
 
 class FaultBlocks:

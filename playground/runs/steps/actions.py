@@ -22,8 +22,7 @@ from playground.session.language.names import IT
 from playground.session.language.requests import request_of
 from playground.session.language.resolve import NoLeader, bind, resolve
 from playground.session.language.steps import StepAction, StepActions
-from playground.session.language.values import Ask, Command, Group, Named, OnNodes, OnPoint, SetLoad, Who
-from playground.session.load import load_of
+from playground.session.language.values import Ask, Command, Group, Named, OnNodes, OnPoint, Who
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Done
@@ -95,7 +94,6 @@ def _carry_out(
     if not (script.follows_faults or action.lasts):
         return carry_out(session, action.command, script.where, names), None
     number = line.number if line else 0
-    earlier_load = load_of(session.world, session.spec) if isinstance(action.command, SetLoad) else None
     with script.shortfalls.watching(number) if line and session.spec.script_rules else nullcontext():
         done = carry_out(session, action.command, script.where, names)
         # The text of a fault names the nodes that its selectors have chosen.
@@ -103,12 +101,13 @@ def _carry_out(
         standing = script.standing.add(resolved, session.world.names, script.now, number, bool(action.lasts))
     if not action.lasts:
         return done, None
-    return done, _take_back(script, standing, earlier_load)
+    session.note_duration(action.lasts)
+    return done, _take_back(script, standing)
 
 
-def _take_back(script: ScriptState, standing: Standing, earlier_load: float | None) -> Thread:
+def _take_back(script: ScriptState, standing: Standing) -> Thread:
     script.shortfalls.look()
-    for command in [SetLoad(earlier_load)] if earlier_load else script.standing.take_back(standing):
+    for command in script.standing.take_back(standing):
         script.session.do(command, script.where)
     yield from ()  # It is a thread so that it can be put off until the fault's end.
 
