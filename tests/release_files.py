@@ -6,6 +6,7 @@ Run it with the release's own code. It also adds the release's lessons to the ar
 
 import io
 import json
+import os
 import sys
 import tarfile
 from contextlib import closing, redirect_stdout
@@ -17,6 +18,7 @@ from playground.cli.main import _main
 from playground.session.language import write_step
 from playground.teaching.lessons import library
 from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
+from playground.teaching.lessons.progress import ProgressStore
 
 ROOT = Path(__file__).parents[1]
 ARCHIVE = ROOT / "playground" / "teaching" / "lessons" / "released.tar.gz"
@@ -24,10 +26,13 @@ SCENARIOS = ROOT / "tests" / "released" / "random-faults"
 SEEDS = 2
 
 
-def solved(lesson):
-    """The record of a learner who bets on the first option, and types the lesson's own solution of each goal."""
+def solved(lesson, pages=None):
+    """The record of a learner who bets on the first option, and types the lesson's own solution of each goal.
+
+    With `pages`, the learner leaves after that many.
+    """
     with closing(LessonPlayer(lesson)) as player:
-        while player.stage is not Stage.OVER:
+        while player.stage is not Stage.OVER and player.number != pages:
             if player.asked is not None:
                 player.answer("1")
             if player.is_stuck:
@@ -52,10 +57,26 @@ def solve(player, goal):
         player.run_on()
 
 
+def printed(*arguments):
+    with redirect_stdout(io.StringIO()) as output:
+        assert _main(list(arguments)) == 0
+    return output.getvalue()
+
+
 def shared(scenario, seed):
-    with redirect_stdout(io.StringIO()) as line:
-        assert _main(["share", f"{scenario}@{seed}"]) == 0
-    return line.getvalue().strip()
+    return printed("share", f"{scenario}@{seed}").strip()
+
+
+def write_progress(home, lessons, attempts):
+    """Make `home` the data folder of a learner with these attempts, and list the progress in it."""
+    os.environ["XDG_DATA_HOME"] = str(home.absolute())
+    for lesson, attempt in zip(lessons, attempts, strict=True):
+        ProgressStore().save(lesson.name, lesson, attempt)
+    (home / "progress.csv").write_text(printed("learn", "--progress", "--csv"), encoding="utf-8")
+
+
+def write_records(file, attempts):
+    file.write_bytes(b"".join(msgspec.json.encode(attempt) + b"\n" for attempt in attempts))
 
 
 def archive(lessons):
@@ -75,8 +96,12 @@ def archive(lessons):
 def main(folder):
     lessons = [library.load(name) for name in library.names()]
     archive(lessons)
-    records = (msgspec.json.encode(solved(lesson)) + b"\n" for lesson in lessons)
-    (folder / "lesson-records.jsonl").write_bytes(b"".join(records))
+    finished = [solved(lesson) for lesson in lessons]
+    write_progress(folder / "finished", lessons, finished)
+    write_records(folder / "lesson-records.jsonl", finished)
+    begun = [solved(lesson, pages=len(lesson.pages) // 2) for lesson in lessons]
+    write_progress(folder / "half-way", lessons, begun)
+    write_records(folder / "half-way" / "records.jsonl", begun)
     first = int(folder.name[:3], 16)  # Each release gets other seeds.
     runs = [(scenario, seed) for scenario in sorted(SCENARIOS.glob("*.toml")) for seed in range(first, first + SEEDS)]
     lines = {f"{scenario.stem}@{seed}": shared(scenario, seed) for scenario, seed in runs}

@@ -13,7 +13,7 @@ import msgspec
 from nodes.random_streams import RandomStream
 from playground.io.escaping import brief
 
-VERSION = "0.9.0"
+VERSION = "1.0.0"
 PACKAGES = Path(__file__).parents[2]
 SIGNATURE = "# Written by playground"
 """Begins the line that names the release in a saved scenario."""
@@ -56,6 +56,7 @@ _COMMITS = {
     "2b689db7": "6c4476b2",
     "ab40a17b": "c06ae8ac",
     "4e17ef44": "828a549d",
+    "bd98536e": "cdfbf4b6",
 }
 """By `Release.code`."""
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import csv
+import re
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from io import StringIO
 from pathlib import Path
@@ -67,3 +68,23 @@ def assert_same_marks(lab):
     columns = [column for column in then[0] if column != "note"]
     assert list(now[0])[: len(then[0])] == list(then[0])
     assert [[row[column] for column in columns] for row in now] == [[row[column] for column in columns] for row in then]
+
+
+def by_lesson(table):
+    """The rows of what `learn --progress --csv` prints."""
+    return {row["lesson"]: row for row in csv.DictReader(table.splitlines())}
+
+
+def changed_practice_answers(folder):
+    """The cases of a release's practice sheet that are still asked, and now have another answer."""
+    sheet, key = ((folder / f"practice-{part}.txt").read_text("utf-8") for part in ("sheet", "key"))
+    then = _answers_by_case(sheet, key)
+    command = ("practice", "--seed", 7, "--count", 1)
+    now = _answers_by_case(playground(*command).out, playground(*command, "--key").out)
+    assert len(now) >= len(then) > 0
+    return [case for case in then if case in now and now[case] != then[case]]
+
+
+def _answers_by_case(sheet, key):
+    questions = re.split(r"^\d+\. (?=\w+: )", sheet, flags=re.MULTILINE)[1:]
+    return dict(zip(questions, re.findall(r"^Answer: .*", key, re.MULTILINE), strict=True))

@@ -1,6 +1,5 @@
 """The files of commit 828a549d open as the tables of its README in tests/released say."""
 
-import csv
 import json
 import re
 import shutil
@@ -8,7 +7,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from helpers.releases import playground
+from helpers.releases import by_lesson, changed_practice_answers, playground
 
 from playground.debug.stored.comparing import compare
 from playground.debug.travel.sharing import read_stored
@@ -28,10 +27,6 @@ LESSONS = sorted(path.stem for path in (FOLDER / "half-way").glob("*.json"))
 @pytest.fixture(autouse=True)
 def _in_a_copy(tmp_path, monkeypatch):
     monkeypatch.chdir(shutil.copytree(FOLDER, tmp_path / "copy"))
-
-
-def by_lesson(table):
-    return {row["lesson"]: row for row in csv.DictReader(table.splitlines())}
 
 
 def released_progress(reader):
@@ -75,18 +70,9 @@ def test_the_progress_of_practice_is_listed_as_it_was(monkeypatch):
     assert playground("practice", "--list").out == Path("practice-list.txt").read_text("utf-8")
 
 
-def answers_by_case(sheet, key):
-    questions = re.split(r"^\d+\. (?=\w+: )", sheet, flags=re.MULTILINE)[1:]
-    return dict(zip(questions, re.findall(r"^Answer: .*", key, re.MULTILINE), strict=True))
-
-
 @pytest.mark.slow
 def test_a_case_of_the_practice_sheet_keeps_its_answer():
-    then = answers_by_case(Path("practice-sheet.txt").read_text("utf-8"), Path("practice-key.txt").read_text("utf-8"))
-    command = ("practice", "--seed", 7, "--count", 1)
-    now = answers_by_case(playground(*command).out, playground(*command, "--key").out)
-    assert len(now) >= len(then) > 0
-    assert [case for case in then if case in now and now[case] != then[case]] == []
+    assert changed_practice_answers(FOLDER) == []
 
 
 @pytest.mark.parametrize("reader", READERS)
