@@ -33,6 +33,9 @@ CACHE = 1_000
 Write = tuple[str, Save | Append | Trim | Erase]
 """A service and one of its writes."""
 
+WRITE_FAILED = "writing to the disk failed"
+"""How the reason of such a crash begins. It is part of digests."""
+
 
 class StoredJournal:
     """The records of one journal; `first` is the number of `records[0]`."""
@@ -222,7 +225,7 @@ class Disk:
         """
         if self.fails_next:
             self.fails_next = False
-            return f"writing to the disk failed ({type(write).__name__} of {service})"
+            return f"{WRITE_FAILED} ({type(write).__name__} of {service})"
         written = self.write(service, write)
         return written if write.sync or self.full else 0
 

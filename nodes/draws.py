@@ -11,7 +11,8 @@ from collections.abc import Callable, Iterable, Mapping
 from algorithms.machine import Record, SetTimer, type_name
 from nodes.agenda import Arrival
 from nodes.faults import Constant, Latency, Uniform
-from nodes.network import BY_CHANCE, Link
+from nodes.losses import BY_CHANCE
+from nodes.network import Link
 
 POWER_LOSS = "power-loss"
 

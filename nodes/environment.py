@@ -38,6 +38,7 @@ from nodes.agenda import Agenda, Arrival, Exit, Item, Question, Synced, TimerDue
 from nodes.disk import File
 from nodes.draws import Draws
 from nodes.faults import DiskFault, Fault, Latency, PostponeTimer, TimerFault, WipeDisk
+from nodes.losses import NO_TARGET, SERVICE_STOPPED, WENT_DOWN
 from nodes.network import Link, Network
 from nodes.node import LOST_POWER, Fence, Node, Timer
 from nodes.observation import Audience, Crashed, Lost, Observation, Observer, Watch
@@ -191,7 +192,7 @@ class Environment:
             node.self_due = max(leaves, node.self_due)
             self.agenda.push(node.self_due, packet)
         else:
-            self.lose(packet, "the target does not exist")
+            self.lose(packet, NO_TARGET)
 
     def packet_of(self, source: str, service: str, effect: Send, socket: int = 0, sequence: int = 0) -> Arrival:
         """Give a message that is sent its number."""
@@ -362,7 +363,7 @@ class Environment:
             file.blocked.clear()
         self._lose_inbox(inbox)
         for packet in self.agenda.take_arrivals(partial(is_between, node.name, node.name)):
-            self.lose(packet, "the node went down")
+            self.lose(packet, WENT_DOWN)
         for request_id in asked:
             self._answer(request_id, Unknown(f"{node.name} went down"))
         if self.transport is not None:
@@ -404,7 +405,7 @@ class Environment:
         for packet in self.agenda.take_arrivals(
             lambda packet: packet.service == service and is_between(node.name, node.name, packet)
         ):
-            self.lose(packet, "the service was stopped")
+            self.lose(packet, SERVICE_STOPPED)
         for request_id in [number for number, asked in node.asked.items() if asked == service]:
             del node.asked[request_id]
             self._answer(request_id, Unknown(f"{service} was stopped on {node.name}"))
@@ -416,6 +417,6 @@ class Environment:
     def _lose_inbox(self, inbox: deque[Item]) -> None:
         for item in inbox:
             if isinstance(item, Arrival):
-                self.lose(item, "the node went down")
+                self.lose(item, WENT_DOWN)
             elif isinstance(item, Question):
                 self._answer(item.request_id, Failed(f"{item.node} went down"))

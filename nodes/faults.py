@@ -14,8 +14,8 @@ A new fault joins the union of its group, at the end of this file. `SlowDisk` an
 
 A fault of links also joins the union in `OfKind`, and must count in `Link.disordered`, or packets take the fast path
 past it. So that `why` can name it, add it to `DELAYING` if it delays packets. If it loses them, add the reason that
-`_carry` returns to `LOSING`. Users read that reason, and it is part of digests. A loss that does not depend on the
-traffic also counts in `Link.undelivered`. A loss that does, like that of `Limit`, has a known flaw: the screen takes
+`_carry` returns to `LOSING` in `losses.py`. Users read it, and it is part of digests. A loss that does not depend on
+the traffic also counts in `Link.undelivered`. One that does, like that of `Limit`, has a known flaw: the screen takes
 the link for working. A check that expects progress must excuse it, as `no-stalled-reader` does.
 
 A lasting fault of a disk or a clock may deserve a word in the inspector (`tui/capture/tree.py`). Random faults do not
@@ -421,18 +421,3 @@ Fault = LifeFault | ServiceFault | ClockFault | DiskFault | NetworkFault | Messa
 
 DELAYING = (Slow, Delay, Hold, Reorder, Limit, HoldMessage, DelayMessage)
 """The faults that can make a packet late."""
-LOSING: dict[str, tuple[type[Fault], ...]] = {
-    "the link is cut": (Cut, Mute, Deafen),
-    "the link was cut": (Cut, Mute, Deafen),
-    "the network is partitioned": (Partition,),
-    "the network was partitioned": (Partition,),
-    "lost in transit": (Lose,),
-    "it was dropped": (DropMessage,),
-    "the link's queue is full": (Limit,),
-}
-"""By the reason for which the network loses a packet: the faults behind it. Any other reason lies with the target."""
-SENT_AGAIN = {reason: f"{reason}, but TCP will try again" for reason in LOSING} | {
-    "lost in transit": "the link loses packets, but TCP will try again"
-}
-"""By those reasons: the one that is reported if only the packet is lost, and its message is late."""
-NO_CONNECTION = "the connection has ended"

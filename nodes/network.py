@@ -36,12 +36,10 @@ from nodes.faults import (
     Uniform,
 )
 from nodes.later_fields import later_fields
+from nodes.losses import BY_CHANCE, IS_CUT, IS_PARTITIONED, QUEUE_FULL
 from nodes.random_streams import BatchedStream, RandomStream
 
 NO_TIME = Constant(0)
-
-BY_CHANCE = "lost in transit"
-"""The reason for a loss that is chosen at random."""
 
 RETRANSMISSIONS = (200_000, 400_000, 800_000, 1_600_000)
 """How long TCP waits before each further try to send a packet, microseconds. Linux begins with 200 ms as well."""
@@ -248,7 +246,7 @@ class Link:
         if at_once:
             takes = 0
         if self.blocked:
-            return "the link is cut" if self.cut else "the network is partitioned"
+            return IS_CUT if self.cut else IS_PARTITIONED
         if self.loss:
             retransmitting = self._retransmitting(lane)
             if retransmitting is None:
@@ -258,7 +256,7 @@ class Link:
             return (at + takes + self.extra,)
         leaves = self._leaves(at, message) if self.limit else at
         if leaves is None:
-            return "the link's queue is full"
+            return QUEUE_FULL
         if self.held:
             return ()
         first = self._due(lane, leaves + takes)

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from algorithms.machine import Effect, Event, Record, Send
 from nodes.agenda import Arrival
 from nodes.faults import Fault
+from nodes.losses import CAUSES, LossCause
 
 
 class Turn(Record, frozen=True):
@@ -22,7 +23,7 @@ class Turn(Record, frozen=True):
 
 
 class Lost(Record, frozen=True):
-    """A packet was lost at `at`, or found no machine. `reason` is a short phrase."""
+    """A packet was lost at `at`, or found no machine. `reason` is one of the phrases in `losses.py`."""
 
     at: int
     sent: int
@@ -31,6 +32,11 @@ class Lost(Record, frozen=True):
     service: str
     message: Record
     reason: str
+
+    @property
+    def cause(self) -> LossCause:
+        """The group in which it is counted, whether or not TCP sends its message again."""
+        return CAUSES[self.reason]
 
 
 class Injected(Record, frozen=True):

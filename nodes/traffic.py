@@ -26,6 +26,7 @@ from nodes.faults import (
     Partition,
     Release,
 )
+from nodes.losses import DROPPED, WAS_CUT, WAS_PARTITIONED
 
 
 class Traffic(Environment):
@@ -50,7 +51,7 @@ class Traffic(Environment):
     def _partition(self, groups: tuple[tuple[str, ...], ...]) -> None:
         for link in self.network.partition(groups):
             link.empty()
-            self._lose_packets(partial(is_between, link.source, link.target), "the network was partitioned")
+            self._lose_packets(partial(is_between, link.source, link.target), WAS_PARTITIONED)
 
     def _silence(self, name: str, fault: Mute | Deafen) -> None:
         """Cut the links of a node in one direction."""
@@ -69,7 +70,7 @@ class Traffic(Environment):
             case Cut():
                 if not isinstance(fault, OfKind):
                     link.empty()
-                met = self._lose_packets(concerned, "the link was cut")
+                met = self._lose_packets(concerned, WAS_CUT)
             case Hold():
                 met = self.agenda.take_arrivals(concerned)
                 self.held += met
@@ -109,7 +110,7 @@ class Traffic(Environment):
                 case HoldMessage():
                     self.held.append(packet)
                 case DropMessage():
-                    self.lose_on_link(packet, "it was dropped")
+                    self.lose_on_link(packet, DROPPED)
                 case DelayMessage(_, extra):
                     self.agenda.push(at + extra, packet)
 

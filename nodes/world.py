@@ -52,6 +52,7 @@ from nodes.faults import (
     Uniform,
     When,
 )
+from nodes.losses import IS_DOWN, NO_SERVICE
 from nodes.node import KILLED, LOST_POWER, SHUT_DOWN, Factory, Node, Timer
 from nodes.observation import Booted, Crashed, Injected, Turn
 from nodes.points import is_reached, is_synced
@@ -261,7 +262,7 @@ class World(Traffic):
 
     def _arrive(self, node: Node, item: Arrival) -> None:
         if item.service not in node.machines:
-            self.lose(item, "the node has no such service" if node.up else "the node is down")
+            self.lose(item, NO_SERVICE if node.up else IS_DOWN)
             refusal = node.refusals.get(item.service)
             if refusal is not None and (answer := refusal(item.message)) is not None:
                 self._send(node, item.service, Send(item.source, answer))

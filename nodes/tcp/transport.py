@@ -14,7 +14,7 @@ from algorithms.machine import Send
 from algorithms.units import MS, SECOND
 from nodes.agenda import Acknowledgement, AcknowledgementDue, Agenda, Arrival, Handshake, SocketDue, SocketItem, Unmuted
 from nodes.draws import Draws
-from nodes.faults import NO_CONNECTION, SENT_AGAIN
+from nodes.losses import IS_DOWN, NO_CONNECTION, SENT_AGAIN
 from nodes.network import Link, Network
 from nodes.node import Node
 from nodes.tcp.recovery import Recovery
@@ -404,7 +404,7 @@ class Transport:
         self._world.lose(packet, self._why_lost(packet))
 
     def _why_lost(self, packet: Arrival) -> str:
-        return NO_CONNECTION if self._world.nodes[packet.target].up else "the node is down"
+        return NO_CONNECTION if self._world.nodes[packet.target].up else IS_DOWN
 
 
 def _merges(socket: Socket) -> bool:

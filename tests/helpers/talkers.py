@@ -3,7 +3,8 @@
 from algorithms.connections import Channel, Disconnected
 from algorithms.machine import Asked, Received, Record, Send
 from algorithms.units import MS
-from nodes.faults import SENT_AGAIN, Constant
+from nodes.faults import Constant
+from nodes.losses import SENT_AGAIN
 from nodes.observation import Lost, Turn
 from nodes.tcp.transport import Service, Transport
 from nodes.world import World

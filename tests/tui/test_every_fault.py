@@ -9,6 +9,7 @@ from helpers.screen.boards import Watched
 
 from algorithms.machine import Cell
 from nodes import faults
+from nodes.losses import LOSING
 from nodes.network import Link
 from playground.debug.export.page import embed
 from playground.runs.advice.situation import Situation
@@ -51,7 +52,7 @@ def test_a_fault_of_a_link_has_a_badge_and_is_named_for_the_packets_that_it_lose
     assert bool(disorder(link)) == (link.disordered or link.latency != link.usual)
     carried = [link.carry("s", 0, Cell("x" * 10_000, None)) for _ in range(50)]
     for reason in {each for each in carried if isinstance(each, str)}:
-        assert type(fault) in faults.LOSING[reason]
+        assert type(fault) in LOSING[reason]
 
 
 @pytest.mark.slow

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from nodes import faults
 from nodes.agenda import is_of_kind
+from nodes.losses import LOSING, NO_CONNECTION
 from nodes.tcp.recovery import RTO_MAX, RTO_MIN
 from playground.debug.causes.graph import Flight, Graph, Point
 from playground.debug.causes.roles import DOWN, PAUSED
@@ -14,7 +15,7 @@ from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
 from playground.session.language.names import words_in
 
-STALLING = tuple(dict.fromkeys(kind for kinds in faults.LOSING.values() for kind in kinds))
+STALLING = tuple(dict.fromkeys(kind for kinds in LOSING.values() for kind in kinds))
 HEALS = (faults.Heal, faults.Calm, faults.HealLink, faults.Release)
 
 
@@ -120,9 +121,9 @@ def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
 
 def lost_by(graph: Graph, flight: Flight) -> Point | None:
     """The fault that lost the message; None if it is older than the graph."""
-    if flight.loss == faults.NO_CONNECTION:
+    if flight.loss == NO_CONNECTION:
         return stalled_by(graph, flight, flight.lost_at)
-    kinds = faults.LOSING.get(flight.loss)
+    kinds = LOSING.get(flight.loss)
     if kinds is None:
         return stopped_by(graph, flight.target, flight.lost_at, DOWN, flight.sender.service)
     return _last(graph, flight.lost_at, lambda fault: _hits(fault, kinds, flight))

@@ -29,7 +29,8 @@ from algorithms.machine import (
     counted,
 )
 from nodes.agenda import Arrival
-from nodes.faults import SENT_AGAIN, Fault, Kill, LinkFault, PowerLoss, Restart, StopService
+from nodes.faults import Fault, Kill, LinkFault, PowerLoss, Restart, StopService
+from nodes.losses import SENT_AGAIN
 from nodes.observation import Crashed, Injected, Observation, Turn, Watch
 from playground.debug.causes.roles import Roles
 from playground.debug.causes.sentences import contents_words, outcome_words, request_words

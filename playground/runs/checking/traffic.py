@@ -3,19 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, get_args
 
 import msgspec
 
 from algorithms.machine import Record, Send
-from nodes import faults
+from nodes.losses import LossCause
 from nodes.observation import Lost, Observation, Turn
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ServiceSpec
-
-_WORDS: dict[type, str] = {faults.Cut: "cut", faults.Partition: "cut", faults.Limit: "full queue"}
-CAUSES = {reason: _WORDS.get(kinds[0], "loss") for reason, kinds in faults.LOSING.items()}
-"""The short word for each reason for which a packet is lost. All others are that nobody was there: `dead`."""
 
 
 class Traffic:
@@ -28,7 +24,7 @@ class Traffic:
         self._systems = {each.name: system_of(each.kind) for each in services}
         self.sent: dict[str, dict[str, list[int]]] = {name: {} for name in self._systems}
         """By service and type: the number of messages and their bytes."""
-        self.lost = dict.fromkeys((*dict.fromkeys(CAUSES.values()), "dead"), 0)
+        self.lost = dict.fromkeys(get_args(LossCause), 0)
         """Packets by the cause of their loss."""
         self._encode = msgspec.msgpack.Encoder().encode
         self._last: Record | None = None
@@ -41,7 +37,7 @@ class Traffic:
                 if type(effect) is Send:
                     self._count(observation.service, effect.message)
         elif type(observation) is Lost:
-            self.lost[CAUSES.get(observation.reason, "dead")] += 1
+            self.lost[observation.cause] += 1
 
     def _count(self, service: str, message: Record) -> None:
         """One message to several nodes is measured once."""

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 
 from algorithms.machine import Rule, Words
+from nodes.disk import WRITE_FAILED
+from nodes.losses import BY_CHANCE, DROPPED, IS_CUT, IS_DOWN, NO_SERVICE, NO_TARGET, WENT_DOWN
 from playground.session.events.chapter import Chapter
 
 UNCITED = Rule("", "")
@@ -20,7 +22,7 @@ _REQUEST = re.compile(r"(?P<service>\S+): (?P<command>.*) on (?P<client>c\d+)")
 
 def crash_words(reason: str) -> Words:
     """The reason is part of a digest, and for a failed write it names an effect's class, which tells people nothing."""
-    return DISK_FAILED.words() if reason.startswith("writing to the disk") else CRASHED.words(failure=reason)
+    return DISK_FAILED.words() if reason.startswith(WRITE_FAILED) else CRASHED.words(failure=reason)
 
 
 def command_words(command: str) -> Words:
@@ -34,18 +36,16 @@ def command_words(command: str) -> Words:
 _MESSAGE = "The {message} message[|s] from @ to {target} [is|are]"
 LOST = UNCITED.worded(_MESSAGE + " lost: {failure}.")
 LOST_BECAUSE = {
-    "lost in transit": UNCITED.worded(_MESSAGE + " lost to random packet loss."),
-    "it was dropped": UNCITED.worded(_MESSAGE + " dropped at the operator's command."),
-    "the node is down": UNCITED.worded(_MESSAGE + " lost: {target} is down."),
-    "the node has no such service": UNCITED.worded(_MESSAGE + " lost: {target} does not run this service."),
-    "the target does not exist": UNCITED.worded(_MESSAGE + " lost: {target} does not exist."),
-    "the node went down": UNCITED.worded(_MESSAGE + " lost: {target} went down before handling [it|them]."),
+    BY_CHANCE: UNCITED.worded(_MESSAGE + " lost to random packet loss."),
+    DROPPED: UNCITED.worded(_MESSAGE + " dropped at the operator's command."),
+    IS_DOWN: UNCITED.worded(_MESSAGE + " lost: {target} is down."),
+    NO_SERVICE: UNCITED.worded(_MESSAGE + " lost: {target} does not run this service."),
+    NO_TARGET: UNCITED.worded(_MESSAGE + " lost: {target} does not exist."),
+    WENT_DOWN: UNCITED.worded(_MESSAGE + " lost: {target} went down before handling [it|them]."),
 }
 """By the reason in `Lost`, which is part of a digest and so cannot be reworded there."""
 
-LOSSES = Chapter(
-    "lost messages", (LOST, *LOST_BECAUSE.values()), examples={"message": "Prepare", "failure": "the link is cut"}
-)
+LOSSES = Chapter("lost messages", (LOST, *LOST_BECAUSE.values()), examples={"message": "Prepare", "failure": IS_CUT})
 
 # ---------------------------------------------------------------- requests that do not succeed
 

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Received, Started
 from nodes.faults import Fault, Kill, When
+from nodes.losses import BY_CHANCE, IS_DOWN, NO_SERVICE, WENT_DOWN
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from playground.runs.commands.no_effect import is_void, worth_telling
 from playground.runs.narration.following.ending import Ending
@@ -31,10 +32,10 @@ LONGEST_LABEL = 8
 LONGEST_MESSAGE_NAME = 20
 
 LOSSES = {
-    "the node is down": "{targets} {be} down",
-    "the node went down": "{targets} went down",
-    "the node has no such service": "the service does not run there",
-    "lost in transit": "the link loses packets",
+    IS_DOWN: "{targets} {be} down",
+    WENT_DOWN: "{targets} went down",
+    NO_SERVICE: "the service does not run there",
+    BY_CHANCE: "the link loses packets",
 }
 """The world's reasons that do not fit into a sentence as they are."""
 

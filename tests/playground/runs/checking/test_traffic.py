@@ -6,6 +6,7 @@ import json
 from pathlib import Path
 
 import msgspec
+import pytest
 
 from algorithms.broker.messages import MetadataQuorum
 from algorithms.machine import Record, Send, TimerFired
@@ -61,3 +62,18 @@ def test_the_json_report_has_the_numbers_of_a_run(tmp_path: Path) -> None:
     assert sum(stats["lost"].values()) == stats["messages_lost"]
     assert sum(each["messages"] for each in stats["sent"]["raft"].values()) >= stats["messages_sent"]
     assert stats["disk_syncs"] > 10
+
+
+@pytest.mark.parametrize("cluster", ["side-by-side", "production"])
+@pytest.mark.parametrize(
+    ("fault", "cause"), [("lose n3 -- * 20%", "loss"), ("isolate n3", "cut"), ("partition n1 n2 | n3 n4 n5", "cut")]
+)
+def test_a_fault_of_links_is_the_only_cause_with_and_without_tcp(
+    tmp_path: Path, cluster: str, fault: str, cause: str
+) -> None:
+    script, report = tmp_path / "a.chaos", tmp_path / "report.json"
+    lines = (f"use {cluster}", 'set services=["raft"]', f"{fault} for 500ms", f"expect lost({cause}) > 0")
+    script.write_text("\n".join(lines), encoding="utf-8")
+    assert _main(["run", str(script), "--json", str(report)]) == 0
+    lost = json.loads(report.read_text(encoding="utf-8"))["stats"]["lost"]
+    assert [name for name, count in lost.items() if count] == [cause]
