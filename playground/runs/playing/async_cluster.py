@@ -31,7 +31,7 @@ from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down
 from playground.runs.conditions.asked_by_tests import TextQuestion, names_now
 from playground.runs.conditions.inquiry import Inquiry
-from playground.runs.playing.blocks import block
+from playground.runs.playing.blocks import block, block_use_in
 from playground.runs.playing.fault_blocks import FaultBlocks
 from playground.runs.playing.figures_in_seconds import Figures, in_seconds
 from playground.runs.playing.service_client import Caller, outcome_of
@@ -71,6 +71,7 @@ class Cluster(TypedFaults):
         self._names: dict[str, Group] = {}
         """The names given by `let`, and `it`."""
         self._blocks = FaultBlocks(session)
+        self._block_use = block_use_in(session)
 
     def __repr__(self) -> str:
         return f"<cluster of {', '.join(each.name for each in self.session.spec.services)}, seed {self.session.seed}>"
@@ -108,6 +109,7 @@ class Cluster(TypedFaults):
             sockets = (code.sockets(self.host, name, lambda: self.here) for code, name in offers if code.has_sockets)
             with next(sockets, nullcontext()):
                 yield
+        self._block_use.warn_if_none_was_entered()
 
     @property
     def nodes(self) -> tuple[str, ...]:

@@ -17,6 +17,7 @@ from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import TIME_OR_NONE, WHOLE, Range
+from playground.runs.playing.blocks import block_use_in
 from playground.session.language import Ask, write
 from playground.session.language.values import Reach
 
@@ -125,6 +126,7 @@ class ServiceClient:
     def __init__(self, session: Session, host: Host, node: str, service: str | None = None) -> None:
         self._session = session
         self._host = host
+        self._block_use = block_use_in(session)
         self._caller = Caller(session, host, _client_node(session, node), _service(session, self.kind, service))
 
     def __repr__(self) -> str:

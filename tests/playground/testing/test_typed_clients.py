@@ -83,13 +83,32 @@ async def test_a_read_whose_client_dies_has_failed(cluster):
 
 @pytest.mark.filterwarnings("error")
 @pytest.mark.cluster(nodes=1, services=["keeper", "broker"])
-async def test_a_block_warns_unless_it_is_entered(cluster):
+async def test_a_block_that_is_thrown_away_at_once_warns(cluster):
     for make, argument in ((cluster.killed, "n1"), (cluster.keeper.locked, "/a"), (cluster.broker.consumer, "t")):
         with pytest.warns(RuntimeWarning, match=f"{argument}.*async with") as caught:
             make(argument)
         assert caught[0].filename == __file__
     async with cluster.paused("n1"):
         pass
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.cluster(nodes=1, services=["keeper"])
+async def test_a_test_may_prepare_more_blocks_than_it_enters(cluster):
+    table = {"kill": cluster.killed("n1"), "lock": cluster.keeper.locked("/a")}
+    table.pop("kill")
+    async with [cluster.killed("n1"), cluster.paused("n1")][1]:
+        assert cluster.world.node("n1").up
+
+
+def test_a_test_that_enters_none_of_its_blocks_is_warned_once():
+    async def main():
+        async with open_cluster(nodes=1) as cluster:
+            return [cluster.killed("n1"), cluster.paused("n1")]
+
+    with pytest.warns(RuntimeWarning, match="kill n1.*async with") as caught:
+        run_simulated(main)
+    assert [each.filename for each in caught] == [__file__]
 
 
 class Colour(enum.StrEnum):
