@@ -48,6 +48,8 @@ NO_INKS = Inks("default", "default", "default", "default", "default")
 SIDE_BY_SIDE = {"option": "option", "chosen": "option", "value": "value"}
 """Neighbours with the same word here may share a row."""
 GUTTER = 4
+MOST_BRACKETS = 5_000
+"""A passage with more is shown as it is written, since the search for its links would take many seconds."""
 
 
 class _Heading(Heading):
@@ -115,7 +117,7 @@ def _side_by_side(items: Sequence[Sequence[Strip]], width: int) -> list[Strip]:
 @lru_cache(maxsize=256)
 def typeset(passage: Passage, width: int, inks: Inks) -> tuple[Strip, ...]:
     console, text = _console(inks), BREAKS.sub(BREAK, visible_lines(passage.text))
-    if passage.tone == "prose":
+    if passage.tone == "prose" and text.count("[") <= MOST_BRACKETS:
         parts: list[tuple[Text, RenderableType]] = [(Text(), _Prose(text, hyperlinks=False))]
     elif passage.tone == "code":
         parts = [(Text("> ", inks.muted), Text(line, inks.code)) for line in text.splitlines()]

@@ -26,24 +26,27 @@ from tui.views.lesson_stage import choose_pane, hide_details, staging_of
 
 WIDTH, HEIGHT = 80, 23
 """The smallest screen, without its footer."""
+MOST_SLIDES = 50
+"""How many slides of one page are drawn. A paragraph that was pasted by mistake can make thousands."""
 
 
 def advice_on_pictures(sitting: Sitting) -> list[Flaw]:
     """Play the lesson once, and note each caption that does not fit, or that names something which is not drawn."""
     taught = Taught(sitting)
+    band = band_rows(taught.player.lesson, WIDTH, HEIGHT)
     advice: list[Flaw] = []
     while taught.player.stage is not Stage.OVER:
         with closing(LessonRun(taught, Pace(1.0))) as run:
-            advice += _on_cluster(run)
+            advice += _on_cluster(run, band)
     return advice
 
 
-def _on_cluster(run: LessonRun) -> Iterator[Flaw]:
+def _on_cluster(run: LessonRun, band: int) -> Iterator[Flaw]:
     """Play until the lesson ends, or starts another cluster."""
     player = run.taught.player
     while player.stage is not Stage.OVER and player.scene is run.scene:
         if not player.is_shown:
-            yield from (Flaw(player.page.line, sentence, []) for sentence in _on_page(run))
+            yield from (Flaw(player.page.line, sentence, []) for sentence in _on_page(run, band))
         if player.is_stuck:
             player.give_up()
         else:
@@ -51,12 +54,13 @@ def _on_cluster(run: LessonRun) -> Iterator[Flaw]:
         player.run_on()
 
 
-def _on_page(run: LessonRun) -> Iterator[str]:
+def _on_page(run: LessonRun, band: int) -> Iterator[str]:
     player = run.taught.player
     shown = run if player.page.focus.moment is None else run.as_of(moment_of(player))
     view, slides = _viewpoint(run), slides_of(player)
-    band = band_rows(player.lesson, WIDTH, HEIGHT)
-    for before, slide in zip([None, *slides], slides, strict=False):
+    if len(slides) > MOST_SLIDES:
+        yield f"this page has {len(slides):,} captions, and only the first {MOST_SLIDES} were drawn; divide it"
+    for before, slide in zip([None, *slides], slides[:MOST_SLIDES], strict=False):
         if slide.kind == "block":
             continue
         hide_details(view, player, slide)

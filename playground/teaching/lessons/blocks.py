@@ -6,6 +6,7 @@ Every line keeps its number in the file (1-based) for error messages.
 from __future__ import annotations
 
 import re
+from bisect import bisect_right
 from collections.abc import Iterator
 from difflib import get_close_matches
 from typing import NamedTuple
@@ -27,6 +28,7 @@ ALWAYS = tuple(kind for kind in KINDS if kind not in ("wrong", "setup"))
 SHOWN = ("", "text", "console", "toml", "python")
 
 _OPENING = re.compile(r"((?:[ \t>]|[-*+] |\d{1,9}[.)] )*+)(`{3,}+(?!.*`)|~{3,}+)(.*)")
+_CLOSING = re.compile(r"[\s>]*+[`~]{3,}+\s*")
 
 
 class Written(Record, frozen=True):
@@ -98,11 +100,12 @@ def blocks(text: str, where: str) -> Iterator[Prose | Block]:
     prose: list[Written] = []
     at = _edges(lines, where)[1] + 1
     latest = ""
+    closers = [place for place, line in enumerate(lines) if _CLOSING.fullmatch(line)]
     while at < len(lines):
         found = _OPENING.fullmatch(lines[at])
         fence = _Fence(*found.groups()) if found else None
         kind = _kind(fence, where, at + 1) if fence else ""
-        end = _closes(fence, kind, lines, at, where) if fence else at
+        end = _closes(fence, kind, lines, closers, at, where) if fence else at
         is_certain = kind in ALWAYS or (fence is not None and _is_plain(fence))
         follows_solution = latest in ("solution", "wrong") and not any(line.text.strip() for line in prose)
         if fence and kind in KINDS and (is_certain or (follows_solution and end > at)):
@@ -132,9 +135,12 @@ def _kind(fence: _Fence, where: str, number: int) -> str:
     return kind
 
 
-def _closes(fence: _Fence, kind: str, lines: list[str], opened: int, where: str) -> int:
-    """The index of the closing fence; `opened` for a lone row of signs, which is text."""
-    for at in range(opened + 1, len(lines)):
+def _closes(fence: _Fence, kind: str, lines: list[str], closers: list[int], opened: int, where: str) -> int:
+    """The index of the closing fence; `opened` for a lone row of signs, which is text.
+
+    `closers` are the indexes of the lines that could close any fence.
+    """
+    for at in closers[bisect_right(closers, opened) :]:
         if fence.is_closed_by(lines[at]):
             return at
     if kind not in ALWAYS and not _is_plain(fence):

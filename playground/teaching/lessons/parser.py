@@ -24,6 +24,7 @@ from playground.session.variation import varied
 from playground.teaching.lessons import showing, tasks
 from playground.teaching.lessons.blocks import Block, Prose, blocks, front_matter
 from playground.teaching.lessons.lesson import Cover, Demonstration, Doubt, Formerly, Goal, Lesson, Page, Setup
+from playground.teaching.lessons.links import addresses_in, with_addresses
 from playground.teaching.lessons.tasks import Place
 
 SEEDS = 5
@@ -125,7 +126,8 @@ class _Assembly:
             self._end()
         for page in self.pages:
             showing.check_page(page, self.place)
-        return tuple(self.pages)
+        addresses = addresses_in("\n\n".join(page.text for page in self.pages))
+        return tuple(replace(page, text=with_addresses(page.text, addresses)) for page in self.pages)
 
     def _add(self, block: Block) -> None:
         if block.kind not in ("claim", "show", "predict", "run", *FOLLOWS):

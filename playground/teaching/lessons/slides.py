@@ -6,6 +6,7 @@ The manual calls a slide with its picture a scene. Slides are no moves, so recor
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from typing import Literal, NamedTuple
@@ -14,6 +15,7 @@ from markdown_it import MarkdownIt
 from rich.cells import cell_len
 
 from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Quiz
+from playground.teaching.lessons.links import addresses_in, with_addresses
 from playground.teaching.lessons.player import LessonPlayer, Stage
 from playground.teaching.lessons.sheet import (
     NO_KEYS,
@@ -29,7 +31,7 @@ from playground.teaching.lessons.sheet import (
 LONGEST = 280
 """Cells of a caption, which are four rows of a small screen. A longer paragraph is divided between sentences."""
 
-MARKDOWN = MarkdownIt("commonmark").enable("table")
+MARKDOWN = MarkdownIt("commonmark").enable("table").disable("inline")
 SENTENCE_END = re.compile(r"(?<=[.?!])\s+(?=[A-Z`(]|\*+\w|[a-z]+\d)|(?<=[。？！])(?=\w)")
 
 
@@ -104,6 +106,7 @@ def in_one_paragraph(run: list[Passage]) -> list[Passage]:
 def paragraphs_of(text: str) -> tuple[Slide, ...]:
     """A slide for each paragraph or block of this Markdown. A heading stays with what follows it."""
     lines = text.split("\n")
+    addresses = addresses_in(text)
     slides: list[Slide] = []
     headings: list[Passage] = []
     for token in MARKDOWN.parse(text):
@@ -111,11 +114,12 @@ def paragraphs_of(text: str) -> tuple[Slide, ...]:
             continue
         source = "\n".join(lines[token.map[0] : token.map[1]])
         if token.type == "heading_open":
-            headings.append(Passage("prose", source))
+            headings.append(Passage("prose", with_addresses(source, addresses)))
             continue
         is_paragraph = token.type == "paragraph_open"
         for part in _divided(source) if is_paragraph else [source]:
-            passages = (*headings, Passage("prose", part))
+            linked = part if token.type == "fence" else with_addresses(part, addresses)
+            passages = (*headings, Passage("prose", linked))
             slides.append(Slide("text", passages, part) if is_paragraph else Slide("block", passages))
             headings = []
     return (*slides, Slide("text", tuple(headings))) if headings else tuple(slides)
@@ -123,17 +127,28 @@ def paragraphs_of(text: str) -> tuple[Slide, ...]:
 
 def _divided(paragraph: str) -> list[str]:
     """Halve a long paragraph at the end of a sentence, until its parts are short enough."""
-    ends = [end for end in SENTENCE_END.finditer(paragraph) if _is_closed(paragraph[: end.start()])]
-    if cell_len(paragraph) <= LONGEST or not ends:
-        return [paragraph]
-    middle = min(ends, key=lambda end: abs(2 * end.start() - len(paragraph)))
-    return [*_divided(paragraph[: middle.start()]), *_divided(paragraph[middle.end() :])]
+
+    def parts(start: int, stop: int, ends: list[re.Match[str]]) -> list[str]:
+        if not ends or cell_len(paragraph[start:stop]) <= LONGEST:
+            return [paragraph[start:stop]]
+        middle = min(range(len(ends)), key=lambda place: abs(2 * ends[place].start() - start - stop))
+        gap = ends[middle]
+        return parts(start, gap.start(), ends[:middle]) + parts(gap.end(), stop, ends[middle + 1 :])
+
+    return parts(0, len(paragraph), list(_sentence_ends(paragraph)))
 
 
-def _is_closed(text: str) -> bool:
-    """Whether no emphasis, code, quotation or bracket is open at the end of this Markdown."""
-    are_paired = all(text.count(sign) % 2 == 0 for sign in ("**", "*", "`", '"'))
-    return are_paired and sum(map(text.count, "([（“")) == sum(map(text.count, ")]）”"))
+def _sentence_ends(paragraph: str) -> Iterator[re.Match[str]]:
+    """The gaps between sentences at which no emphasis, code, quotation or bracket is open."""
+    signs: Counter[str] = Counter()
+    counted = 0
+    for end in SENTENCE_END.finditer(paragraph):
+        signs.update(paragraph[counted : end.start()])
+        signs["**"] += paragraph.count("**", counted, end.start())
+        counted = end.start()
+        are_paired = all(signs[sign] % 2 == 0 for sign in ("**", "*", "`", '"'))
+        if are_paired and sum(signs[sign] for sign in "([（“") == sum(signs[sign] for sign in ")]）”"):
+            yield end
 
 
 def slide_counts(lesson: Lesson) -> list[int]:
