@@ -10,7 +10,7 @@ import re
 import tomllib
 from base64 import b64decode
 from collections.abc import Callable, Iterable
-from functools import cache
+from functools import cache, lru_cache
 from typing import Any, Literal, TypeVar, get_args, get_origin, get_type_hints
 
 import msgspec
@@ -55,6 +55,26 @@ def _refuse_long_keys(source: str, where: str) -> None:
             raise BadInput(f"{where}, line {number}: a key has at most {DEEPEST} parts")
 
 
+@lru_cache(maxsize=4)
+def _lines_of_keys(source: str) -> dict[tuple[str, ...], int]:
+    """The first line of each heading, and of each key below its heading. `a.b = 1` is the line of `a` and of `a.b`."""
+    lines: dict[tuple[str, ...], int] = {}
+    heading: tuple[str, ...] = ()
+    for number, line in enumerate(source.splitlines(), 1):
+        if found := re.match(r"\s*+\[++([^\]]++)\]", line):
+            heading = tuple(map(_unquoted, found[1].split(".")))
+            lines.setdefault(heading, number)
+        elif "=" in line:
+            parts = line.partition("=")[0].split(".", DEEPEST)
+            for count in range(1, len(parts) + 1):
+                lines.setdefault((*heading, _unquoted(".".join(parts[:count]))), number)
+    return lines
+
+
+def _unquoted(key: str) -> str:
+    return key.strip().strip("\"'")
+
+
 class Table:
     """One table. It remembers which keys were read, so that `finish` can report the others."""
 
@@ -71,17 +91,7 @@ class Table:
 
     def line_of(self, key: str) -> int:
         """The line (1-based) of `key` in this table, or 0 if it cannot be found."""
-        inside = not self.path
-        for number, line in enumerate(self.source.splitlines(), 1):
-            header = re.match(r"\s*\[+\s*([^\]]+?)\s*\]+", line)
-            if header:
-                names = tuple(part.strip().strip("\"'") for part in header[1].split("."))
-                if names == (*self.path, key):
-                    return number
-                inside = names == self.path
-            elif inside and re.match(rf"\s*[\"']?{re.escape(key)}[\"']?\s*(=|\.)", line):
-                return number
-        return 0
+        return _lines_of_keys(self.source).get((*self.path, key), 0)
 
     def finish(self) -> None:
         """Raise BadInput if there is a key that was not read."""

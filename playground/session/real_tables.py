@@ -11,6 +11,7 @@ from playground.session.real_names import Reading, as_setting, outline, read_set
 from playground.session.recording import cluster_table
 from playground.session.setting_names import real_names_of, why_no_setting
 from playground.session.spec import Spec
+from playground.session.variation import MOST_EXAMINED
 
 
 class _Entry(NamedTuple):
@@ -35,17 +36,7 @@ def translate_table(cluster: Table, base: Spec | None = None) -> list[str]:
         base = Spec(services=()) if "services" in asked else Spec()  # No system is loaded in vain.
     spec = outline(base, asked)
     unread = {*cluster.texts("services", ())} - {each.name for each in spec.services if real_names_of(each.kind)}
-    read: list[tuple[_Entry, Reading]] = []
-    mistakes = []
-    for entry in (each for each in entries if each.parts[0] not in unread):
-        try:
-            if reading := _reading(cluster, entry, spec):
-                read.append((entry, reading))
-        except BadInput as error:
-            table, key = _place(cluster, entry)
-            mistakes.append(str(table.wrong(key, str(error))))
-    if mistakes:
-        raise together(mistakes)
+    read = _readings(cluster, [each for each in entries if each.parts[0] not in unread], spec)
     if not any(reading.is_translated for _, reading in read):
         return []
     # Keys have no order. Ours come first, since they may be those of the cluster that a marker changes.
@@ -72,6 +63,28 @@ def _entries(values: dict[str, Any], above: tuple[str, ...] = ()) -> Iterator[_E
             yield _Entry((*above, key), value)
 
 
+def _readings(cluster: Table, entries: list[_Entry], spec: Spec) -> list[tuple[_Entry, Reading]]:
+    """The entries that have a meaning, with it. Raises BadInput, with a note for each further mistake."""
+    read: list[tuple[_Entry, Reading]] = []
+    mistakes = []
+    examined = 0
+    for entry in entries:
+        try:
+            if reading := _reading(cluster, entry, spec):
+                read.append((entry, reading))
+            elif examined < MOST_EXAMINED:  # The reader of tables refuses later ones too, with less advice.
+                examined += 1
+                _refuse_if_unknown(cluster, entry, spec)
+        except BadInput as error:
+            table, key = _place(cluster, entry)
+            mistakes.append(str(table.wrong(key, str(error))))
+            if len(mistakes) == MOST_EXAMINED:
+                break
+    if mistakes:
+        raise together(mistakes)
+    return read
+
+
 def _reading(cluster: Table, entry: _Entry, spec: Spec) -> Reading | None:
     is_quoted = any("." in part for part in entry.parts)
     in_service = False
@@ -79,11 +92,13 @@ def _reading(cluster: Table, entry: _Entry, spec: Spec) -> Reading | None:
         # `session.timeout.ms` below the heading [cluster.broker] is not `broker.session.timeout.ms`.
         in_service = is_quoted or len(entry.parts) == 2 or _place(cluster, entry)[0].path != cluster.path
     reading = read_setting(spec, entry.key, entry.value, in_service)
-    if reading is None and (reason := why_no_setting(entry.key, spec)):
-        if _is_in_unknown_table(cluster, entry, spec):
-            return None  # The reader of tables names that one mistake, and not each key below it.
-        raise BadInput(reason)
     return reading._replace(is_translated=True) if reading and is_quoted else reading
+
+
+def _refuse_if_unknown(cluster: Table, entry: _Entry, spec: Spec) -> None:
+    """Raise BadInput for a key without a meaning. An unknown table is one mistake, which the reader of tables names."""
+    if (reason := why_no_setting(entry.key, spec)) and not _is_in_unknown_table(cluster, entry, spec):
+        raise BadInput(reason)
 
 
 def _is_in_unknown_table(cluster: Table, entry: _Entry, spec: Spec) -> bool:

@@ -9,8 +9,10 @@ import re
 from collections.abc import Iterator
 from difflib import get_close_matches
 from fnmatch import fnmatchcase
+from functools import lru_cache
 from typing import NamedTuple
 
+from algorithms.machine import Record
 from playground.io.errors import LONGEST, did_you_mean
 from playground.io.escaping import brief
 from playground.session.plugin.catalogue import BUILT_IN, IMITATIONS
@@ -70,7 +72,7 @@ class _Split(NamedTuple):
 
 def plain(name: str) -> str:
     """A name without what differs between files, flags and variables."""
-    return re.sub(r"[.-]", "_", name.removeprefix("--").lower())
+    return name.removeprefix("--").lower().replace(".", "_").replace("-", "_")
 
 
 def spelling_of(kind: str) -> Spelling:
@@ -129,9 +131,17 @@ def meanings_of(key: str, spec: Spec, in_service: bool = False) -> list[Meaning]
     return list({meaning.key: meaning for meaning in exact or found}.values())
 
 
+@lru_cache(maxsize=32)
+def _known_names(kind: str, settings: type[Record], client: type[Record]) -> frozenset[str]:
+    """The plain names of a system's settings, real and ours. Most keys that are tried on a system are not its own."""
+    return frozenset((*map(plain, real_names_of(kind)), *settings.__struct_fields__, *client.__struct_fields__))
+
+
 def _meanings(split: _Split) -> list[Meaning]:
     kind = split.service.kind
     names = _without_prefixes(split.name, kind)
+    if names.isdisjoint(_known_names(kind, type(split.service.settings), type(split.service.client))):
+        return []
     found = [(real, path) for real, path in real_names_of(kind).items() if plain(real) in names]
     ours = [("", path) for path in _paths_of(split.service) if path.removeprefix(CLIENT) in names]
     if ours and not found and not any(_unmodelled(split.name, kind)):

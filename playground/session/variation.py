@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from playground.io.errors import BadInput, together
 from playground.io.escaping import as_argument, brief, visible
-from playground.io.ranges import NODES
+from playground.io.ranges import CLIENTS, NODES
 from playground.io.tables import Table
 from playground.session.default_cluster import named_cluster
 from playground.session.language import read_duration, write_duration
@@ -27,6 +27,7 @@ from playground.session.recording import changed, services_with, value_of
 from playground.session.setting_names import meanings_of, why_no_setting, why_unmodelled
 from playground.session.spec import ServiceSpec, Spec
 from playground.session.spec_tables import read_names
+from playground.session.workload import WorkloadSpec
 
 LONGEST_REMEDY = 120
 MOST_EXAMINED = 100
@@ -84,20 +85,26 @@ def _varied(spec: Spec, settings: Sequence[str], where: str) -> Spec:
     try:
         settings = in_our_spelling(spec, settings)
     except BadInput as error:
-        for setting in settings:
+        for setting in _suspects(settings):
             _refuse_several_values(spec, setting, where)
         raise BadInput(f"{where}: {error}") from None
     if spec.production:
-        settings = [each for setting in settings for each in _for_every_workload(spec, setting, settings)]
+        listed = asked_by(settings).get("services")
+        staying = [each.name for each in spec.services if not isinstance(listed, list) or each.name in listed]
+        settings = [each for setting in settings for each in _for_every_workload(spec, setting, staying)]
+    asked = asked_by(settings)
+    if "clients" in asked:
+        spec = _for_clients(spec, read_names(Table(asked, where), "clients", "c", 0, CLIENTS))
     _refuse_other_systems(spec, settings, where)
     try:
         other = changed(spec, [*_implied(spec, settings), *settings], where)
     except BadInput:
         with suppress(BadInput):  # A suggestion must suit the services that will run.
             spec = changed(spec, [setting for setting in settings if key_of(setting) == "services"])
-        for setting in settings:
+        outlined = outline(spec, asked)
+        for setting in _suspects(settings):
             _refuse_if_misplaced(spec, setting, where)
-            if reason := why_no_setting(key_of(setting), outline(spec, asked_by(settings))):
+            if reason := why_no_setting(key_of(setting), outlined):
                 raise BadInput(f"{where}: {reason}") from None
             _refuse_several_values(spec, setting, where)
         raise
@@ -106,11 +113,38 @@ def _varied(spec: Spec, settings: Sequence[str], where: str) -> Spec:
     return other
 
 
-def _for_every_workload(spec: Spec, setting: str, settings: Sequence[str]) -> list[str]:
+def _suspects(settings: Sequence[str]) -> list[str]:
+    """The settings that are searched for a better explanation than the reader of tables gives."""
+    return list(dict.fromkeys(settings))[:MOST_EXAMINED]
+
+
+def _for_clients(spec: Spec, clients: tuple[str, ...]) -> Spec:
+    """The cluster without what it says about other clients than these. A workload that loses all its own gets these."""
+
+    def staying(names: Iterable[str]) -> tuple[str, ...]:
+        return tuple(name for name in names if name in clients)
+
+    def adapted(work: WorkloadSpec) -> WorkloadSpec:
+        work = replace(work, **{field: staying(getattr(work, field)) for field in work.CLIENT_FIELDS})
+        return replace(work, clients=staying(work.clients) or clients) if work.clients else work
+
+    services = (
+        replace(service, special=tuple(each for each in service.special if each.client in clients))
+        for service in spec.services
+    )
+    return replace(
+        spec,
+        clients=clients,
+        services=tuple(services),
+        workload=spec.workload and adapted(spec.workload),
+        workloads=tuple(map(adapted, spec.workloads)),
+        client_zones=tuple(each for each in spec.client_zones if each.partition("=")[0] in clients),
+    )
+
+
+def _for_every_workload(spec: Spec, setting: str, staying: Sequence[str]) -> list[str]:
     """A workload setting that names no service, once for each service whose workload has it. Any other stays."""
     table, _, name = key_of(setting).partition(".")
-    listed = asked_by(settings).get("services")
-    staying = [each.name for each in spec.services if not isinstance(listed, list) or each.name in listed]
     reached = [service for service in staying if name in getattr(spec.work(service), "__struct_fields__", ())]
     if table != "workload" or not reached:
         return [setting]
@@ -182,9 +216,9 @@ def _refuse_if_misplaced(spec: Spec, setting: str, where: str) -> None:
         for table, record in (("", service.settings), ("client.", service.client))
         if hasattr(record, name)
     ]
-    keys += [f"workload.{each.name}.{name}" for each in services]
-    keys += [f"{table}.{name}" for table in ("network", "disk") if not path]
-    if ".".join((*path, name)) in keys or hasattr(spec, name) or "workload" in path or works(setting):
+    keys += [f"workload.{each}.{name}" for each in services_with(name, spec, [each.name for each in services])]
+    keys += [f"{table}.{name}" for table in ("network", "disk") if not path and hasattr(getattr(spec, table), name)]
+    if not keys or ".".join((*path, name)) in keys or hasattr(spec, name) or "workload" in path or works(setting):
         return
     if meant := next(filter(works, (f"{other}={value}" for other in keys)), None):
         raise BadInput(f'{where}: there is no setting "{brief(key)}"; did you mean: {meant}')

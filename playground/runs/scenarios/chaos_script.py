@@ -53,6 +53,7 @@ from playground.session.production import longest_reaction
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, REAL_START
 from playground.session.variation import (
+    MOST_EXAMINED,
     USE,
     asked_by,
     in_words,
@@ -76,7 +77,9 @@ _BARE_SET = re.compile(
 )
 SETTLE = "expect.settle"
 
-_BETWEEN_STEPS = re.compile(r"\s*;\s*|,?\s+then\s+(?=(?:wait|expect)\b)|(?:(?<=\ds)|(?<=\dms)),?\s+then\s+")
+_BETWEEN_STEPS = re.compile(
+    r"(?:(?<!\s)\s++)?;\s*|,?(?<!\s)\s++then\s+(?=(?:wait|expect)\b)|(?:(?<=\ds)|(?<=\dms)),?\s+then\s+"
+)
 _GOVERNS_ITS_LINE = re.compile(r"\b(every|when|whenever)\b", re.IGNORECASE)
 """These steps apply to all that follows them in their line, so it is not taken apart."""
 
@@ -173,7 +176,7 @@ def _settings_without_equals(texts: Sequence[NumberedText], where: str, is_stric
     spec = header.spec
     with suppress(BadInput):  # It is reported later, with its lines.
         spec = varied(spec, tuple(header.settings.values()))
-    for number, found in suspects:
+    for number, found in suspects[:MOST_EXAMINED]:
         name, value = found.groups()
         setting = f'"set {name}={brief(value)}"'
         is_doubtful = is_other_name_of_setting(spec, name)
@@ -208,7 +211,7 @@ class _Header(NamedTuple):
 
 def _read_header(texts: list[NumberedText], first_step: int, where: str) -> _Header:
     cluster = FOR_SCRIPTS
-    spec = named_cluster(cluster, where)
+    specs = {cluster: named_cluster(cluster, where)}
     seed = 1
     settings: dict[int, str] = {}
     compared: dict[int, str] = {}
@@ -222,7 +225,8 @@ def _read_header(texts: list[NumberedText], first_step: int, where: str) -> _Hea
             raise BadInput(f'{place}: "{word}" applies to the whole run, so move it above line {first_step}{other}')
         if word == "use":
             cluster = value.strip('"')
-            spec = named_cluster(cluster, place)
+            if cluster not in specs:
+                specs[cluster] = named_cluster(cluster, place)
         elif word == "set" and value.partition("=")[0].strip() == SETTLE:
             time = value.partition("=")[2].strip().strip('"')
             settle = Table({"settle": time}, place, path=("expect",)).duration("settle")
@@ -235,7 +239,7 @@ def _read_header(texts: list[NumberedText], first_step: int, where: str) -> _Hea
         else:
             raise BadInput(f'{place}: a seed is a whole number of up to 64 bits, as in "seed 7"')
     alternatives = read_alternatives(compared.values(), _lines_of(compared, where)) if compared else ()
-    return _Header(cluster, spec, seed, settle, settings, alternatives)
+    return _Header(cluster, specs[cluster], seed, settle, settings, alternatives)
 
 
 def without_comments(texts: Iterable[str], first: int = 1) -> Iterator[NumberedText]:

@@ -25,7 +25,7 @@ from playground.io.escaping import as_argument, visible, visible_lines
 from playground.io.folders import state_folder
 from playground.io.input_file import read_standard_input, read_text
 from playground.io.notices import inform
-from playground.io.ranges import NODES, PERIOD, STEPS
+from playground.io.ranges import CLIENTS, NODES, PERIOD, STEPS
 from playground.io.tables import Table, merged, read_toml
 from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
 from playground.runs.chaos.fitting import for_production, keeping
@@ -342,13 +342,15 @@ def _fill_in_cluster(root: Table, base: Spec, stated: Sequence[str]) -> list[str
     """Give [cluster] and [workload] the values of the cluster that `use` names, where they have none of their own.
 
     Returns the file's settings that have switched others. The named cluster states all its values, so these would have
-    no effect if they only chose defaults: `nodes` changes the controllers, `services` the workloads, and `real_timings`
-    the timeouts.
+    no effect if they only chose defaults: `nodes` changes the controllers, `clients` and `services` the workloads,
+    and `real_timings` the timeouts.
     """
     cluster = root.table("cluster")
     switches = []
     if cluster.has("nodes"):
         switches.append(f"nodes={write_list(read_names(cluster, 'nodes', 'n', 0, NODES))}")
+    if cluster.has("clients"):
+        switches.append(f"clients={write_list(read_names(cluster, 'clients', 'c', 0, CLIENTS))}")
     if cluster.has("services"):
         services = cluster.texts("services", ())
         switches.append(f"services={write_list(services)}")

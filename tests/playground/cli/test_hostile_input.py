@@ -1,4 +1,4 @@
-"""Any file, console line or argument leads to a result or to one sentence, in bounded time and memory.
+"""Any file, console line or argument leads to a result or to a sentence for each mistake, in bounded time and memory.
 
 `make test-long` tries more inputs, different ones each time.
 """
@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import gc
+import os
 import re
 import signal
 import sys
@@ -28,6 +29,7 @@ from playground.io.errors import BadInput
 from playground.session.default_cluster import side_by_side
 from playground.session.language import COMMANDS, parse, write
 from playground.session.session import Session
+from playground.session.variation import MOST_EXAMINED
 
 resource = pytest.importorskip("resource")
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="watches time and memory by Linux's means")
@@ -98,13 +100,16 @@ def must_end_well(capsys: pytest.CaptureFixture[str]) -> Callable[[list[str]], N
         if code == 2:
             lines = said.removesuffix("\n").split("\n")
             assert 1 <= len(lines) <= sentences_due(arguments), said
+            assert arguments[:1] == ["check"] or len(set(lines)) == len(lines), said
             assert all(each and each.isprintable() for each in lines), said
 
     return run
 
 
 def sentences_due(arguments: list[str]) -> int:
-    """One, except that `check` goes on after a file that it cannot read, and has a sentence for each."""
+    """The most sentences: `run` has one for each wrong setting or step, and `check` for each unreadable file."""
+    if arguments[:1] == ["run"] and arguments[1:] and os.path.isfile(arguments[1]):
+        return MOST_EXAMINED
     if arguments[:1] != ["check"]:
         return 1
     return max(1, len(check.make_context("check", arguments[1:], resilient_parsing=True).params["files"] or ()))
@@ -136,6 +141,37 @@ def written(text: str, name: str) -> str:
 def test_a_scenario(must_end_well: Callable[[list[str]], None], rng: Random) -> None:
     texts = shipped("scenarios/*.toml")
     must_end_well(["run", written(mutated(rng, rng.choice(texts), texts), "story.toml")])
+
+
+def test_a_scenario_with_several_mistakes(must_end_well: Callable[[list[str]], None]) -> None:
+    must_end_well(["run", written('title = "x"\n[cluster]\n"foo.ms" = 1\n"bar.ms" = 1', "story.toml")])
+
+
+FRONT = '+++\ntitle = "x"\nabout = "x"\norder = 1\nseed = 1\n+++\n'
+LARGE = {
+    "unknown.chaos": ("", "set foo{}=1\n", 3_000, "heal"),
+    "workloads.chaos": ("use production\n", "set workload.foo{}=1\n", 3_000, "heal"),
+    "last-is-wrong.chaos": ("", "set broker.retention_bytes=1000{}\n", 3_000, "set foo=1\nheal"),
+    "spaces.chaos": ("kill", " ", 200_000, "x"),
+    "unknown.toml": ('title = "x"\n[cluster]\n', '"foo{}.ms" = 1\n', 3_000, ""),
+    "tables.toml": ('title = "x"\n', "[cluster.t{}]\na_b = 1\n", 3_000, ""),
+    "paragraph.md": (FRONT, "This is sentence {}. ", 9_000, ""),
+    "brackets.md": (FRONT, "[a. B", 40_000, ""),
+    "fences.md": (FRONT, "~~~a{}\n", 8_000, ""),
+}
+"""By the file's name: its start, a part and how often it is repeated, and its end."""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", LARGE)
+def test_a_very_large_file_is_answered_without_ctrl_c(name: str) -> None:
+    start, part, count, end = LARGE[name]
+    written(start + "".join(map(part.format, range(count))) + end, name)
+    with bounds(ctrl_c=False):
+        if name.endswith(".md"):
+            assert _main(["learn", name, "--check", "--seeds", "1"]) == 0
+        else:
+            assert _main(["run", name]) == 2
 
 
 @pytest.mark.slow
