@@ -25,6 +25,7 @@ from functools import partial
 from pathlib import Path
 from random import Random
 from resource import RUSAGE_CHILDREN, RUSAGE_SELF, getrusage
+from select import select
 from statistics import median, quantiles
 from tempfile import TemporaryDirectory
 from time import perf_counter, process_time
@@ -42,6 +43,8 @@ from tui.live.runs import fresh
 from tui.screens.main import MainScreen
 
 SIZE = (120, 36)
+LONGEST_START = 30
+"""Seconds."""
 RELEASE = "49eb6c43"
 ONE_LABEL = """
 from textual.app import App
@@ -85,7 +88,8 @@ async def main():
 asyncio.run(main())
 """
 """Programs for a folder with either release. Each uses the benchmark of that release."""
-TILES = ("-m", "playground"), b"ring", b"term", b"orders"
+TILES = ("-m", "playground"), b"ring", b"leader", b"p0"
+"""The arguments, and words of the first picture of the tiles, both today and in `RELEASE`."""
 QUESTIONS = {"w": "w", "!": "exclamation_mark", "V": "V"}
 SPEEDS = {"at the default speed": (None, 8), "at full speed": (1.0, 12)}
 """Virtual seconds a second (None: the default), and the wanted milliseconds a frame on an ordinary machine."""
@@ -235,20 +239,36 @@ async def paused() -> float:
         return (process_time() - began) * 100 / 2
 
 
+def wait_for(terminal: int, words: tuple[bytes, ...], deadline: float) -> None:
+    """Read until all the words have appeared. Ends the benchmark if the program ends or the deadline passes first."""
+    seen = b""
+    while missing := [each.decode() for each in words if each not in seen]:
+        left = deadline - perf_counter()
+        more = b""
+        if left > 0 and select([terminal], [], [], left)[0]:
+            with suppress(OSError):  # Linux reports the end of a terminal as an error.
+                more = os.read(terminal, 65_536)
+        if not more:
+            raise SystemExit(f"The screen did not show these words within {LONGEST_START} s: {', '.join(missing)}.")
+        seen += more
+
+
 def first_paint(arguments: tuple[str, ...], *words: bytes, folder: str | None = None) -> tuple[float, float]:
     """Real and processor seconds from starting Python to all these words on a terminal."""
     ours, theirs = pty.openpty()
     termios.tcsetwinsize(theirs, SIZE[::-1])
     environment = {**os.environ, "TERM": "xterm-256color", "PYTHONDONTWRITEBYTECODE": ""}
-    began, spent, seen = perf_counter(), sum(getrusage(RUSAGE_CHILDREN)[:2]), b""
+    began = perf_counter()
+    spent = sum(getrusage(RUSAGE_CHILDREN)[:2])
     command = [sys.executable, *arguments]
     with subprocess.Popen(command, stdin=theirs, stdout=theirs, stderr=theirs, env=environment, cwd=folder) as program:
         os.close(theirs)
-        while not all(each in seen for each in words):
-            seen += os.read(ours, 65_536)
-        took = perf_counter() - began
-        program.kill()
-    os.close(ours)
+        try:
+            wait_for(ours, words, began + LONGEST_START)
+            took = perf_counter() - began
+        finally:
+            program.kill()
+            os.close(ours)
     return took, sum(getrusage(RUSAGE_CHILDREN)[:2]) - spent
 
 

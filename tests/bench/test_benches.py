@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -75,3 +77,18 @@ def test_the_table_has_the_figures_of_the_chosen_benchmarks_and_marks_one_that_f
     assert [(each["unit"], each["at_most"]) for each in checker["figures"]] == [("s", 30)]
     row = "| `broker_checker.py --operations 400` | checking 400 operations of brokers |"
     assert row in (tmp_path / "bench.md").read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="needs a pseudo-terminal")
+def test_the_first_picture_has_the_words_that_its_benchmark_waits_for() -> None:
+    program = "import screen; screen.LONGEST_START = 120; screen.first_paint(*screen.TILES)"
+    subprocess.run([sys.executable, "-c", program], cwd=HERE, check=True)
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="needs a pseudo-terminal")
+def test_a_word_that_never_appears_ends_the_benchmark_of_the_screen() -> None:
+    program = "import screen; screen.LONGEST_START = 0.1; screen.first_paint(('-c', 'input()'), b'never')"
+    ran = subprocess.run([sys.executable, "-c", program], cwd=HERE, capture_output=True, text=True, check=False)
+    assert ran.stderr.endswith(": never.\n")
