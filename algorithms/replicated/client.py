@@ -33,13 +33,19 @@ from algorithms.replicated.client_view import Asking, LogClientView
 from algorithms.replicated.messages import ClientResponse, Connected
 from algorithms.without_tcp import ConnectionReset
 
-__all__ = ["LogClient", "LogClientSettings", "LogClientView"]
+__all__ = ["LogClient", "LogClientSettings", "LogClientView", "SetEndpoints"]
 
 LIFE = "life"
 COMMANDS = frozenset(get_args(Asking))
 CONNECTION_NEWS = frozenset((Connected, Disconnected, ConnectionReset))
 MOST_DOUBLINGS = 4
 """How many times a timeout doubles at most."""
+
+
+class SetEndpoints(Record, frozen=True):
+    """An operator gives a client other servers to ask (etcd's `Client.SetEndpoints`). A restart forgets them."""
+
+    servers: tuple[str, ...]
 
 
 class LogClient(Client):
@@ -70,6 +76,14 @@ class LogClient(Client):
             self._unknown,
         )
 
+    def is_stranded(self, voters: tuple[str, ...]) -> bool:
+        """Whether it would ask any voter, but all its endpoints have been removed. Those need not know the leader."""
+        return not self._settings.stick_to and not any(voter in self._servers for voter in voters)
+
+    def _set_endpoints(self, servers: tuple[str, ...]) -> None:
+        self._servers = servers
+        self._leader = None
+
     # ------------------------------------------------------------ identity
 
     def _start(self, saved: Saved) -> None:
@@ -97,6 +111,10 @@ class LogClient(Client):
 
     def _begin(self, request_id: int, command: Record) -> None:
         assert self._life > 0, f"{self._name} was asked for something before it started"
+        if type(command) is SetEndpoints:
+            self._set_endpoints(command.servers)
+            self._effects.append(Answer(request_id, Ok(None)))
+            return
         request = Request(request_id, _known(command), self._now, self.home)
         assert request.request_id not in self._requests, f"request {request.request_id} is outstanding already"
         self._requests[request.request_id] = request

@@ -100,11 +100,18 @@ class GrpcClient(LogClient):
         if self._pauses.pop(server, 0):
             self._effects.append(CancelTimer(f"{RECONNECT} {server}"))
         if message.index > self._voters_index and not self._settings.stick_to:
-            for voter in message.voters:
-                if voter not in self._servers:
-                    self._add_endpoint(voter)
+            self._connect_to_new(message.voters)
             self._servers = message.voters
             self._voters_index = message.index
+
+    def _set_endpoints(self, servers: tuple[str, ...]) -> None:
+        self._connect_to_new(servers)
+        super()._set_endpoints(servers)
+
+    def _connect_to_new(self, servers: tuple[str, ...]) -> None:
+        for server in servers:
+            if server not in self._servers:
+                self._add_endpoint(server)
 
     def _leave(self, server: str) -> None:
         """The server is shutting down, or has not accepted the connection in time."""

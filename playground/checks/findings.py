@@ -2,12 +2,22 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
+
+from msgspec.structs import replace
 
 from playground.checks.verdict import MOST, CheckResult, Finding, Lead, in_total
 
 if TYPE_CHECKING:  # `playground check` starts faster without the simulator.
     from nodes.world import World
+
+
+class Excuse(NamedTuple):
+    """The evidence that a documented weakness has caused a violation. `Finding` explains the fields."""
+
+    weakness: str
+    cause: str
+    leads: tuple[Lead, ...]
 
 
 class Findings:
@@ -33,15 +43,25 @@ class Findings:
         missed: tuple[str, ...] = (),
         is_deadlock: bool = False,
         is_survived: bool = False,
+        excuse: Excuse | None = None,
     ) -> None:
-        """Add a finding. Its sentence need not repeat the time; `Finding` explains the other fields."""
+        """Add a finding. Its sentence need not repeat the time; `Finding` explains the other fields.
+
+        Findings without an `excuse` come first, so that any number of excused ones cannot hide a bug.
+        """
         self._count[check] = self._count.get(check, 0) + 1
         kept = self._found.setdefault(check, [])
-        if len(kept) < MOST:
-            now = self._world.now if self._world is not None else None
-            at = now if at is None else at
-            details = leads, which, is_minor, exception, missed, is_deadlock, is_survived
-            kept.append(Finding(sentence, at, nodes, cause, lasting, (), *details))
+        place = len(kept) if excuse else sum(not finding.weakness for finding in kept)
+        if place >= MOST:
+            return
+        if at is None and self._world is not None:
+            at = self._world.now
+        details = leads, which, is_minor, exception, missed, is_deadlock, is_survived
+        finding = Finding(sentence, at, nodes, cause, lasting, (), *details)
+        if excuse:
+            finding = replace(finding, weakness=excuse.weakness, cause=excuse.cause, leads=excuse.leads)
+        kept.insert(place, finding)
+        del kept[MOST:]
 
     def count(self, check: str) -> int:
         """The number of findings, including those that were not kept."""

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from playground.checks.findings import Findings
+from playground.checks.findings import Excuse, Findings
 
 LOST_WRITE = "lost-write"
 DUPLICATE = "duplicate"
@@ -106,6 +106,10 @@ class LogFacts(NamedTuple):
     """Values that are known to have been in no log at any time, so that no deletion explains their absence."""
     first_copy: Callable[[Partition, int], int] = lambda partition, offset: offset
     """The offset of a record's first copy, if that was deleted on purpose and a retry then wrote the record again."""
+    excuse_for_loss: Callable[[Partition, int, str], Excuse | None] = lambda partition, offset, value: None
+    """The documented weakness that has taken this record from the log, if one has. The offset -1 stands for any."""
+    excuse_for_reuse: Callable[[Partition, int], Excuse | None] = lambda partition, offset: None
+    """The same for whichever record had this offset, so that a consumer may have passed it before the next came."""
 
 
 def find(history: Iterable[Operation], logs: Mapping[Partition, Log], known: LogFacts | None = None) -> Findings:
@@ -172,7 +176,13 @@ class _Search:
         known = self.at.setdefault((partition, offset), value)
         if known != value:
             sentence = f"{_at(partition, offset)} holds {known}, but {value} according to {who}"
-            self.findings.add(INCONSISTENT_OFFSETS, sentence, at=at)
+            excuse = self._excuse_for_either(partition, offset, value, known)
+            self.findings.add(INCONSISTENT_OFFSETS, sentence, at=at, excuse=excuse)
+
+    def _excuse_for_either(self, partition: Partition, offset: int, one: str, other: str) -> Excuse | None:
+        """Two records do not contradict each other if the log has lost one of them."""
+        excuse_for_loss = self.known.excuse_for_loss
+        return excuse_for_loss(partition, offset, one) or excuse_for_loss(partition, offset, other)
 
     # ------------------------------------------------------------ one operation
 
@@ -199,7 +209,8 @@ class _Search:
             if last is not None and self._is_after(*last, send):
                 where = _at(send.partition, send.offset)
                 sentence = f"{send.value} was sent after {last[1]} but is before it in the log, at {where}"
-                self.findings.add(NONMONOTONIC_SEND, sentence, (send.process,), at=send.at)
+                excuse = self._excuse_for_either(send.partition, -1, send.value, last[1])
+                self.findings.add(NONMONOTONIC_SEND, sentence, (send.process,), at=send.at, excuse=excuse)
             self.sent_last[key] = send.offset, send.value
 
     def _is_after(self, offset: int, value: str, send: Send) -> bool:
@@ -225,7 +236,8 @@ class _Search:
             return
         if poll.offset <= last:
             sentence = f"the consumer went back from offset {last} to {_at(poll.partition, poll.offset)}"
-            self.findings.add(NONMONOTONIC_POLL, sentence, (poll.process,), at=poll.at)
+            excuse = self.known.excuse_for_reuse(poll.partition, last)
+            self.findings.add(NONMONOTONIC_POLL, sentence, (poll.process,), at=poll.at, excuse=excuse)
             return
         if poll.partition in self.known.compacted or not self._is_comparable(poll.partition, poll.offset, poll.value):
             return
@@ -234,7 +246,8 @@ class _Search:
             sentence = (
                 f"the consumer went from offset {last} to {_at(poll.partition, poll.offset)} and skipped {expected}"
             )
-            self.findings.add(NONMONOTONIC_POLL, sentence, (poll.process,), at=poll.at)
+            excuse = self.known.excuse_for_reuse(poll.partition, expected)
+            self.findings.add(NONMONOTONIC_POLL, sentence, (poll.process,), at=poll.at, excuse=excuse)
 
     def _is_comparable(self, partition: Partition, offset: int, value: str) -> bool:
         """Whether the log holds the record, or held it until it was deleted on purpose.
@@ -255,19 +268,21 @@ class _Search:
                 if send.value in self.known.never_written or not self._was_deleted(send):
                     where = _at(send.partition, send.offset)
                     sentence = f"the record {send.value} was acknowledged at {where}, but is not in the log"
-                    self._add(LOST_WRITE, sentence, send, self.known.why_lost(send))
+                    self._add_loss(LOST_WRITE, sentence, send)
             elif self._is_revived(send):
                 last = self.last_of_key[send.partition, send.key]
                 where = _at(last.partition, last.offset)
                 sentence = f"{send.key} was deleted at {where}, but has the value {send.value} again"
-                self._add(REVIVED_KEY, sentence, last, "this log never had the tombstone")
+                excuse = self.known.excuse_for_loss(last.partition, last.offset, last.value)
+                self._add(REVIVED_KEY, sentence, last, "this log never had the tombstone", excuse)
             elif self._is_replaced(send):
                 pass
             elif send.value not in self.polled and self.place[send.value][0] in self.known.all_read:
                 sentence = (
                     f"{send.value} is at {_at(*self.place[send.value])}, but no consumer that read past it saw it"
                 )
-                self._add(UNSEEN, sentence, send, self.known.all_read[send.partition])
+                excuse = self.known.excuse_for_reuse(*self.place[send.value])
+                self._add(UNSEEN, sentence, send, self.known.all_read[send.partition], excuse)
         for poll in self.read_committed:
             if (failed := self.failed.get(poll.value)) is not None:
                 # A record that has an offset was acknowledged, so only its transaction can have failed.
@@ -278,8 +293,12 @@ class _Search:
         for sends in self.transactions.values():
             self._torn(sends)
 
-    def _add(self, check: str, sentence: str, send: Send, cause: str = "") -> None:
-        self.findings.add(check, sentence, (send.process,), cause, send.at, lasting=True)
+    def _add(self, check: str, sentence: str, send: Send, cause: str, excuse: Excuse | None) -> None:
+        self.findings.add(check, sentence, (send.process,), cause, send.at, lasting=True, excuse=excuse)
+
+    def _add_loss(self, check: str, sentence: str, send: Send) -> None:
+        excuse = self.known.excuse_for_loss(send.partition, send.offset, send.value)
+        self._add(check, sentence, send, self.known.why_lost(send), excuse)
 
     def _was_deleted(self, send: Send) -> bool:
         """Whether retention, compaction or the deletion of its topic removed the record."""
@@ -308,7 +327,7 @@ class _Search:
         if there and missing:
             who = self._who(there[0]) or self._who(missing[0].value)
             sentence = f"{there[0]}{who} is in the log, but {missing[0].value} of the same transaction is not"
-            self._add(TORN_TRANSACTION, sentence, missing[0], self.known.why_lost(missing[0]))
+            self._add_loss(TORN_TRANSACTION, sentence, missing[0])
 
 
 def _at(partition: Partition, offset: int) -> str:

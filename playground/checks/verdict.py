@@ -64,6 +64,8 @@ class Finding(Record, frozen=True):
     """Whether a program waits for a lock that it holds itself, so that more time would not help."""
     is_survived: bool = False
     """Whether an exception has ended only a thread or a task, and not its program."""
+    weakness: str = ""
+    """The name of the documented weakness that has caused this very violation. The last of the `leads` shows when."""
 
     def __post_init__(self) -> None:
         """Checks put users' keys and values into their sentences, and such a text must never begin a line."""

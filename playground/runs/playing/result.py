@@ -26,6 +26,8 @@ from playground.session.plugin.system import Section
 from playground.session.recording import Intervention
 
 LIVENESS = "liveness"
+IDLE_CORE = "a healthy majority served nobody"
+"""The `Finding.which` of a failure of liveness that only the fault schedule can tell, and its commands alone cannot."""
 STEPS = "steps"
 EXERCISED = "exercised"
 """The check that is undecided if a run has too little evidence for a pass. Other runs do not have it."""

@@ -36,7 +36,7 @@ from playground.runs.playing.real_clients import client_warnings
 from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS, RunResult, expected
 from playground.runs.playing.scoreboard import Tally, scoreboard
 from playground.runs.playing.settling import wait_until_settled, with_core
-from playground.runs.playing.weaknesses import DesignFinding, accepted_checks, design_findings, with_weaknesses
+from playground.runs.playing.weaknesses import DesignFinding, design_findings, with_weaknesses
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.claims import failed_steps
 from playground.runs.steps.line import Claim, Line
@@ -46,10 +46,9 @@ from playground.session.digest import Digest
 from playground.session.failure import crash_handler
 from playground.session.language import parse
 from playground.session.language.conditions import Both
-from playground.session.language.steps import Expect, ExpectFor, Show, commands_in, readers_of_input
+from playground.session.language.steps import Expect, ExpectFor, Show, readers_of_input
 from playground.session.language.table import FIGURES
 from playground.session.language.validity import checks_of
-from playground.session.language.values import Command
 from playground.session.language.wire import is_wire_line
 from playground.session.plugin.catalogue import HOSTS
 from playground.session.plugin.registry import system_of
@@ -252,7 +251,7 @@ class Run(CheckedSession):
         by_design = self._by_design(found, overview.figures if overview else {})
         # A check may fail where the scenario says so, or where the design is documented to break it.
         excused = (name for finding in by_design if finding.is_accepted for name in finding.checks)
-        allowed = (*_stated_allowances(self.scenario), *excused)
+        allowed = (*allowed_to_fail(self.scenario), *excused)
         checks = tuple(expected(check, expect.fails, allowed) for check in found)
         remarks = (Shortfall(line=0, at=0, kind="setting", text=remark) for remark in self.scenario.remarks)
         shown = (block for block in self._script.shown if GAP not in block.label)
@@ -314,14 +313,14 @@ class Run(CheckedSession):
         return replace(result, overview=self._overview(self.experiences(), result.figures))
 
     def _by_design(self, checks: list[CheckResult], figures: dict[str, ServiceFigures]) -> tuple[DesignFinding, ...]:
-        """Random faults excuse nothing, since they are chosen from those that the systems should survive."""
+        """The weaknesses that explain what has failed against the scenario's expectations."""
         scenario = self.scenario
-        stated = (*scenario.expect.fails, *_stated_allowances(scenario))
+        stated = (*scenario.expect.fails, *allowed_to_fail(scenario))
         failed = [check for check in checks if check.holds is False and check.name not in stated]
         is_harmed = any(service.lost_writes or service.stale_reads for service in figures.values())
         if not (failed or is_harmed) or not (scenario.spec.script_rules or is_simulated(scenario.spec)):
             return ()
-        commands = _scripted(scenario) if scenario.chaos else [parse(given.text) for given in self._before_settling()]
+        commands = [parse(given.text) for given in self._before_settling()]
         checkers = {service.name: service.checkers for service in self._services}
         return tuple(design_findings(scenario.spec, commands, failed, figures, checkers))
 
@@ -397,10 +396,6 @@ def _closing_expectations(lines: tuple[Line, ...]) -> Iterator[Line]:
                     yield replace(line, step=Expect(part))
 
 
-def _scripted(scenario: Scenario) -> list[Command]:
-    return [command for line in scenario.lines for command in commands_in(line.step)]
-
-
 def _is_fault(command: Intervention) -> bool:
     return not command.is_request or is_wire_line(command.text)
 
@@ -433,13 +428,6 @@ def check_names(spec: Spec) -> tuple[str, ...]:
 
 
 def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
-    """The checks that may fail in a scenario, including those that an accepted weakness can break."""
-    spec = scenario.spec
-    accepted = accepted_checks(spec, _scripted(scenario)) if spec.script_rules or is_simulated(spec) else ()
-    return (*_stated_allowances(scenario), *accepted)
-
-
-def _stated_allowances(scenario: Scenario) -> tuple[str, ...]:
     """The scenario's `may_fail`, and what follows from it.
 
     Where a guarantee is shown to fail, so may the steps of its proof. Under unfair faults, so may liveness.

@@ -8,9 +8,10 @@ from algorithms.units import SECOND
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult, Finding
 from playground.runs.chaos.drawing import CORE_TIMEOUTS
-from playground.runs.playing.result import LIVENESS
+from playground.runs.playing.result import IDLE_CORE, LIVENESS
 from playground.runs.steps.loops_and_triggers import Watchful
 from playground.session.language import write_duration
+from playground.session.plugin.checking import Settling
 from playground.session.session import Session
 
 GRID = 5_000
@@ -48,34 +49,82 @@ def wait_until_settled(session: Session, allowed: int, look: Callable[[], None])
     After that, one that moves data may go on until it pauses for half of `allowed`, or for `LONGEST_EXTENSION` at most.
     """
     world = session.world
-    systems = {each.name: session.system(each.name) for each in session.spec.services}
-    repair = max(system.checking.repair_time(world, name) for name, system in systems.items())
-    began = world.now
-    measure_at = began
-    deadlines = {name: Deadline(began + allowed + repair, allowed // 2) for name in systems}
-    waiting = {name: system.checking.settling(session, name) for name, system in systems.items()}
-    settled: dict[str, str] = {}
-    while not (overdue := [name for name, deadline in deadlines.items() if world.now >= deadline.at]):
-        for name in tuple(deadlines):
-            if detail := waiting[name].look():
-                took = write_duration(world.now - began) if world.now > began else "right"
-                settled[name] = f"{detail} {took} after everything healed"
-                del deadlines[name]
-        if not deadlines:
-            return CheckResult(LIVENESS, "pass", _joined(settled, len(systems)))
-        if world.now >= measure_at:  # Counting the data that has yet to move is costly, so it is done less often.
-            measure_at = world.now + BACKLOG_GRID
-            for name, deadline in deadlines.items():
-                deadline.observe(systems[name].checking.backlog(world, name), world.now)
-        session.run_until(min(world.now + GRID, *(deadline.at for deadline in deadlines.values())))
+    phase = _SettlePhase(session, allowed)
+    while not (overdue := phase.overdue()):
+        phase.look()
+        if not phase.deadlines:
+            return phase.success()
+        session.run_until(min(world.now + GRID, *(deadline.at for deadline in phase.deadlines.values())))
         look()
         yield world.now
-    late = {name: waiting[name].why_not() for name in overdue}
-    sentence = f"{write_duration(world.now - began)} after everything healed {_joined(late, len(systems))}"
-    excuses = [systems[name].checking.excuse(world, name) for name in late]
-    if excuses and all(excuses):
-        return CheckResult(LIVENESS, "unknown", f"{excuses[0]}; {sentence}", rule=LIVENESS)
-    return CheckResult(LIVENESS, "fail", sentence, (Finding(sentence, world.now),), rule=LIVENESS, promise=RECOVERS)
+    return phase.failure(overdue)
+
+
+class _SettlePhase:
+    """Which services have settled, and until when the others may take."""
+
+    def __init__(self, session: Session, allowed: int) -> None:
+        self._session, self._world, self._allowed = session, session.world, allowed
+        self._checking = {each.name: session.system(each.name).checking for each in session.spec.services}
+        self._repair = max(checking.repair_time(self._world, name) for name, checking in self._checking.items())
+        self._began = self._measure_at = self._world.now
+        self.deadlines: dict[str, Deadline] = {}
+        """By service that has yet to settle."""
+        self._waiting: dict[str, Settling] = {}
+        self._settled: dict[str, str] = {}
+        self._helped: set[str] = set()
+        """The services that have had their last resort."""
+        for name in self._checking:
+            self._wait_for(name)
+
+    def _wait_for(self, name: str) -> None:
+        self.deadlines[name] = Deadline(self._world.now + self._allowed + self._repair, self._allowed // 2)
+        self._waiting[name] = self._checking[name].settling(self._session, name)
+
+    def look(self) -> None:
+        """Let each service go on with its healing, and note those that have settled."""
+        now, processes = self._world.now, self._processes()
+        for name in tuple(self.deadlines):
+            if detail := self._waiting[name].look():
+                took = write_duration(now - self._began) if now > self._began else "right"
+                self._settled[name] = f"{detail} {took} after everything healed"
+                del self.deadlines[name]
+        if self._processes() != processes:
+            for name, checking in self._checking.items():
+                if checking.settles_after_restarts and name not in self.deadlines:
+                    self._wait_for(name)
+        if now >= self._measure_at:  # Counting the data that has yet to move is costly, so it is done less often.
+            self._measure_at = now + BACKLOG_GRID
+            for name, deadline in self.deadlines.items():
+                deadline.observe(self._checking[name].backlog(self._world, name), now)
+
+    def _processes(self) -> list[tuple[int, bool]]:
+        """What changes when a node is restarted."""
+        return [(node.life, node.up) for node in self._world.nodes.values()]
+
+    def overdue(self) -> list[str]:
+        """The services whose time is up, and for which an operator can do nothing more."""
+        for name in self._late():
+            if name not in self._helped and self._checking[name].last_resort(self._session, name):
+                self._helped.add(name)
+                self._wait_for(name)
+        return self._late()
+
+    def _late(self) -> list[str]:
+        return [name for name, deadline in self.deadlines.items() if self._world.now >= deadline.at]
+
+    def success(self) -> CheckResult:
+        return CheckResult(LIVENESS, "pass", _joined(self._settled, len(self._checking)))
+
+    def failure(self, overdue: Sequence[str]) -> CheckResult:
+        """The result if these services have not settled. It is undecided if each of them has an excuse."""
+        now = self._world.now
+        late = {name: self._waiting[name].why_not() for name in overdue}
+        sentence = f"{write_duration(now - self._began)} after everything healed {_joined(late, len(self._checking))}"
+        excuses = [self._checking[name].excuse(self._world, name) for name in overdue]
+        if all(excuses):
+            return CheckResult(LIVENESS, "unknown", f"{excuses[0]}; {sentence}", rule=LIVENESS)
+        return CheckResult(LIVENESS, "fail", sentence, (Finding(sentence, now),), rule=LIVENESS, promise=RECOVERS)
 
 
 def with_core(liveness: CheckResult, faults: Watchful, histories: Mapping[str, Sequence[Operation]]) -> CheckResult:
@@ -88,7 +137,8 @@ def with_core(liveness: CheckResult, faults: Watchful, histories: Mapping[str, S
         done = (each for each in operations if each.outcome == "ok" and (each.ended_at or 0) <= until)
         if not any((each.invoked_at or 0) in faults.core_time for each in done):
             sentence = f"{service} served no client {core}"
-            return CheckResult(LIVENESS, "fail", sentence, (Finding(sentence, until, faults.core),), rule=LIVENESS)
+            finding = Finding(sentence, until, faults.core, which=IDLE_CORE)
+            return CheckResult(LIVENESS, "fail", sentence, (finding,), rule=LIVENESS)
     return CheckResult(LIVENESS, "pass", f"{liveness.detail}; clients were also served {core}")
 
 

@@ -1,9 +1,15 @@
-"""Relates failed checks to the documented weaknesses of a cluster, and says what a user can do about them."""
+"""Relates failed checks to the documented weaknesses of a cluster, and says what a user can do about them.
+
+This is the only place that excuses a failed check. It sees the settings, the commands that were carried out and what
+the checkers found, but not who gave the commands. So a script, random faults, a recording and an attempt of the
+shrinker get the same verdict for the same run.
+"""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import product
 
 from msgspec import field
 from msgspec.structs import replace
@@ -61,11 +67,14 @@ class DesignFinding(Record, frozen=True):
     """If the run alone cannot tell which weakness has done it: all that could have. There is no `prevention` then."""
     further_preventions: tuple[str, ...] = ()
     """The settings that are needed beside `prevention`, if several weaknesses have each done some of the harm."""
+    first_cause: str = ""
+    """How the first violation came about, if the checkers have traced it to the weakness."""
 
     def lines(self) -> Iterator[str]:
         harm = listed([counted(count, noun) for noun, count in self.harm.items()]) if self.harm else ""
         if self.is_accepted:
-            yield f"by design ({self.service}): {harm and f'{harm}; '}{self.explanation}."
+            here = f" Here, {self.first_cause}." if self.first_cause else ""
+            yield f"by design ({self.service}): {harm and f'{harm}; '}{self.explanation}.{here}"
         else:
             yield f"The design of {self.service} allows this: {self.explanation}."
             yield f"  To accept it, add under [expect]: may_fail = {json.dumps(self.checks)}"
@@ -83,22 +92,32 @@ def _in_toml(setting: str) -> str:
     return f"[cluster.{table}]: {key} = {value}"
 
 
-def weaknesses_of(spec: Spec, commands: Sequence[Command]) -> Iterator[tuple[str, Weakness]]:
-    """The weaknesses that these settings and commands expose, by service. Checks are named as in the run."""
+def weaknesses_of(
+    spec: Spec, commands: Sequence[Command], checkers: Mapping[str, Sequence[Checker]] | None = None
+) -> Iterator[tuple[str, Weakness]]:
+    """The weaknesses that these settings and commands expose, by service. Checks are named as in the run.
+
+    With the `checkers` of each service, those are left out that have done no harm.
+    """
     known = checks_of(spec)
     for service in spec.services:
+        checking = system_of(service.kind).checking
         own = [
             command for command in commands if not isinstance(command, Ask) or command.service in (None, service.name)
         ]
-        for weakness in system_of(service.kind).checking.weaknesses(service, spec.work(service.name), own):
-            checks = tuple(name if name in known else f"{service.name}:{name}" for name in weakness.checks)
-            yield service.name, weakness._replace(checks=checks)
+        for possible in checking.weaknesses(service, spec.work(service.name), own):
+            if weakness := checking.as_shown(possible, checkers[service.name]) if checkers else possible:
+                checks = tuple(name if name in known else f"{service.name}:{name}" for name in weakness.checks)
+                yield service.name, weakness._replace(checks=checks)
 
 
-def accepted_checks(spec: Spec, commands: Sequence[Command]) -> list[str]:
-    """The checks that a weakness may break without failing the run."""
-    weaknesses = (weakness for _, weakness in weaknesses_of(spec, commands))
-    return [name for weakness in weaknesses if spec.script_rules or weakness.is_accepted for name in weakness.checks]
+def _explaining(check: CheckResult, weaknesses: Sequence[Weakness]) -> list[Weakness]:
+    """The weaknesses that may have broken a check; none if they leave one of its violations unexplained."""
+    named = {finding.weakness for finding in check.violations}
+    able = [weakness for weakness in weaknesses if check.name in weakness.checks]
+    suspects = [weakness for weakness in able if not weakness.needs_evidence or weakness.name in named]
+    explains_any = any(not weakness.needs_evidence for weakness in suspects)
+    return suspects if explains_any or named <= {weakness.name for weakness in suspects} else []
 
 
 def design_findings(
@@ -112,14 +131,15 @@ def design_findings(
 
     A weakness without checks shows if the `figures` of its service have lost writes or stale reads.
     """
-    possible = list(weaknesses_of(spec, commands))
-    accepted = accepted_checks(spec, commands)
+    possible = list(weaknesses_of(spec, commands, checkers))
+    accepted: set[str] = set()
     explained: dict[tuple[str, tuple[Suspect, ...]], list[CheckResult]] = {}
-    for check in failed:
-        if own := [(service, weakness) for service, weakness in possible if check.name in weakness.checks]:
-            service = own[0][0]
-            suspects = _suspects(spec, service, [weakness for _, weakness in own], checkers[service])
+    for check, service in product(failed, checkers):
+        if own := _explaining(check, [weakness for owner, weakness in possible if owner == service]):
+            suspects = tuple(dict.fromkeys(_suspect(spec, service, weakness) for weakness in own))
             explained.setdefault((service, suspects), []).append(check)
+            if spec.script_rules or any(weakness.is_accepted for weakness in own):
+                accepted.add(check.name)
     for service, weakness in possible:
         if not weakness.checks and (counts := _counted_harm(figures.get(service))):
             yield DesignFinding(service, (), weakness.explanation, "", True, counts)
@@ -133,16 +153,12 @@ def design_findings(
             is_accepted=all(check.name in accepted for check in checks),
             harm=_harm_of(checks, _counted_harm(figures.get(service))),
             suspects=() if is_certain else suspects,
+            first_cause=_first_cause(checks) if is_certain else "",
         )
 
 
-def _suspects(
-    spec: Spec, service: str, weaknesses: Sequence[Weakness], checkers: Sequence[Checker]
-) -> tuple[Suspect, ...]:
-    """The weaknesses that the checkers do not rule out. If they rule out all, the check is excused all the same."""
-    checking = system_of(next(each.kind for each in spec.services if each.name == service)).checking
-    shown = [found for weakness in weaknesses if (found := checking.as_shown(weakness, checkers))] or weaknesses
-    return tuple(dict.fromkeys(_suspect(spec, service, weakness) for weakness in shown))
+def _first_cause(checks: Sequence[CheckResult]) -> str:
+    return next((finding.cause for check in checks for finding in check.findings if finding.weakness), "")
 
 
 def _suspect(spec: Spec, service: str, weakness: Weakness) -> Suspect:

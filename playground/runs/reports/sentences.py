@@ -17,7 +17,7 @@ from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.chaos.drawing import AT_THE_BUDGET
 from playground.runs.playing.overview import Overview
-from playground.runs.playing.result import LIVENESS, STEPS, RunResult
+from playground.runs.playing.result import IDLE_CORE, LIVENESS, STEPS, RunResult
 from playground.session.language import write_duration
 from playground.session.recording import Intervention
 from playground.status.backlog import NEVER_READ, READ_TWICE
@@ -241,7 +241,9 @@ def next_command(result: RunResult) -> str:
     if not violated:
         around = " --around 1s" if any(check.findings for check in failed) else ""
         return f"{result.repeat} --events{around}"
-    if result.has_random_faults:
+    # The shrinker has only the commands, which do not say when a core had to serve.
+    is_idle_core = all(check.violations[0].which == IDLE_CORE for check in failed if check.name in violated)
+    if result.has_random_faults and not is_idle_core:
         return f"playground shrink {result.arguments}"
     return f"{result.repeat} --events" if violated == [LIVENESS] else f"playground why {result.arguments}"
 

@@ -108,6 +108,8 @@ class Attempt:
         except Crash as crash:
             checks, self.is_cut_short = [crash.as_check()], False
         self.failed = {each.name: each for each in checks if each.verdict == "fail"}
+        self.by_design = {each.name: replace(each, verdict="fail") for each in checks if each.is_expected_failure}
+        """The checks that a documented weakness has broken, as if they had failed the run."""
         self.not_passed = tuple(each.name for each in checks if each.verdict != "pass")
         self.whole = replace(running.recording, spec=run.spec)
         """The run with its settle phase."""

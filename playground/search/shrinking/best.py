@@ -11,6 +11,7 @@ from collections.abc import Callable
 from hashlib import sha256
 
 import msgspec
+from msgspec.structs import replace
 
 from nodes.draws import Draw
 from nodes.world import MachineFailed
@@ -39,12 +40,17 @@ class Best:
         self._expect, self._bug, self._play = expect, bug, play
         self.attempt = self._sound = play(Trial(run, expect.settle, bug))
         control = play(Trial(self.attempt.run, expect.settle)) if bug and self.attempt.failed else None
+        by_design = self.attempt.by_design
+        broken = [*self.attempt.failed.values(), *by_design.values()]
+        allowing = replace(expect, may_fail=(*expect.may_fail, *by_design))
         try:
-            chosen = choose([*self.attempt.failed.values()], check, expect, control.failed if control else ())
+            chosen = choose(broken, check, allowing, control.failed if control else ())
         except NothingFails as error:
             uncounted = "unmet steps do not count, nor does liveness while only a core is healthy"
             raise NothingFails(f"there is nothing to shrink: {error}; {uncounted}") from None
-        self.needs_bug = control is not None and chosen.name not in control.failed
+        self._is_by_design = chosen.name in by_design
+        """A bug must not shrink to a documented weakness that breaks the same check, nor the other way round."""
+        self.needs_bug = control is not None and chosen.name not in self._broken(control)
         self.service, self._rule = chosen.service, _rule(chosen)
         self._excused = control.not_passed if control else ()
         """Checks that did not pass without the bug to begin with."""
@@ -57,8 +63,13 @@ class Best:
 
     def violation(self, attempt: Attempt) -> CheckResult:
         """The verdict on the same rule of the same service. A check's name changes with the number of services."""
-        same = (each for each in attempt.failed.values() if (_rule(each), each.service) == (self._rule, self.service))
+        same = (
+            each for each in self._broken(attempt).values() if (_rule(each), each.service) == (self._rule, self.service)
+        )
         return next(same, CheckResult("", "pass", ""))
+
+    def _broken(self, attempt: Attempt) -> dict[str, CheckResult]:
+        return attempt.by_design if self._is_by_design else attempt.failed
 
     def moment(self, attempt: Attempt) -> int | None:
         """When the violation happened (us); None if it only begins somewhere, or was found when the run ended."""

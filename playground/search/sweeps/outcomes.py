@@ -76,7 +76,9 @@ class Outcomes:
             key = finding.service, finding.explanation
             earlier = self._by_design.get(key, replace(finding, harm={}))
             checks, harm = {*finding.checks, *earlier.checks}, Counter(earlier.harm) + Counter(finding.harm)
-            self._by_design[key] = replace(finding, checks=tuple(sorted(checks)), harm=dict(sorted(harm.items())))
+            self._by_design[key] = replace(
+                finding, checks=tuple(sorted(checks)), harm=dict(sorted(harm.items())), first_cause=""
+            )
         if cause := self.cause(result):
             is_listed = cause in self.groups or len(self.groups) < MOST_CAUSES
             group = self.groups.setdefault(cause if is_listed else "other causes", Group(result))

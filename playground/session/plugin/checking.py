@@ -10,7 +10,7 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS, ProtocolInvariants
 from playground.checks.verdict import CheckResult
-from playground.session.language.values import Command, OnNodes
+from playground.session.language.values import Command, OnNodes, OnPoint, Who
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
@@ -103,21 +103,30 @@ class Weakness(NamedTuple):
     prevention: str = ""
     """The setting of the service that prevents it, as in `sloppy_quorum=false`."""
     name: str = ""
-    """By which `Checking.as_shown` knows it."""
+    """By which `Checking.as_shown` and `Finding.weakness` know it."""
     is_accepted: bool = False
     """Whether the settings say that it fails no run. In a script, no weakness does."""
     real_remedy: str = ""
     """If the real system has no such `prevention`: a clause on what its operators do. Production advises only that."""
+    needs_evidence: bool = False
+    """Whether it explains only the findings that name it. Otherwise it explains any failure of its `checks`."""
 
 
 def injects(commands: Iterable[Command], fault: str) -> bool:
     """Whether one of the commands is this fault of nodes, such as `power-loss`."""
-    return any(isinstance(command, OnNodes) and command.fault == fault for command in commands)
+    faults = (command.fault if isinstance(command, OnPoint) else command for command in commands)
+    return any(isinstance(each, OnNodes) and each.fault == fault for each in faults)
 
 
 def erases_disks(commands: Sequence[Command]) -> bool:
-    """Whether the commands can make a disk lose what it has synced."""
-    return injects(commands, "disk wipe") or (injects(commands, "disk lie") and injects(commands, "power-loss"))
+    """Whether the commands make a disk lose what it has synced: it is wiped, or it lies and then loses power."""
+    liars: set[Who] = set()
+    for command in (each for each in commands if isinstance(each, OnNodes)):
+        if command.fault == "disk lie":
+            liars.update(command.nodes)
+        elif command.fault == "power-loss" and not liars.isdisjoint(command.nodes):
+            return True
+    return injects(commands, "disk wipe")
 
 
 class Checking:
@@ -134,6 +143,8 @@ class Checking:
     """The module whose `COLLECTION` has the bugs that can be planted to test the checkers."""
     durability: tuple[str, ...] = ()
     """The checks that together show that no acknowledged write was lost, if no check counts such writes."""
+    settles_after_restarts = False
+    """Whether its checks need it to settle once more if the final healing of another service restarts a node."""
 
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
@@ -163,7 +174,7 @@ class Checking:
         return (*own, self.invariants(world, service.name))
 
     def weaknesses(self, service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterable[Weakness]:
-        """What the service does not guarantee with its settings, its workload (or None) and the user's commands."""
+        """What the service does not guarantee with its settings, its workload (or None) and the run's commands."""
         return ()
 
     def as_shown(self, weakness: Weakness, checkers: Sequence[Checker]) -> Weakness | None:
@@ -196,6 +207,11 @@ class Checking:
     def backlog(self, world: World, service: str) -> Mapping[Hashable, int]:
         """How much data has yet to move, by transfer. The final healing waits while one of them reaches new lows."""
         return {}
+
+    def last_resort(self, session: Running, service: str) -> bool:
+        """Do what only an operator can, when the service has not settled in time. It gets that time again if this
+        returns True."""
+        return False
 
     def excuse(self, world: World, service: str) -> str:
         """A clause if it is not the service's fault that it has not recovered. Liveness is then unknown."""

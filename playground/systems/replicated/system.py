@@ -11,11 +11,12 @@ from typing import TYPE_CHECKING, Any
 
 from algorithms import kv
 from algorithms.machine import Record
-from algorithms.replicated.client import LogClient
+from algorithms.replicated.client import LogClient, SetEndpoints
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ChangeConfiguration, ClientCommand, NoOp, TransferLeadership
 from nodes.node import Factory
 from nodes.world import World
+from playground.checks.calls import client_of
 from playground.io.errors import BadInput
 from playground.io.ranges import SOME, TIME_OR_NONE, Ranges
 from playground.session.language.names import no_such
@@ -38,7 +39,7 @@ from playground.session.workload import KvWorkload
 from playground.status.timeline import Timeline
 from playground.status.words import they
 from playground.systems.replicated.faults import LogFaults
-from playground.systems.replicated.language.verbs import Members, Transfer
+from playground.systems.replicated.language.verbs import Endpoints, Members, Transfer
 from playground.systems.replicated.lookup import log_views, survivor, value
 from playground.systems.replicated.state import LogSettling
 from playground.systems.servers.language.verbs import ShutDown, terminate
@@ -49,7 +50,7 @@ if TYPE_CHECKING:
     from playground.session.spec import PresetSpec, ServiceSpec
 
 
-VERBS = ("put", "get", "cas", "append", "transfer", "members", "shut down")
+VERBS = ("put", "get", "cas", "append", "transfer", "members", "endpoints", "shut down")
 
 RANGES: Ranges = {
     **dict.fromkeys(("max_batch", "snapshot_chunk", "max_sessions"), SOME),
@@ -111,6 +112,8 @@ class LogRequests(Requests):
         match ask.request:
             case Transfer(Named(target)):
                 return TransferLeadership(0, target)
+            case Endpoints(servers):
+                return SetEndpoints(names_in(servers))
             case ShutDown():
                 return terminate(ask.request)
             case Members(voters, force):
@@ -169,6 +172,19 @@ def welcome(title: str, world: World, service: str, node: str) -> Welcome:
 
 class LogChecking(Checking):
     settling = staticmethod(LogSettling)
+
+    def last_resort(self, session: Running, service: str) -> bool:
+        """Give the present voters to each client that knows none of them, as the operator who replaced them would."""
+        world = session.world
+        leaders = session.state(service).leaders
+        if not leaders or "endpoints" not in session.system(service).requests.verbs:
+            return False
+        voters = log_views(world, service)[leaders[0].node].voters
+        clients = {name: client_of(world, name, service) for name in session.spec.clients}
+        stranded = [name for name, each in clients.items() if isinstance(each, LogClient) and each.is_stranded(voters)]
+        for name in stranded:
+            session.do(f"{service}: endpoints {' '.join(voters)} on {name}", "the settle phase")
+        return bool(stranded)
 
 
 class LogFaultModel(FaultModel):

@@ -204,6 +204,7 @@ class RingChecking(Checking):
     weaknesses = staticmethod(weaknesses)
     as_shown = staticmethod(as_shown)
     settling = staticmethod(RingSettling)
+    settles_after_restarts = True
     backlog = staticmethod(backlog)
 
     def checkers(

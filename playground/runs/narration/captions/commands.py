@@ -38,6 +38,7 @@ REQUESTS = {
     "append": "appends {2} to {1}",
     "transfer": "asks the leader to hand over to {nodes}",
     "members": "changes the members to {nodes}",
+    "endpoints": "sends its requests to {nodes} from now on",
     "shut down": "shuts {nodes} down in an orderly way",
     "delete": "deletes {1}",
     "add node": "adds {nodes} as a member",

@@ -90,9 +90,7 @@ class Conclusion(NamedTuple):
 def conclude(ending: Ending) -> Conclusion:
     """Play the run again with all checks, let it settle, and sum it up. This takes as long as `playground run`."""
     scenario, recording = ending.scenario, ending.recording
-    expect = scenario.expect
-    if scenario.chaos or not scenario.is_script:  # A script's run finds out which failures the designs explain.
-        expect = replace(expect, may_fail=allowed_to_fail(scenario))
+    expect = replace(scenario.expect, may_fail=allowed_to_fail(scenario))
     run = Run(replace(scenario, spec=recording.spec, lines=(), chaos=None, expect=expect), recording.seed)
     uncounted = watch_uncounted(run.session)
     moved = replay_and_measure(run, recording)

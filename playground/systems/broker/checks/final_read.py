@@ -114,7 +114,13 @@ class LastReader:
         starts.update(dict.fromkeys(self._unavailable, FOREVER))
         who = self._replication.producers()
         facts = LogFacts(self._all_read(reached), starts, tuple(compacted), self._why_lost, who, self._undecided())
-        return facts._replace(never_written=never_written, first_copy=self._first_copy)
+        losses, logs = self._replication.power_losses, self._collector.logs
+        return facts._replace(
+            never_written=never_written,
+            first_copy=self._first_copy,
+            excuse_for_loss=lambda name, offset, value: losses.of_record(logs.get(name), offset, value),
+            excuse_for_reuse=lambda name, offset: losses.of_offset(logs.get(name), offset),
+        )
 
     def _first_copy(self, name: str, offset: int) -> int:
         log = self._collector.logs.get(name)

@@ -15,7 +15,7 @@ from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import CommitOffsets, OffsetsCommitted, Polled, Seek, Transacted
 from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.errors import Error
-from algorithms.broker.groups.group import STABLE, Group, Member
+from algorithms.broker.groups.group import STABLE, Group, GroupStored, Member, OffsetStored
 from algorithms.broker.image import Image
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import (
@@ -26,6 +26,7 @@ from algorithms.broker.messages import (
     OffsetDeleteRequest,
     TxnOffsetCommitRequest,
 )
+from algorithms.broker.messages.consumer_group import ConsumerGroup
 from algorithms.broker.messages.external import CONSUMER, ExternalOffset, ExternalSubscription
 from algorithms.broker.messages.group import NO_GENERATION, CommittedOffset
 from algorithms.broker.state import State
@@ -286,7 +287,10 @@ class GroupRules:
             owner, as_member = self._owners.setdefault(key, (client, member))
             if as_member != member:
                 sentence = f"{owner} and {client} both own {each.partition} in generation {consumer.generation}"
-                self._findings.add(ONE_OWNER, f"{sentence} of group {consumer.group}", (owner, client))
+                # A coordinator that has lost the record of a generation gives out its number again.
+                is_its_record = partial(_is_generation, consumer.group, consumer.generation)
+                excuse = self._replication.power_losses.of_any(is_its_record)
+                self._findings.add(ONE_OWNER, f"{sentence} of group {consumer.group}", (owner, client), excuse=excuse)
 
     def _look_at_real_members(self, group: Group) -> None:
         """A real consumer cannot be asked, so it owns what the coordinator has passed on to it."""
@@ -390,13 +394,31 @@ class GroupRules:
             is_sought = self._seeks.use((group, log[0]), known, offset)
             if not is_sought and not self._replication.why_lost(log, known - 1, since):  # Or it follows a truncation.
                 sentence = f"the committed offset of group {group} in {log[0]} went back from {known} to {offset}"
-                self._findings.add(COMMITTED_OFFSETS, sentence, (coordinator,), self._late.get((group, log), ""))
+                cause = self._late.get((group, log), "")
+                losses = self._replication.power_losses
+                # The offsets topic has lost the commit, or the partition has lost the record that it refers to.
+                excuse = losses.of_any(partial(_is_commit, group, log[0], known)) or losses.of_offset(log, known - 1)
+                self._findings.add(COMMITTED_OFFSETS, sentence, (coordinator,), cause, excuse=excuse)
         self._offsets[group, log] = offset, since if self._is_beyond(log, offset) else self._world.now
 
     def _is_beyond(self, log: Log, offset: int) -> bool:
         """Whether the offset is above the leader's high watermark: the member has not noticed a truncation yet."""
         replica = lookup.leading_replica(self._world, self._service, log[0])
         return replica is None or offset > replica.high_watermark
+
+
+def _is_commit(group: str, partition: TopicPartition, offset: int, value: object) -> bool:
+    """Whether a value in the offsets topic is this commit."""
+    if not isinstance(value, OffsetStored):
+        return False
+    return (value.group, value.committed.partition, value.committed.offset) == (group, partition, offset)
+
+
+def _is_generation(group: str, generation: int, value: object) -> bool:
+    """Whether a value in the offsets topic is this generation of a group, or this epoch with the consumer protocol."""
+    if isinstance(value, ConsumerGroup):
+        return (value.group, value.epoch) == (group, generation)
+    return isinstance(value, GroupStored) and (value.group, value.generation) == (group, generation)
 
 
 def _is_of_a_zombie(group: Group, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> bool:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from playground.checks import log_anomalies
-from playground.checks.findings import Findings
+from playground.checks.findings import Excuse, Findings
 from playground.checks.log_anomalies import Log, LogFacts, Operation, Partition, Send
 
 
@@ -21,11 +21,10 @@ def find(
     `retried` are the sends that are known to have been made more than once.
     """
     names = _Names(history, retried)
-    if names.repeated:
-        who = {value: who for value, who in known.who.items() if value not in names.repeated}
-        logs = names.logs(logs)
-        history, known = names.history(history), known._replace(who=who)
-    return log_anomalies.find(history, logs, known)
+    if not names.repeated:
+        return log_anomalies.find(history, logs, known)
+    named_logs = names.logs(logs)
+    return log_anomalies.find(names.history(history), named_logs, names.facts(known))
 
 
 class _Names:
@@ -41,8 +40,11 @@ class _Names:
         """By partition, offset and value: the name of the record there."""
         self._unplaced: dict[str, list[tuple[Send, str]]] = {}
         """Sends with an unknown offset, with their names; failed ones come last."""
+        self._values: dict[str, str] = {}
+        """By name."""
         for value, same in self.repeated.items():
             named = [(send, _name(value, number)) for number, send in enumerate(same, 1)]
+            self._values |= {name: value for _, name in named}
             self._at |= {(send.partition, send.offset, value): name for send, name in named if send.offset >= 0}
             unplaced = [each for each in named if each[0].offset < 0]
             self._unplaced[value] = sorted(unplaced, key=lambda each: each[0].outcome == "fail")
@@ -67,6 +69,15 @@ class _Names:
             partition: [(offset, self._name_at(partition, offset, value)) for offset, value in log]
             for partition, log in logs.items()
         }
+
+    def facts(self, known: LogFacts) -> LogFacts:
+        """The same facts with names in place of values."""
+
+        def excuse_for_loss(partition: Partition, offset: int, name: str) -> Excuse | None:
+            return known.excuse_for_loss(partition, offset, self._values.get(name, name))
+
+        who = {value: who for value, who in known.who.items() if value not in self.repeated}
+        return known._replace(who=who, excuse_for_loss=excuse_for_loss)
 
     def _name_at(self, partition: Partition, offset: int, value: str) -> str:
         """A record that no client learned of belongs to a send without an offset. If none is left, it is a copy."""

@@ -13,7 +13,8 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
-from nodes.observation import Booted, Observation, Turn
+from nodes.faults import PowerLoss
+from nodes.observation import Booted, Injected, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.systems.broker.checks import retained
@@ -60,6 +61,7 @@ class Replication:
     def __init__(self, world: World, service: str, findings: Findings) -> None:
         self._world, self._service, self._findings = world, service, findings
         self._held = RetainedLogs(findings)
+        self.power_losses = self._held.power_losses
         self._leaders: dict[tuple[Log, int], str] = {}
         self._elections: dict[Log, list[_Election]] = {}
         self._controllers: dict[int, str] = {}
@@ -82,6 +84,8 @@ class Replication:
                     self.turn(observation, machine.state)
         elif isinstance(observation, Booted):
             self._forget(observation.node)
+        elif isinstance(observation, Injected) and isinstance(observation.fault, PowerLoss):
+            self.power_losses.power_lost(observation.fault.node, observation.at)
 
     def _forget(self, node: str) -> None:
         """Forget what the broker knew before it restarted."""
@@ -209,4 +213,5 @@ class Replication:
             f"but {words(known)} was committed there"
         )
         why = self.why_lost(log, batch.base_offset, epoch=known.partition_leader_epoch)
-        self._findings.add(EQUAL_REPLICAS, sentence, (node,), why)
+        excuse = self.power_losses.of_batch(log, known) or self.power_losses.of_batch(log, batch)
+        self._findings.add(EQUAL_REPLICAS, sentence, (node,), why, excuse=excuse)

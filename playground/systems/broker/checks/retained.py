@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from operator import attrgetter
 
 from algorithms.broker.image import Image
@@ -26,6 +26,7 @@ from nodes.observation import Turn
 from playground.checks.findings import Findings
 from playground.io.wording import value_words
 from playground.session.events.sentences import note_clause
+from playground.systems.broker.checks.power_losses import PowerLosses
 
 COMMITTED_STAYS = "committed-stays"
 GUARANTEES = {COMMITTED_STAYS: "no log dropped or changed a committed record, except by deleting it on purpose"}
@@ -91,6 +92,7 @@ class RetainedLogs:
 
     def __init__(self, findings: Findings) -> None:
         self._findings = findings
+        self.power_losses = PowerLosses()
         self._journals: dict[tuple[str, str], _Journal] = {}
         """By broker and journal."""
         self._committed: defaultdict[Log, BatchIndex] = defaultdict(BatchIndex)
@@ -108,11 +110,12 @@ class RetainedLogs:
         self._excused: dict[Log, int] = {}
         """By log: batches of leader epochs before this one may be missing."""
         self.unclean: dict[tuple[Log, int], None] = {}
-        """Leader epochs whose leader was not in sync when it was elected."""
+        """Leader epochs whose leader was neither in sync when it was elected, nor the last replica that had been."""
         self._image = 0
         """The offset of the newest metadata that have been checked for unclean elections."""
         self._in_sync: dict[Log, tuple[str, ...]] = {}
         """The brokers that may lead each partition without losing records."""
+        self._last_known_leaders: dict[Log, str] = {}
 
     def committed(self, replica: Replica, since: int) -> None:
         """Take the batches between the leader's previous high watermark `since` and its present one."""
@@ -158,6 +161,7 @@ class RetainedLogs:
             self._asked_to_delete(state, turn.event.message)
         if state.image.offset > self._image:
             self._look_for_unclean_elections(state.image)
+        self._look_for_last_replicas(turn, state)  # Before the writes, since a new leader may append in this very turn.
         for effect in turn.effects:
             if (type(effect) is Append or type(effect) is Trim) and effect.journal.startswith(LOG):
                 self._write(turn, state, effect)
@@ -170,13 +174,28 @@ class RetainedLogs:
         if (node, log) in self._lost_committed and committed and committed[-1].base_offset >= end:
             self._excused[log] = replica.leader_epoch
 
+    def _look_for_last_replicas(self, turn: Turn, state: State) -> None:
+        """If the controller had a better choice, or every write was to be synced, a loss is not the power's doing."""
+        for log in self.power_losses.short_logs(turn.node):
+            replica = state.leading(log[0])
+            if replica is None or replica.leading is None or log_of(replica) != log:
+                continue
+            is_alone = len(replica.leading.in_sync_replicas) == 1
+            is_unclean = (log, replica.leader_epoch) in self.unclean
+            syncs_all = int(state.topic_setting(log[0].topic, "flush_messages")) == 1
+            if is_alone and not is_unclean and not syncs_all:
+                self.power_losses.last_replica_leads(turn.node, log, replica.leader_epoch, turn.at)
+            self.power_losses.forget(turn.node, log)
+
     def _look_for_unclean_elections(self, image: Image) -> None:
         self._image = image.offset
         for partition, record in image.partitions.items():
             log = partition, image.topic_id(partition.topic)
             if record.leader and record.leader not in self._in_sync.get(log, record.in_sync_replicas):
                 self._excused[log] = record.leader_epoch
-                self.unclean[log, record.leader_epoch] = None
+                if self._in_sync.get(log) or record.leader != self._last_known_leaders.get(log):
+                    self.unclean[log, record.leader_epoch] = None
+            self._last_known_leaders[log] = record.last_known_leader
             self._in_sync[log] = (*record.in_sync_replicas, *record.eligible_leader_replicas)
 
     def _begin(self, node: str, state: State) -> None:
@@ -189,6 +208,14 @@ class RetainedLogs:
             had = before.get((node, log.journal))
             if had is not None and any(self._is_committed(where, each) for each in had.batches[len(log.batches) :]):
                 self._lost_committed[node, where] = None
+        self.power_losses.booted(node, self._missing_from_disk(before))
+
+    def _missing_from_disk(self, before: Mapping[tuple[str, str], _Journal]) -> Iterator[tuple[Log, RecordBatch]]:
+        """A log need not have become shorter: if a truncation is undone, older batches are back in place of newer."""
+        for key, had in before.items():
+            has = self._journals.get(key)
+            kept = {batch.base_offset: batch for batch in has.batches} if has and has.log == had.log else {}
+            yield from ((had.log, batch) for batch in had.batches if kept.get(batch.base_offset) != batch)
 
     def _write(self, turn: Turn, state: State, effect: Append | Trim) -> None:
         node = turn.node
@@ -200,8 +227,11 @@ class RetainedLogs:
             replica = next((each for each in state.replicas.values() if each.log.journal == effect.journal), None)
             if replica is not None:
                 self._journals[node, effect.journal] = _Journal(log_of(replica), effect.index, _batches(effect))
+                self.power_losses.appended(node, log_of(replica), _batches(effect))
         elif effect.index == journal.first + len(journal.batches):
-            journal.batches += _batches(effect)
+            batches = _batches(effect)
+            journal.batches += batches
+            self.power_losses.appended(node, journal.log, batches)
         else:
             self._rewrite(turn, state, journal, effect)
 
@@ -291,7 +321,9 @@ class RetainedLogs:
             more = f", and {len(lost) - 1} more batches after it" if len(lost) > 1 else ""
             where = f"offset {lost[0].base_offset} of {log[0]}"
             sentence = f"the batch with {words(lost[0])} was committed at {where}, but the log dropped it{more}"
-            self._findings.add(COMMITTED_STAYS, sentence, (turn.node,), cause(turn, log[0]))
+            excuses = [self.power_losses.of_batch(log, batch) for batch in lost]
+            excuse = excuses[0] if all(excuses) else None
+            self._findings.add(COMMITTED_STAYS, sentence, (turn.node,), cause(turn, log[0]), excuse=excuse)
 
     def _compacted(self, node: str, journal: _Journal, before: list[RecordBatch]) -> None:
         """A record of an open transaction replaces nothing yet, because the transaction may still abort."""

@@ -7,9 +7,10 @@ from typing import Any
 
 from playground.checks.invariants import INVARIANTS
 from playground.session.language.values import Ask, Command
-from playground.session.plugin.checking import Weakness, erases_disks, injects
+from playground.session.plugin.checking import Weakness, erases_disks
 from playground.session.spec import ServiceSpec
 from playground.systems.broker.checks.checker import NAMES
+from playground.systems.broker.checks.power_losses import UNSYNCED
 
 LOSS = ("lost-write", "inconsistent-offsets", "nonmonotonic-send")
 """What clients see when records are lost, and their offsets are given out again."""
@@ -45,5 +46,5 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         yield Weakness(checks, "a replaced consumer can commit old offsets", "fence_old_generations=true")
     if erases_disks(commands):
         yield Weakness((*NAMES, INVARIANTS), "records and metadata go with their replicas' disks")
-    if injects(commands, "power-loss"):
-        yield Weakness(COMMITTED_LOSS, "a power loss can take records that are not yet synced")
+    explanation = "a power loss can take records that are not yet synced"
+    yield Weakness((*NAMES, INVARIANTS), explanation, "flush_messages=1", name=UNSYNCED, needs_evidence=True)

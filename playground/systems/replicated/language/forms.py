@@ -31,6 +31,13 @@ FORMS = Forms(
             "members n1 n2 n3",
             grammar='"members" nodes [FORCE_FLAG] -> members',
         ),
+        Form(
+            "endpoints",
+            "[SERVICE:] endpoints NODES",
+            "tell one client which servers to ask, until it restarts",
+            "raft: endpoints n2 n3",
+            grammar='"endpoints" nodes -> endpoints',
+        ),
     ),
     questions=(
         Question(

@@ -1,4 +1,4 @@
-"""Requests that change the leader or the voters of a replicated log, as sentences and as values."""
+"""An operator's requests to a replicated log and its clients, as sentences and as values."""
 
 from __future__ import annotations
 
@@ -28,6 +28,12 @@ class Members(Record, frozen=True):
     force: bool = False
 
 
+class Endpoints(Record, frozen=True):
+    """Tell a client which servers to ask."""
+
+    servers: Group
+
+
 class Verbs(Words):
     """Builds the sentences; each method is named after its rule in the grammar."""
 
@@ -37,6 +43,9 @@ class Verbs(Words):
     def members(self, voters: Group, force: Token | None) -> Members:
         return Members(voters, force is not None)
 
+    def endpoints(self, servers: Group) -> Endpoints:
+        return Endpoints(servers)
+
 
 def _transfer(request: Transfer, nodes: Resolution) -> Transfer:
     return Transfer(nodes.servers_only((nodes.named(request.target),))[0])
@@ -44,6 +53,10 @@ def _transfer(request: Transfer, nodes: Resolution) -> Transfer:
 
 def _members(request: Members, nodes: Resolution) -> Members:
     return Members(nodes.servers_only(nodes.group(request.voters)), request.force)
+
+
+def _endpoints(request: Endpoints, nodes: Resolution) -> Endpoints:
+    return Endpoints(nodes.servers_only(nodes.group(request.servers)))
 
 
 def _risk(request: Members, outcome: Record, session: object) -> str:
@@ -66,4 +79,5 @@ REQUESTS = {
         returned=_risk,
         warns=True,
     ),
+    Endpoints: Request("endpoints", lambda request: f"endpoints {write_group(request.servers)}", "servers", _endpoints),
 }

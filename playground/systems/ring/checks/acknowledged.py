@@ -29,12 +29,21 @@ LEAST_ERROR = 1_000
 
 def acknowledged_writes(evidence: Evidence) -> CheckResult:
     """The current verdict. A write replaced by an acknowledged one shares the verdict of that one."""
+    return _fates(evidence).result()
+
+
+def has_vanished_writes(evidence: Evidence) -> bool:
+    """Whether an acknowledged write is lost although no other write has won over it."""
+    return any(not written.dropped for written in _fates(evidence).lost)
+
+
+def _fates(evidence: Evidence) -> Findings:
     found = Findings(evidence)
     for known in evidence.ledger.writes.values():
         for written in known.values():
             if written.acked_at is not None:
                 found.check(written)
-    return found.result()
+    return found
 
 
 def count_lost(evidence: Evidence) -> int:

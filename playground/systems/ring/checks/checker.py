@@ -91,6 +91,7 @@ class RingChecker:
         self.moved = LeastMoved(self.evidence)
         self.failures = Failures(self.evidence)
         self._looked_at = 0
+        self._is_healed = False
         self._damage: list[tuple[str, str]] = []
         """Nodes whose disks are affected by the current fault, and how."""
         for name, node in world.nodes.items():
@@ -229,12 +230,14 @@ class RingChecker:
     def _fault(self, fault: Fault) -> None:
         """Called before the fault is carried out."""
         evidence = self.evidence
-        if isinstance(fault, Calm):
+        # The final healing of another service may restart a node, which leaves nothing behind that would need healing.
+        self._is_healed = isinstance(fault, Calm) or (self._is_healed and isinstance(fault, Restart))
+        if self._is_healed:
             evidence.calm_since = evidence.world.now
             self.convergence.all_is_well()
-            return
-        evidence.calm_since = None
-        self.convergence.something_is_wrong()
+        else:
+            evidence.calm_since = None
+            self.convergence.something_is_wrong()
         if not isinstance(fault, Kill | PowerLoss | Restart | StopService | WipeDisk) or fault.node in evidence.clients:
             return
         node, disk = fault.node, evidence.world.node(fault.node).disk

@@ -9,7 +9,7 @@ from algorithms.ring.settings import RingSettings
 from playground.session.language.values import Ask, Command
 from playground.session.plugin.checking import Checker, Weakness, erases_disks, injects
 from playground.session.spec import ServiceSpec
-from playground.systems.ring.checks.acknowledged import clocks_in_words
+from playground.systems.ring.checks.acknowledged import ACKNOWLEDGED_WRITES, clocks_in_words, has_vanished_writes
 from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.replicas import waits_for_an_operator
 from playground.systems.ring.language.verbs import RemoveNode
@@ -55,6 +55,8 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
 def as_shown(weakness: Weakness, checkers: Sequence[Checker]) -> Weakness | None:
     """The stamps of the dropped writes tell whether last-write-wins has done harm, and whose clock is to blame."""
     evidence = next(checker.evidence for checker in checkers if isinstance(checker, RingChecker))
+    if weakness.name in (LOST_UPDATE, WRONG_CLOCK) and has_vanished_writes(evidence):
+        weakness = weakness._replace(checks=tuple(name for name in weakness.checks if name != ACKNOWLEDGED_WRITES))
     if weakness.name == LOST_UPDATE and not evidence.has_lost_updates:
         return None
     if weakness.name != WRONG_CLOCK:

@@ -6,6 +6,7 @@ from helpers.scripted import broken, script_run
 from algorithms.ring import range_transfer
 from playground.io.errors import BadInput
 from playground.runs.playing import settling
+from playground.runs.playing.run import played
 from playground.runs.playing.settling import LONGEST_EXTENSION, Deadline
 from playground.systems.broker.system import SYSTEM as BROKER
 
@@ -78,3 +79,25 @@ def test_a_script_can_ask_for_more_time(time):
 def test_a_time_to_settle_must_be_a_time(time):
     with pytest.raises(BadInput, match=r"test.chaos, line 1: .*settle"):
         script_run(f"set expect.settle={time}; kill n2")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("cluster", ["side-by-side", "production"])
+def test_a_restart_that_heals_one_service_is_no_fault_for_another(cluster):
+    services = 'set services=["ring","broker","raft","keeper"]; set nodes=3'
+    run = script_run(f"use {cluster}; {services}; at 1s isolate n1; at 1.5s broker: shut down n1; wait 100ms").play()
+    healing = run.recording.interventions[len(run.recording_before_settling.interventions) :]
+    assert "restart n1" in [command.text for command in healing]
+    assert run.result().outcome == "pass"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("service", ["raft", "paxos"])
+def test_clients_whose_servers_were_all_replaced_get_the_present_ones(service):
+    """After the restart, the removed server does not know who leads."""
+    cluster = f'set services=["{service}"]; set nodes=1; set expect.settle=1s'
+    run = script_run(f"{cluster}; add node n2; members n2; wait 1s; restart n1 app1; wait 100ms").play()
+    result = run.result()
+    assert f"{service}: endpoints n2 on app1" in [command.text for command in run.recording.interventions]
+    assert broken(result) == []
+    assert played(run.recording).digest == result.digest
