@@ -90,6 +90,8 @@ class Node:
 
     def clear(self) -> None:
         """Drop everything that belongs to a life."""
+        self.halted: tuple[str, ...] = ()
+        """The services that a full disk has ended, and that nobody has started or stopped since."""
         self.up = False
         self.starts_at: int | None = None
         """While it is down: when the process that is starting will run."""

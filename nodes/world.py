@@ -431,10 +431,12 @@ class World(Traffic):
                 self._resume(node)
             if not node.up:
                 self.boot(node.name)
+            node.halted = ()
             for service in node.factories:
                 self._start(node, service)
 
     def _switch(self, node: Node, fault: ServiceFault) -> None:
+        node.halted = tuple(each for each in node.halted if each != fault.service)
         if isinstance(fault, StartService):
             self._start(node, fault.service)
         elif fault.service in node.machines:
@@ -495,8 +497,11 @@ class World(Traffic):
     def _exit(self, node: Node, service: str) -> None:
         """Stop a service that has agreed to that. A node that shuts down ends with the last of them."""
         self.is_exiting = node.is_shutting_down
+        is_halt = (node.must_halt(service) or service in node.halted) and not node.is_shutting_down
         if service:
             self.inject(StopService(node.name, service))
+        if is_halt:
+            node.halted += (service,)
         if node.is_shutting_down and not (service and _handing_over(node)):
             self.inject(Kill(node.name))
         self.is_exiting = False

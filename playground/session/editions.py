@@ -10,7 +10,7 @@ into a `Note` or the report, not on the wire.
 
 from __future__ import annotations
 
-from typing import Protocol, runtime_checkable
+from typing import NamedTuple, Protocol, runtime_checkable
 
 FIRST = 1
 """The edition of every release up to 0.2.0, and so of each file that has gateways and names no edition."""
@@ -29,8 +29,44 @@ EARLIER_RUNTIMES = {"0.6.0": {"runtime_edition": FIRST}}
 LATEST_ZONES = 2
 """The rules by which nodes get a service's own zones or racks. Releases up to 0.6.0 had the first."""
 
-LATEST_PRODUCTION = 2
-"""The servers and clients of the cluster `production`. Release 0.8.0 had the first, without TCP."""
+PRODUCTION_EDITION = "production_edition"
+"""The key of the setting that chooses a row of `PRODUCTION`."""
+
+
+class ProductionRules(NamedTuple):
+    """What an edition of the cluster `production` means. Code asks `Spec.rules` for a rule, never for the number.
+
+    For a correction that changes runs, add a field that is off by default, and turn it on in the unreleased edition.
+    """
+
+    release: str
+    """The first release in which `use production` gives this edition."""
+    has_tcp: bool = False
+    """Servers and clients talk over TCP, with the real systems' further rules and the settings that those derive."""
+    fits_profile: bool = False
+    """The faults that `--profile` adds leave the cluster's settings alone, and suit its timeouts."""
+    fits_chaos_table: bool = False
+    """So do those of a file's `[chaos]`, except for the times that it states."""
+    strikes_in_short_runs: bool = False
+    """Such faults strike at least once, even if the time for them is shorter than the usual gap between two."""
+    restarts_halted: bool = False
+    """A fault that ends by itself, as with `for`, starts the services again that it has halted."""
+    fits_head_start: bool = False
+    """The head start grows with what a start waits for, and not with the time that it takes to notice a failure."""
+
+
+_OF_0_8 = ProductionRules(release="0.8.0")
+_OF_0_9 = _OF_0_8._replace(release="0.9.0", has_tcp=True, fits_profile=True)
+_OF_1_0 = _OF_0_9._replace(
+    release="1.0.0",
+    fits_chaos_table=True,
+    strikes_in_short_runs=True,
+    restarts_halted=True,
+    fits_head_start=True,
+)
+PRODUCTION = {1: _OF_0_8, 2: _OF_0_9, 3: _OF_1_0}
+LATEST_PRODUCTION = max(PRODUCTION)
+"""What `use production` gives."""
 
 
 @runtime_checkable

@@ -43,13 +43,19 @@ def parts_of(spec: Spec) -> Iterator[tuple[ServiceSpec, Production]]:
 def derived_settings(service: ServiceSpec, asked: Mapping[str, Any], edition: object) -> Iterable[str]:
     """The settings that the real system computes from the `asked` ones. Neither they nor the edition are validated."""
     part = system_of(service.kind).production
-    return part.derived(service, asked) if part and part.derived and edition != editions.FIRST else ()
+    has_tcp = any(rules.has_tcp for number, rules in editions.PRODUCTION.items() if number == edition)
+    return part.derived(service, asked) if part and part.derived and has_tcp else ()
 
 
 def head_start_for(spec: Spec) -> int:
-    """How long before time 0 these servers must boot (us). Longer timeouts make their first elections longer."""
-    times = (_failover_times(service) for service, _ in parts_of(spec))
-    return max([1, *(ceil(own / usual) for own, usual in times)]) * HEAD_START
+    """How long before time 0 these servers must boot (us). Longer election timeouts make their start longer."""
+    if spec.rules.fits_head_start:
+        starts = (part.time_to_start(service.settings) for service, part in parts_of(spec) if part.time_to_start)
+        factors = [start / HEAD_START for start in starts]
+    else:
+        times = (_failover_times(service) for service, _ in parts_of(spec))
+        factors = [own / usual for own, usual in times]
+    return ceil(max([1, *factors])) * HEAD_START
 
 
 def longest_reaction(spec: Spec) -> int:

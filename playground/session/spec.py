@@ -149,14 +149,19 @@ class Spec(Record, frozen=True):
     head_start: int = 0
     """How long before time 0 the nodes boot, microseconds. Their clocks show negative times until then."""
     production_edition: int = editions.FIRST
-    """From the second on, the services that imitate a real system run over TCP, with that system's further rules."""
+    """Chooses the `rules`."""
     start_time: int = 0
     """How long a process takes from a restart until it runs, microseconds."""
 
     @property
+    def rules(self) -> editions.ProductionRules:
+        """What its edition of `production` means."""
+        return editions.PRODUCTION[self.production_edition]
+
+    @property
     def has_tcp(self) -> bool:
         """Whether the services that imitate a real system run over TCP."""
-        return self.production_edition > editions.FIRST
+        return self.rules.has_tcp
 
     def members(self, service: str) -> tuple[str, ...]:
         """The nodes that the service begins with."""

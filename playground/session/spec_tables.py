@@ -74,9 +74,7 @@ def read_spec(table: Table) -> Spec:
         spec,
         production=younger.flag("production", False),
         head_start=younger.duration("head_start", 0),
-        production_edition=younger.whole(
-            "production_edition", editions.FIRST, Range(editions.FIRST, editions.LATEST_PRODUCTION)
-        ),
+        production_edition=read_production_edition(younger),
         start_time=younger.duration("start_time", 0),
     )
     if clients and clients[0] in spec.gateways:
@@ -166,6 +164,11 @@ def read_workload(table: Table, spec: Spec, service: str = "") -> WorkloadSpec:
     if wrong := why_not_only(workload, spec.clients):
         raise table.wrong("only", wrong)
     return msgspec.structs.replace(workload, service="" if named == names[0] else named)
+
+
+def read_production_edition(cluster: Table) -> int:
+    """A cluster that names no edition has the first. Raises BadInput."""
+    return cluster.whole(editions.PRODUCTION_EDITION, editions.FIRST, Range(editions.FIRST, editions.LATEST_PRODUCTION))
 
 
 def read_names(table: Table, key: str, letter: str, usual: int, allowed: Range) -> tuple[str, ...]:

@@ -1,12 +1,12 @@
 """Runs a chaos script that a test writes on one line."""
 
 from playground.runs.playing.run import Run
-from playground.runs.scenarios.scenario import _read_file
+from playground.runs.scenarios.scenario import read_file
 
 
 def script_run(steps, seed=1):
     """The run at time 0. `steps` are separated by semicolons."""
-    return Run.of(_read_file(steps.replace("; ", "\n"), "test.chaos"), seed)
+    return Run.of(read_file(steps.replace("; ", "\n"), "test.chaos"), seed)
 
 
 def broken(result):

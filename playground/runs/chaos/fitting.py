@@ -1,4 +1,4 @@
-"""Fits the random faults that `--profile` adds to what a user has stated about the cluster."""
+"""Fits random faults to what a user has stated about the cluster, and to the real timeouts of `production`."""
 
 from __future__ import annotations
 
@@ -20,6 +20,7 @@ OVERRULING = {
 """By the first word of a setting: the choice of a profile that would overrule it. For other words it is "settings"."""
 ALL_BUT_FAULTS = tuple(each for each in CHOICES if each not in ("kinds", "victims"))
 """With these fixed, a seed chooses the faults, but neither the cluster nor their pace."""
+TIMES = ("duration", "gap", "longest")
 LONGEST_FAULT, SHORTEST_RUN = 4, 6
 """In the time that the servers need to notice a dead one. Most faults then cause a failover, and a run has several."""
 
@@ -30,14 +31,17 @@ def keeping(chaos: Chaos, settings: Iterable[str]) -> Chaos:
     return replace(chaos, fixed=tuple(dict.fromkeys((*chaos.fixed, *choices))))
 
 
-def for_production(chaos: Chaos, spec: Spec, lines: Sequence[Line]) -> Chaos:
-    """Faults that leave the cluster as it is, suit its timeouts, and go on for as long as the steps wait."""
+def for_production(chaos: Chaos, spec: Spec, lines: Sequence[Line], times: tuple[str, ...] = TIMES) -> Chaos:
+    """Faults that leave the cluster as it is, suit its timeouts, and go on for as long as the steps wait.
+
+    Only these `times` are fitted, since a file may state the others.
+    """
     failover = failover_time(spec) or chaos.gap
     waited = sum(line.step.duration for line in lines if isinstance(line.step, Wait))
-    return replace(
-        chaos,
-        duration=max(waited - chaos.start, SHORTEST_RUN * failover),
-        gap=failover,
-        longest=LONGEST_FAULT * failover,
-        fixed=tuple(dict.fromkeys((*chaos.fixed, *ALL_BUT_FAULTS))),
-    )
+    suited = {
+        "duration": max(waited - chaos.start, SHORTEST_RUN * failover),
+        "gap": failover,
+        "longest": LONGEST_FAULT * failover,
+    }
+    fixed = tuple(dict.fromkeys((*chaos.fixed, *ALL_BUT_FAULTS)))
+    return replace(chaos, fixed=fixed, fitted=times, **{name: suited[name] for name in times})

@@ -37,6 +37,7 @@ class Picker(Choices):
         profile, self.drawn = profile_of(chaos), drawn
         self.end = chaos.start + drawn.duration
         """When the time for faults is over (us)."""
+        self._must_strike = "gap" in chaos.fitted and spec.rules.strikes_in_short_runs
         self.servers, self.clients = spec.nodes, spec.clients
         shuffled, minority = self.shuffled(spec.nodes), (len(spec.nodes) - 1) // 2
         self.liars = shuffled[:minority] if "lying-disk" in drawn.kinds else ()
@@ -55,6 +56,17 @@ class Picker(Choices):
         self._own = {kind: each for each in own for kind in each.kinds}
         for each in own:
             each.begin(self)
+
+    def in_time(self, now: int, due: int) -> int:
+        """When the first fault of a run strikes, which was drawn for `due` (us).
+
+        Real timeouts make the gaps long, so a short run would often have no fault, and end undecided. A fault that
+        would come too late therefore moves into the first half of the time that is left.
+        """
+        if not (self._must_strike and now < self.end <= due):
+            return due
+        half = max(1, (self.end - now) // 2)
+        return now + 1 + (due - now) % half
 
     def target(self, among: Sequence[str]) -> str:
         """Often one that is out: operators remove dead nodes, and leaders hand over to those that have just died."""

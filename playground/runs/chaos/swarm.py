@@ -67,6 +67,7 @@ class SwarmSchedule:
         """The strikes under way, oldest first."""
         self.moments = Moments(injector.spec.clients)
         self._has_leaders = has_leaders(injector.spec)
+        self._has_struck = False
 
     def whole_run(self) -> Lines:
         yield from self.during(self._injector.now, self._injector.until)
@@ -93,6 +94,8 @@ class SwarmSchedule:
                 due = now + picker.exponential(self._drawn.gap)
             for _, _, what in self._plan.take_due(now):
                 yield from self._lift(now, what) if isinstance(what, Fault) else self._strike(now, what)
+            if not self._has_struck and end == picker.end:
+                due = picker.in_time(now, due)
             now = min(due, self.moments.next_look(picker.session.world, now), self._plan.first_time(due))
         yield Line(0, At(end, ()))
 
@@ -168,6 +171,8 @@ class SwarmSchedule:
         if 0 < drawn.budget < len({*out, *self._out()}) and out and picker.sometimes(0.7):
             lasts //= BLACKOUT
         lasts = min(lasts, self._end - now)
+        # A system may refuse a fault of its own, so that counts only if the seed has no others.
+        self._has_struck |= kind in KINDS or KINDS.keys().isdisjoint(drawn.kinds)
         if kind not in KINDS:
             self._strikes.append(Strike(kind, now + lasts))
             yield picker.own_fault(kind, now, lasts)

@@ -65,7 +65,7 @@ def _disorder(injector: Injector) -> Line:
 def _independent(injector: Injector, kinds: tuple[str, ...]) -> Lines:
     chaos, picker = injector.chaos, injector.picker
     service = service_with_leader(injector.spec)
-    at = chaos.start + picker.exponential(chaos.gap)
+    at = picker.in_time(chaos.start, chaos.start + picker.exponential(chaos.gap))
     while kinds and at < injector.until:
         if chaos.is_served:
             yield Line(0, At(at, ()))  # A system's own fault aims at what exists when it strikes.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from itertools import permutations
 
@@ -82,6 +83,21 @@ def ended_parts(done: Iterable[Fault], parts: Iterable[Part]) -> list[Part]:
         return any((other, area) in enders for other in (faults.Calm, kind, *ENDED_BY[kind]) for area in areas)
 
     return [part for part in parts if part != _LOAD and is_ended(*part)]
+
+
+@contextmanager
+def restarting_halted(session: Session, where: str) -> Iterator[None]:
+    """Start the services again that a full disk has halted, if the block's commands free that disk.
+
+    This is for a fault that ends by itself. After a typed `disk ok`, a broker stays down, as Kafka does.
+    """
+    nodes = session.world.nodes.values() if session.spec.rules.restarts_halted else ()
+    full = [node for node in nodes if node.disk.full]
+    yield
+    for node in full:
+        if not (node.disk.full or node.is_shutting_down):
+            for service in node.halted:
+                session.do(OnNodes("start", (Named(node.name),), (service,)), where)
 
 
 @dataclass(eq=False)

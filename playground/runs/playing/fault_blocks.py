@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 from nodes import faults
 from playground.io.errors import BadInput
-from playground.runs.commands.standing_faults import DOWN, Part, Standing, StandingFaults
+from playground.runs.commands.standing_faults import DOWN, Part, Standing, StandingFaults, restarting_halted
 from playground.runs.steps.script import Script
 from playground.session.language import Command, parse, write
 from playground.session.language.faults import undoing
@@ -57,8 +57,9 @@ class FaultBlocks:
         # A script would restart such a node and kill it again, and the node would act in between.
         for part in [each for each in own.parts if self._is_kept(each, besides=own)]:
             del own.parts[part]
-        for command in self._standing.take_back(own):
-            self._session.do(command, "the end of the block")
+        with restarting_halted(self._session, "the end of the block"):
+            for command in self._standing.take_back(own):
+                self._session.do(command, "the end of the block")
         self._known = len(self._session.interventions)
 
     def _is_kept(self, part: Part, besides: Standing | None = None) -> bool:

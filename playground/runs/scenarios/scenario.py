@@ -28,7 +28,7 @@ from playground.io.notices import inform
 from playground.io.ranges import CLIENTS, NODES, PERIOD, STEPS
 from playground.io.tables import Table, merged, read_toml
 from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
-from playground.runs.chaos.fitting import for_production, keeping
+from playground.runs.chaos.fitting import TIMES, for_production, keeping
 from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos, profile_of, with_profile
 from playground.runs.chaos.subject import kinds_for, survived_kinds
 from playground.runs.scenarios.built_in import LABS, SUFFIX, built_in, lab_rules, source_of
@@ -46,6 +46,7 @@ from playground.runs.scenarios.compared_designs import Alternatives, first_desig
 from playground.runs.scenarios.single_fault import FAULT
 from playground.runs.steps.line import Line
 from playground.session.default_cluster import CLUSTERS, named_cluster
+from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import introduced, write_step
 from playground.session.language.names import no_such
 from playground.session.language.steps import requests
@@ -58,9 +59,9 @@ from playground.session.real_tables import translate_table
 from playground.session.recording import FORMAT, cluster_table, workload_table
 from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
-from playground.session.spec_tables import read_names, read_spec, with_workloads
+from playground.session.spec_tables import read_names, read_production_edition, read_spec, with_workloads
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import USE, asked_by, in_words, key_of, varied
+from playground.session.variation import USE, as_options, asked_by, in_words, key_of, varied
 
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
 
@@ -92,6 +93,29 @@ class ScriptSource(Record, frozen=True):
     """The settings that have been added to it so far."""
     alternatives: tuple[Alternatives, ...]
     """What it compares, unless those settings have decided it."""
+
+
+class Change(Record, frozen=True):
+    """What `--profile` or `--set` has done to a scenario."""
+
+    profile: str | None = None
+    settings: tuple[str, ...] = ()
+
+
+class Recipe(Record, frozen=True):
+    """How a scenario on `production` was made, so that it can be made again in another edition.
+
+    An edition decides waits, derived settings and the times of random faults, which all are fixed during reading.
+    """
+
+    text: str
+    path: str
+    settings: tuple[str, ...]
+    """Those that `load` was given."""
+    changes: tuple[Change, ...] = ()
+
+    def then(self, change: Change) -> Recipe:
+        return replace(self, changes=(*self.changes, change))
 
 
 class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
@@ -126,6 +150,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """Whether it was read from a chaos script, so that advice must be lines of one."""
     stated: tuple[str, ...] = ()
     """The settings of a script, or those of a file that uses real names, as `--set` takes them."""
+    recipe: Recipe | None = None
+    """How it was made, if it is a file on the cluster `production`."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
@@ -143,12 +169,11 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
         if self.chaos is None:
             kinds = kinds_for(self.spec) if profile_of(chaos).is_for_programs else survived_kinds(self.spec)
             chaos = with_profile(replace(profile_of(chaos).times, kinds=kinds), profile)
-            chaos = keeping(chaos, (each for each in self.stated if key_of(each) not in (USE, "services")))
-            if self.spec.production and not profile_of(chaos).is_for_programs:
-                chaos = for_production(chaos, self.spec, self.lines)
+            chaos = _fitted(chaos, self)
         if profile_of(chaos).is_for_programs and not _has_programs(self.spec):
             raise BadInput(f"{self.name}: {NO_PROGRAMS}")
-        return replace(self, chaos=chaos, typed=f"{self.typed} --profile {profile}")
+        recipe = self.recipe and self.recipe.then(Change(profile=profile))
+        return replace(self, chaos=chaos, recipe=recipe, typed=typed_with(self, f" --profile {profile}", self.spec))
 
     def under(self, seed: int | str) -> Scenario:
         """The scenario with the cluster and the kinds of faults that this seed draws, if its profile draws any."""
@@ -168,6 +193,30 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
 
         asked = tuple(ask for line in self.lines for ask in requests(line.step))
         return random_faults(self.chaos, seed, self.spec, asked, self.under(seed).swarm_draw)
+
+
+def _fitted(chaos: Chaos, scenario: Scenario) -> Chaos:
+    """The faults of `--profile`, fitted to a scenario that has none of its own."""
+    spec = scenario.spec
+    if spec.production and not spec.rules.fits_profile:
+        return chaos
+    neutral = (USE, "services", PRODUCTION_EDITION) if spec.production else (USE, "services")
+    chaos = keeping(chaos, (each for each in scenario.stated if key_of(each) not in neutral))
+    if spec.production and not profile_of(chaos).is_for_programs:
+        return for_production(chaos, spec, scenario.lines)
+    return chaos
+
+
+def typed_with(scenario: Scenario, options: str, spec: Spec) -> str:
+    """The scenario's `typed` with further options, which give it the cluster `spec`.
+
+    On `production` it ends with the edition, so that a printed command gives the same run after an upgrade.
+    """
+    return scenario.typed.removesuffix(_edition_option(scenario.spec)) + options + _edition_option(spec)
+
+
+def _edition_option(spec: Spec) -> str:
+    return as_options([f"{PRODUCTION_EDITION}={spec.production_edition}"]) if spec.production else ""
 
 
 # ---------------------------------------------------------------- finding them
@@ -196,7 +245,8 @@ def load(name: str, settings: Sequence[str] = ()) -> Scenario:
     spec = found.spec
     if node:
         spec = hosting().with_node(spec, node, None, options.lockstep, options.real_time)
-    return replace(found, spec=spec, typed=f"{found.typed}{options}")
+    recipe = None if node or changes else found.recipe  # The file alone does not give that cluster.
+    return replace(found, spec=spec, recipe=recipe, typed=typed_with(found, str(options), spec))
 
 
 def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
@@ -214,7 +264,7 @@ def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
         return _find(first)
     if not os.path.exists(name):
         raise BadInput(f'there is no scenario and no file "{visible(name)}"{_nearest_scenario(name)}')
-    found = _read_file(read_text(name), name, settings)
+    found = read_file(read_text(name), name, settings)
     if programs := programs_of(found.spec):
         inform(f"{visible(name)} starts {listed(programs)}")
     part = str(Path(name).absolute().parent)
@@ -226,7 +276,7 @@ def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
 def _from_standard_input(settings: Sequence[str]) -> Scenario:
     """A script is kept in the user's own folder, so that the commands which a report suggests can find it again."""
     source, path = read_standard_input(), "-"
-    found = _read_file(source, "stdin", settings)
+    found = read_file(source, "stdin", settings)
     if programs := programs_of(found.spec):
         inform(f"stdin starts {listed(programs)}")
     if is_script(source, path):
@@ -256,24 +306,31 @@ def _nearest_scenario(name: str) -> str:
 # ---------------------------------------------------------------- reading one
 
 
-def _read_file(source: str, path: str, settings: Sequence[str] = ()) -> Scenario:
-    """A script or a TOML scenario."""
+def read_file(source: str, path: str, settings: Sequence[str] = (), edition: int | None = None) -> Scenario:
+    """A script or a TOML scenario, as if it stated this `edition` of `production`. Raises BadInput."""
     if source.startswith("{") and f'"{FORMAT}"' in source:
         file = as_argument(path)
         commands = f"playground replay {file}, or to try its failure on your code, playground test CODE {file}"
         raise BadInput(visible(f"{path} is a recording, not a scenario; use {commands}"))
-    if not is_script(source, path):
-        return read_scenario(source, visible(Path(path).stem), visible(path))
+    if is_script(source, path):
+        found = _read_script_file(source, path, settings, edition)
+    else:
+        found = read_scenario(source, visible(Path(path).stem), visible(path), edition)
+    return replace(found, recipe=Recipe(source, path, tuple(settings))) if found.spec.production else found
+
+
+def _read_script_file(source: str, path: str, settings: Sequence[str], edition: int | None) -> Scenario:
     name, where = visible(Path(path).name), visible(path)
+    own = () if edition is None else (f"{PRODUCTION_EDITION}={edition}",)
     try:
         # With `use`, even the script's own settings apply to another cluster. With `fault`, it needs other waits.
         if {USE, FAULT}.isdisjoint(asked_by(settings)):
-            return script_scenario(source, name, where)
+            return script_scenario(source, name, where, own)
     except BadInput:
         if not settings:
             raise
-    found = script_scenario(source, name, where, settings)
-    return replace(found, source=ScriptSource(source, (), found.source.alternatives if found.source else ()))
+    found = script_scenario(source, name, where, (*settings, *own))
+    return replace(found, source=ScriptSource(source, own, found.source.alternatives if found.source else ()))
 
 
 def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = ()) -> Scenario:
@@ -296,9 +353,11 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
     )
 
 
-def read_scenario(source: str, name: str, where: str) -> Scenario:
-    """Parse a scenario. Raises BadInput."""
+def read_scenario(source: str, name: str, where: str, edition: int | None = None) -> Scenario:
+    """Parse a scenario, as if it stated this `edition` of `production`. Raises BadInput."""
     root = read_toml(source, where)
+    if edition is not None:
+        root.values = merged(root.values, {"cluster": {PRODUCTION_EDITION: edition}})
     title = root.line("title")
     story = visible_lines(root.text("story", "")).strip()
     seed = root.whole("seed", 1)
@@ -314,7 +373,7 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
     if has_real_start(spec, switches):
         lines = after_real_start(lines)
     _refuse_draws_of_unknown_nodes(root, spec, lines)
-    chaos = _chaos_of(root, spec) if root.has("chaos") else None
+    chaos = _chaos_of(root, spec, lines) if root.has("chaos") else None
     expect = _expectations(root.table("expect"), checks_of(spec), _usual_settle(spec, switches))
     compare = root.flag("compare", False)
     root.finish()
@@ -347,6 +406,8 @@ def _fill_in_cluster(root: Table, base: Spec, stated: Sequence[str]) -> list[str
     """
     cluster = root.table("cluster")
     switches = []
+    if base.production and cluster.has(PRODUCTION_EDITION):
+        base = replace(base, production_edition=read_production_edition(cluster))
     if cluster.has("nodes"):
         switches.append(f"nodes={write_list(read_names(cluster, 'nodes', 'n', 0, NODES))}")
     if cluster.has("clients"):
@@ -375,7 +436,7 @@ def _fill_in_cluster(root: Table, base: Spec, stated: Sequence[str]) -> list[str
 
 def _derived_tables(base: Spec, cluster: Table) -> dict[str, Any]:
     """The values that the real systems compute from those in the file."""
-    edition = cluster.values.get("production_edition", base.production_edition)
+    edition = cluster.values.get(PRODUCTION_EDITION, base.production_edition)
     lines = []
     for service in base.services:
         if isinstance(asked := cluster.values.get(service.name), dict):
@@ -424,7 +485,7 @@ def read_chaos(table: Table, spec: Spec, usual: Chaos | None = None, has_program
     return chaos
 
 
-def _chaos_of(root: Table, spec: Spec) -> Chaos:
+def _chaos_of(root: Table, spec: Spec, lines: Sequence[Line]) -> Chaos:
     """The chaos of a scenario. A file that has not asked for a profile keeps every value that it states."""
     table, cluster = root.table("chaos"), root.table("cluster")
     stated = tuple(choice for choice in CHOICES if any(choice in place.values for place in (root, cluster, table)))
@@ -447,6 +508,8 @@ def _chaos_of(root: Table, spec: Spec) -> Chaos:
     if aimed and not {*chaos.kinds} & {*aimed}:
         sentence = f'the profile "{name}" has none of these kinds of fault; it has {", ".join(aimed)}'
         raise table.wrong("only" if table.has("only") else "without", sentence)
+    if spec.production and spec.rules.fits_chaos_table and not profile.is_for_programs:
+        chaos = for_production(chaos, spec, lines, tuple(time for time in TIMES if not table.has(time)))
     if table.has("profile"):
         return replace(chaos, stated=stated)
     fixed_kinds = ("kinds",) if table.has("only") else ()

@@ -12,9 +12,18 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.runs.chaos.fitting import for_production, keeping
 from playground.runs.scenarios.chaos_script import after_real_start, has_real_start, names_after
-from playground.runs.scenarios.scenario import Scenario, ScriptSource, load, script_scenario
+from playground.runs.scenarios.scenario import (
+    Change,
+    Scenario,
+    ScriptSource,
+    load,
+    read_file,
+    script_scenario,
+    typed_with,
+)
 from playground.runs.scenarios.single_fault import FAULT, ONLY_FAULT, with_fault, without_fault
 from playground.runs.steps.show import GAP
+from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import names_of, parse_step, write_step
 from playground.session.language.names import no_such
 from playground.session.language.resolve import concerned
@@ -24,7 +33,7 @@ from playground.session.language.values import AnyOf, Partition
 from playground.session.real_names import outline, relative_settings
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import USE, as_options, asked_by, in_words, remarks_on, varied
+from playground.session.variation import USE, as_options, asked_by, in_words, key_of, remarks_on, varied
 
 
 def load_edited(name: str, settings: Sequence[str] = ()) -> Scenario:
@@ -41,23 +50,42 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
     """Its steps and what it expects stay. Raises BadInput, also if a step is impossible in the new cluster."""
     if not settings:
         return scenario
+    others = [each for each in settings if key_of(each) != PRODUCTION_EDITION]
+    if scenario.spec.production and (naming := [each for each in settings if each not in others]):
+        edition = varied(scenario.spec, naming, where).production_edition
+        if (in_edition := _in_edition(scenario, edition, where)) is not None:
+            return edited(in_edition, others, where)
     if scenario.chaos and FAULT in asked_by(settings):
         raise BadInput(f"{scenario.where}: {ONLY_FAULT}; leave out its random faults ([chaos] or --profile)")
     changed = (
         _read_again(scenario, scenario.source, settings) if scenario.source else _varied(scenario, settings, where)
     )
     if (chaos := scenario.chaos) is not None:
-        if scenario.spec.production and chaos == for_production(chaos, scenario.spec, scenario.lines):
-            chaos = for_production(chaos, changed.spec, changed.lines)  # The timeouts may be others now.
+        if chaos.fitted:
+            chaos = for_production(chaos, changed.spec, changed.lines, chaos.fitted)  # The timeouts may be others now.
         chaos = keeping(chaos, settings)
+    options = as_options(others if changed.spec.production else settings)
     return replace(
         changed,
         # The sentence that states its point was written for its own settings.
         lines=tuple(each for each in changed.lines if not (isinstance(each.step, Show) and GAP in each.step.label)),
         chaos=chaos,
         is_edited=True,
-        typed=scenario.typed and scenario.typed + as_options(settings),
+        recipe=scenario.recipe and scenario.recipe.then(Change(settings=tuple(settings))),
+        typed=scenario.typed and typed_with(scenario, options, changed.spec),
     )
+
+
+def _in_edition(scenario: Scenario, edition: int, where: str) -> Scenario | None:
+    """What the same file and options give in this edition of `production`; None if it has no file to read again."""
+    if edition == scenario.spec.production_edition and scenario.source is None:
+        return scenario
+    if (recipe := scenario.recipe) is None:
+        return None
+    again = read_file(recipe.text, recipe.path, recipe.settings, edition)
+    for change in recipe.changes:
+        again = edited(again.with_profile(change.profile), change.settings, where)
+    return replace(again, seed=scenario.seed, typed=scenario.typed and typed_with(scenario, "", again.spec))
 
 
 def _read_again(scenario: Scenario, source: ScriptSource, settings: Sequence[str]) -> Scenario:

@@ -12,7 +12,7 @@ from algorithms.units import SECOND
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down
-from playground.runs.commands.standing_faults import Standing
+from playground.runs.commands.standing_faults import Standing, restarting_halted
 from playground.runs.steps.claims import claim
 from playground.runs.steps.line import Line
 from playground.runs.steps.request_outcomes import StepRequest
@@ -41,6 +41,7 @@ def act(
     `line` is their step if it runs in sequence, and then the outcomes of its requests are checked. `origin` is their
     step if it runs beside the others, as a loop does. Random faults have neither.
     """
+    is_random = line is None and origin is None
     for action in actions:
         if action.delay:
             yield script.now + action.delay
@@ -51,7 +52,8 @@ def act(
             if line.is_followed:
                 script.note_followed(line, action)
         try:
-            done, undo = _carry_out(script, action, names, line or origin)
+            with restarting_halted(script.session, script.where) if is_random else nullcontext():
+                done, undo = _carry_out(script, action, names, line or origin)
         except BadInput as error:
             if line is None or not action.refused:
                 raise
@@ -107,8 +109,9 @@ def _carry_out(
 
 def _take_back(script: ScriptState, standing: Standing) -> Thread:
     script.shortfalls.look()
-    for command in script.standing.take_back(standing):
-        script.session.do(command, script.where)
+    with restarting_halted(script.session, script.where):
+        for command in script.standing.take_back(standing):
+            script.session.do(command, script.where)
     yield from ()  # It is a thread so that it can be put off until the fault's end.
 
 

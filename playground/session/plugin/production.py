@@ -50,6 +50,9 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     """From the servers' settings and names: what a report says of the replicas, which are no real defaults."""
     spelling: Spelling = Spelling()
     """How its operators write the settings."""
+    time_to_start: Callable[[Any], int] | None = None
+    """From the servers' settings: by then a new cluster is ready, even after a split vote (us). None if its start
+    waits for no timeout."""
 
 
 def values_of(defaults: Mapping[str, Default]) -> dict[str, Any]:

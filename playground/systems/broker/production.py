@@ -146,6 +146,13 @@ def design(settings: BrokerSettings, nodes: tuple[str, ...]) -> str:
     return words
 
 
+def time_to_start(settings: BrokerSettings) -> int:
+    """The controllers elect a leader, heartbeats register and unfence the brokers, and the group waits for members."""
+    elections = 2 * settings.controller_election_timeout_longest
+    heartbeats = 2 * settings.broker_heartbeat_interval
+    return elections + heartbeats + settings.group_initial_rebalance_delay
+
+
 PRODUCTION = Production(
     product="Kafka 4.3",
     longest_reaction=60 * SECOND,
@@ -153,6 +160,7 @@ PRODUCTION = Production(
     settings=SERVERS,
     client=CLIENTS,
     channel_of=channel_of,
+    time_to_start=time_to_start,
     design=design,
     spelling=SPELLING,
     differences={

@@ -40,6 +40,11 @@ def implied_by_election_timeout(service: ServiceSpec, asked: Mapping[str, Any]) 
         yield f"{service.name}.client.request_timeout={write_duration(request_timeout(timeout))}"
 
 
+def time_to_start(settings: RaftSettings) -> int:
+    """Room for several split votes: 15 s with etcd's defaults."""
+    return settings.election_timeout_longest * 15 // 2
+
+
 PRODUCTION = Production(
     product="etcd 3.6",
     longest_reaction=10 * SECOND,
@@ -71,6 +76,7 @@ PRODUCTION = Production(
     differences=dict.fromkeys(
         ("pause", "cut", "isolate", "partition"), "after a long pause or cut, real etcd can fail more requests"
     ),
+    time_to_start=time_to_start,
     derived=implied_by_election_timeout,
 )
 

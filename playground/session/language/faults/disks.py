@@ -116,7 +116,7 @@ DISKS = (
     Description(
         "disk full",
         "disk NODES full",
-        "fill the disk: the process keeps running, and its writes wait",
+        "fill the disk: writes wait, but a broker of production halts",
         "disk n2 full",
         grammar='"disk" nodes "full"',
         caption="fill the disk of {nodes}",

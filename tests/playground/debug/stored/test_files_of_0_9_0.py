@@ -60,6 +60,7 @@ def test_the_share_line_replays_to_the_digest_of_its_recording():
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SCRIPTS)
 def test_a_chaos_script_keeps_its_digest(name):
+    """None of them meets a rule that a later edition of production corrects."""
     ran = playground("run", f"{name}.chaos", "--json", "-")
     assert ran.code == 0, ran.both
     assert json.loads(ran.out)["digest"][:16] == SCRIPTS[name]
