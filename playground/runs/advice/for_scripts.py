@@ -21,7 +21,7 @@ from playground.runs.conditions.impossible import asks_nothing
 from playground.runs.conditions.unknown_names import declared_names
 from playground.runs.steps.follow import without_follow
 from playground.session.language import Names, parse_step
-from playground.session.language.table import language, question_for
+from playground.session.language.table import FIGURES, language, question_for
 from playground.session.session import Session
 from playground.session.spec import Spec
 
@@ -39,6 +39,7 @@ FIRST_LINES = ("kill leader", "wait 2s", "partition n1 n2 | n3 n4 n5")
 MOST_EXAMPLES = 3
 CONDITION = re.compile(r"(expect|assert|check|wait) ")
 
+_WITHOUT_ARGUMENTS = [name for name, question in FIGURES.items() if question.least == 0]
 BARE_WORDS = {
     r"\b(?:an? |one |the )?(?:new )?(?:leader|election)(?: exists| elected)?(?![\w(])": "leader(raft)",
     r"\bno leader\(": "not leader(",
@@ -51,8 +52,7 @@ BARE_WORDS = {
     r"\blatency[ _-](p\d+)(?:/p\d+)?\((\w+)\)": r"latency(\2, \1)",
     r"\blatency\((\w+)\)": r"latency(\1, p99)",
     r"\brecovery\((\w+)\)": r"recovery(\1, elections)",
-    r"\b(outage|availability|unread-for|peak-lag|held-back-for|stayed-down-for)(?![\w(])": r"\1()",
-    r"\b(lost|stale)[_-](writes|reads)(?![\w(])": r"\1-\2()",
+    rf"\b({'|'.join(_WITHOUT_ARGUMENTS)})(?![\w(])": r"\1()",
     r"\bleaders\((\w+)\)": r"count(leader(\1))",
     r"^wait (?:for|until) (?!.*\bwithin\b)(.*)": r"wait until \1 within 10s",
 }
