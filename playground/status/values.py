@@ -61,7 +61,7 @@ class Status(Record, frozen=True):
     is_starting: bool = False
     """Whether the service is not healthy only because the cluster has just been started."""
     is_uncertain: bool = False
-    """Whether the headline names a lossy or slow link. The servers' state then says little about the service."""
+    """Has no effect. Plug-ins for earlier releases may pass it."""
     offer: Offer | None = None
     is_countdown: bool = False
     """Whether the sentence counts seconds down. The automatic pace then runs in real time."""

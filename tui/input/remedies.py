@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from nodes.network import Link
 from nodes.world import World
 from playground.runs.commands.shortfalls import trouble_of
 
@@ -16,20 +17,25 @@ class Remedy(NamedTuple):
     wordings: tuple[str, ...]
 
 
+def _links_between(world: World, names: Sequence[str]) -> list[Link]:
+    return [link for name in names for link in world.network.links_from[name].values() if link.target in names]
+
+
 def has_bad_links(world: World, names: Sequence[str]) -> bool:
     """Whether a link between two of these nodes is cut or disturbed."""
-    links = (link for name in names for link in world.network.links_from[name].values())
-    return any((link.blocked or link.is_disturbed) and link.target in names for link in links)
+    return any(link.blocked or link.is_disturbed for link in _links_between(world, names))
 
 
 def remedy_for(world: World, names: Sequence[str], selected: str) -> Remedy | None:
-    """The key that ends all faults of these nodes and of the links between them; None if they have none.
+    """The key that ends the faults of these nodes and of the links between them; None if they have none.
 
-    A key for one node is offered only if that node is selected, so that one press is enough.
+    A key for one node is offered only if that node is selected, so that one press is enough. A link that is merely
+    slow or lossy may do no harm, so it gets its advice once the node is back.
     """
-    faulty, is_cut = list(filter(trouble_of, map(world.node, names))), has_bad_links(world, names)
+    faulty = list(filter(trouble_of, map(world.node, names)))
     if not faulty:
-        return Remedy("heal", ("heal the network", "heal")) if is_cut else None
+        return Remedy("heal", ("heal the network", "heal")) if has_bad_links(world, names) else None
+    is_cut = any(link.undelivered == 1 for link in _links_between(world, names))
     is_selected = [node.name for node in faulty] == [selected]
     if is_selected and not is_cut and not faulty[0].up:
         return Remedy("kill", (f"restart {selected}", "restart"))

@@ -123,7 +123,7 @@ class Readers:
                 return f"An open transaction holds {name} back."
             if 0 <= position < offset:
                 return f"{name} has older records to read first."
-            return f"A fault hinders {name}'s fetches from {leader}." if nodes.are_hindered((name, leader)) else ""
+            return ""
         return f"No running consumer reads {where} for {shown(reader)}."
 
     def uncommitted(self) -> list[str]:

@@ -121,7 +121,6 @@ STEPS = {
     "<n> has skipped it": lambda w, name: is_past(w, w.f.machine(name).consumer, "position"),
     "<n> has older records to read first": lambda w, name: not is_past(w, w.f.machine(name).consumer, "position"),
     "An open transaction holds <n> back": lambda w, _: any(it.last_stable_offset <= at for it, at in place(w)),
-    "A fault hinders <n>'s fetches from <n>": lambda w, name, leader: w.f.talk(name, leader),
     "<*> {has} not committed the offset, and may read the record again": lambda w, text: (
         not any(it.group in text and is_past(w, it, "committed") for it in consumers(w.f))
     ),

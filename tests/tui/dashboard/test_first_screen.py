@@ -6,7 +6,7 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import Watched, alone
 from helpers.screen.hunting import spec_of
-from helpers.screen.pictures import TILE, grid_of, text_of
+from helpers.screen.pictures import TILE, grid_of, health_of, text_of
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts
 
 from playground.runs.commands.add_and_remove_nodes import behind_the_wall
@@ -73,15 +73,13 @@ def test_a_planned_step_names_no_machine():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("fault", "badge"), [("lose * -- * 99%", "lossy links"), ("slow * -- * 20s", "slow links")])
-def test_beside_a_weak_link_the_status_is_the_fault_and_a_count(fault, badge):
+@pytest.mark.parametrize("fault", ["lose * -- * 99%", "slow * -- * 20s"])
+def test_a_ring_that_serves_nobody_does_not_look_well_although_no_node_is_missing(fault):
     with alone("ring") as board:
         board.do(fault)
         for _ in range(4):
             board.do(then=200 * MS)
-            text = board.text("ring", (100, 20))
-            assert re.search(f"[!✕] The network has {badge}", text)
-            assert re.search(r" 0 of \d+ requests were served in the last \d+ ms\.", text)
+            assert health_of(board.text("ring", (100, 20))) != "✓"
 
 
 @pytest.mark.slow

@@ -35,10 +35,15 @@ class Episode:
         """When it was over; None while it goes on."""
         self.acted_at = 0
         """The instant of the latest action."""
+        self.recovers_from: int | None = None
+        """That of the latest action after which the services get their time to recover anew. A further fault of a link
+        is none, because it may never meet a packet."""
 
-    def note_action(self, at: int) -> None:
+    def note_action(self, at: int, restarts_recovery: bool = True) -> None:
         """Begin an episode, unless one goes on. An action at time 0 begins one only if it leaves a fault in force."""
         self.acted_at = at
+        if restarts_recovery:
+            self.recovers_from = at
         if at > 0 and (self.since is None or self.until is not None):
             self.since = at
             self.until = None

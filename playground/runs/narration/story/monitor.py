@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Asked, Note, SetTimer, TimerFired
 from nodes.agenda import Arrival
-from nodes.faults import Fault, Kill, LinkFault, Pause, PowerLoss, Restart, StopService, When
+from nodes.faults import Fault, HealLink, Kill, LinkFault, Pause, PowerLoss, Release, Restart, StopService, When
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
@@ -36,7 +36,7 @@ from playground.session.spec import Spec
 from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
 from playground.status.patience import LONG, SILENCE, VERY_LONG
-from playground.status.response import Stage, response_of, stuck
+from playground.status.response import Response, Stage, response_of
 from playground.status.state import ServiceState
 from playground.status.timeline import Timeline
 from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, LineKind, RequestCounts, Status
@@ -46,17 +46,14 @@ MAX_LINES = 1_000
 
 OUTAGE = "outage"
 
-PLANNED = ("rebalance", "reassignment")
-"""The episodes in which a service shares its data or its work out anew."""
-
 TALLIED = 1_000_000
-"""Beside a weak link, the requests of at most so much time are counted (us)."""
+"""A tile that counts the latest requests goes back so far (us)."""
 
 START = 3_000_000
 """A service that has not become healthy by then has failed to start (us)."""
 
 RECOVERY = {Stage.DONE: 3_000_000, Stage.WORKING: 10_000_000}
-"""By the stage of its servers: how long after an action a service that recovers may leave clients unserved (us)."""
+"""By the stage of its servers: how long a service that recovers by itself may leave clients unserved (us)."""
 
 CALM_LOOK, CLOSE_LOOK = 100_000, 20_000
 """The time between two routine looks at a service (us), and that during an episode or soon after a fault."""
@@ -151,7 +148,7 @@ class Monitor:
 
     def _notice(self, seen: Observation) -> None:
         if type(seen) is Crashed or (type(seen) is Injected and self._is_action(seen.fault)):
-            self.episode.note_action(seen.at)
+            self.episode.note_action(seen.at, restarts_recovery=not _sets_link_fault(seen))
         if type(seen) is Injected and self._world.is_exiting:
             if type(seen.fault) is Kill:
                 self.tell(Line(seen.at, "", f"{seen.fault.node} has shut down.", (seen.fault.node,), actor="node"))
@@ -233,6 +230,8 @@ class ServiceMonitor:
         self._outage: int | None = None
         """During an outage that has been told: how many requests had succeeded before it."""
         self._faults = self._last_fault = 0
+        self._unserved_since: int | None = None
+        """Since when some client has been unserved at every look."""
         self._has_started = False
         self._leader = ""
         """At the last look. After a leader has stepped down, the next turn may be a whole timeout away."""
@@ -308,6 +307,7 @@ class ServiceMonitor:
             self.account = Account(self.meter, self.harm, now)  # The start is no outage.
         self._has_started = not status.is_starting
         self._tell_outage(status)
+        self._note_unserved(status)
         self.losses.tell(now)
         is_well = status.health is Health.OK and not status.episode
         self.has_recovered = is_well and not self.meter.behind_by(now)
@@ -346,16 +346,11 @@ class ServiceMonitor:
         return self._remembered[1]
 
     def told(self) -> Status:
-        """The `status` for people. Beside a lossy or slow link any diagnosis is a guess, so it has a count instead."""
-        status, servers, now = self.status(), self.timeline.servers, self._world.now
-        is_certain = status.health is Health.DOWN and not status.episode and servers.missing(servers.names)
-        if outage := self.meter.outages.present(now):
+        """The `status` for people, with the extent of a partial outage."""
+        status = self.status()
+        if outage := self.meter.outages.present(self._world.now):
             status = _with_outage(status, outage, self.meter.shard_noun)
-        if is_certain or not (fault := servers.weak_links()):
-            return status
-        sentence = self.requests.tally(now, max(now - TALLIED, self._last_fault))
-        health = Health.DOWN if status.health is Health.DOWN else Health.DEGRADED
-        return Status(health, fault, sentence, stalled=status.stalled, is_uncertain=True)
+        return status
 
     def open_account(self, at: int) -> None:
         """An episode begins."""
@@ -365,21 +360,59 @@ class ServiceMonitor:
         """What the servers have done in the latest episode, and what the clients have paid."""
         status = self.status()
         response = None if status.is_starting else self.narrator.response(self.state(), self.account.before)
-        response = response or response_of(self.told())
+        response = response or self._plain_response()
         is_unserved = not status.is_starting and self.requests.are_suffering(self._world.now)
         is_suffering = is_unserved or (not status.is_starting and self.meter.behind_by(self._world.now) > 0)
-        # Beside a lossy or slow link, the servers suspect and repair all the time, and their state explains nothing.
-        is_guess = response.stage is Stage.WORKING and status.episode not in PLANNED
-        is_unexplained = response.stage is Stage.DONE and is_suffering
-        if (is_guess or is_unexplained) and (fault := self.timeline.servers.weak_links()):
-            response = stuck(f"The network has {fault}.", f"It has {fault}.")
-        cannot_recover = response.stage is Stage.STUCK or (is_unserved and self._has_had_time(response.stage))
+        has_stayed_unserved = is_unserved and self._has_had_time(response.stage)
+        is_unexplained = response.stage is Stage.DONE or (response.stage is Stage.WORKING and has_stayed_unserved)
+        if is_unserved and is_unexplained and self._is_everyone_in_reach():
+            response = self._count(Stage.STUCK if has_stayed_unserved else Stage.DONE)
+        cannot_recover = response.stage is Stage.STUCK or has_stayed_unserved
         cost = None if status.is_starting else self._cost()
         return Outcome(self.losses.with_price(response, cost), cost, is_suffering, cannot_recover)
 
+    def _plain_response(self) -> Response:
+        """That of a system without words of its own. A late request alone does not show that its servers are stuck."""
+        response = response_of(self.told())
+        are_servers_well = self.narrator.status(self.state()).health is Health.OK
+        if response.stage is Stage.STUCK and are_servers_well and self._is_everyone_in_reach():
+            return replace(response, stage=Stage.WORKING)
+        return response
+
+    def _is_everyone_in_reach(self) -> bool:
+        """Whether no missing server and no cut-off client accounts for requests that wait or fail."""
+        servers = self.timeline.servers
+        clients = self.requests.unserved(self._world.now)
+        return self._is_whole() and all(servers.talk(client, name) for client in clients for name in servers)
+
+    def _count(self, stage: Stage) -> Response:
+        """What the clients get, for when the servers show no reason. A fault in force need not be the reason."""
+        now = self._world.now
+        tally = self.requests.tally(now, max(now - TALLIED, self._monitor.episode.since or 0))
+        return Response(stage, (tally, "Requests wait or fail."))
+
+    def _note_unserved(self, status: Status) -> None:
+        now = self._world.now
+        if self._unserved_since is None and status.health is Health.OK:
+            return
+        if not self.requests.are_suffering(now):
+            self._unserved_since = None
+        elif self._unserved_since is None:
+            self._unserved_since = now - max(self.requests.waiting(now).values(), default=0)
+
     def _has_had_time(self, stage: Stage) -> bool:
         """Whether the clients would be served again by now, if the service could see to that by itself."""
-        return self._world.now - self._monitor.episode.acted_at >= RECOVERY[stage] + self.longest_reaction
+        if stage is Stage.STUCK:
+            return True
+        if self._unserved_since is None:
+            return False
+        now = self._world.now - self.longest_reaction
+        recovers_from = self._monitor.episode.recovers_from
+        if recovers_from is not None and now - recovers_from < RECOVERY[stage]:
+            return False
+        # Servers that miss nobody can suspect and repair for ever, so their work earns them no further time.
+        allowed = RECOVERY[Stage.DONE if self._is_everyone_in_reach() else stage]
+        return now - self._unserved_since >= allowed
 
     @property
     def longest_reaction(self) -> int:
@@ -501,6 +534,12 @@ class ServiceMonitor:
             who = they(unserved, "has", "have", 3)
             sentence = f"{f'{leads}, but ' if leads else ''}{who} not been served for {lasting(stalled)}."
         return replace(status, headline=OUTAGE, sentence=sentence, offer=None)
+
+
+def _sets_link_fault(seen: Observation) -> bool:
+    return (
+        type(seen) is Injected and isinstance(seen.fault, LinkFault) and not isinstance(seen.fault, HealLink | Release)
+    )
 
 
 def _with_outage(status: Status, outage: Outage, noun: str) -> Status:

@@ -118,7 +118,8 @@ def _under_way(state: BrokerState, status: Status) -> Response | None:
         return working(f"{they(takers, 'copies', 'copy', 3)} {state.listed(moving)}.", "Partitions are moving.")
     if hindered := state.hindered_consumers():
         # Unless links are cut, a consumer that asks the wrong broker soon learns of the right one.
-        is_cut = any(link.blocked for link in state.world.network.links())
+        cuts = (link for link in state.world.network.links() if link.blocked)
+        is_cut = any(link.source in state.servers or link.target in state.servers for link in cuts)
         return Response(Stage.STUCK if is_cut else Stage.WORKING, wordings_of(hindered))
     return None
 
