@@ -186,7 +186,11 @@ def _length(time: Outage | Unread | None) -> int:
 
 
 def _time(time: Outage | Unread) -> str:
-    return f"at least {at_least(time.length)}" if time.is_open else in_tenths(time.length)
+    """In tenths of a second, like the time that it is compared with. A lower bound is rounded down."""
+    if not time.is_open:
+        return in_tenths(time.length)
+    whole_tenths = time.length - time.length % 100_000
+    return f"at least {in_tenths(whole_tenths) if whole_tenths else at_least(time.length)}"
 
 
 def _stopped(outage: Outage) -> str:
