@@ -69,7 +69,11 @@ def why(
 )
 @click.option("--plant", metavar="BUG", help=PLANT)
 @click.option(
-    "--futures", type=click.IntRange(96, 100_000), default=400, show_default=True, help="The most runs to try."
+    "--futures",
+    type=click.IntRange(96, 100_000),
+    default=400,
+    show_default=True,
+    help="The most runs to try for a check that fails.",
 )
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Processes to use.")
 @run_options
@@ -86,10 +90,14 @@ def blame(
     given: str | None = None,
     settings: tuple[str, ...] = (),
 ) -> int:
-    """Find the faults and requests that a failure depends on.
+    """Find the faults that an outage or a failure depends on.
 
-    It repeats the run without each command in turn. It also continues the run from earlier moments with other random
-    choices, to show when the failure became likely. Every attempt takes as long as the run, so shrink a long run first.
+    If the run passes, or only its "expect" lines fail, it is repeated without each fault. A table shows which outages,
+    failed requests and lost writes go away. More than 8 faults are left out in 8 groups.
+
+    If a check fails, the run is repeated without each command. It is also continued from earlier moments with other
+    random choices, to show when the failure became likely. Every attempt takes as long as the run, so shrink a long run
+    first.
     """
     from playground.cli.handlers.causes import blamed
     from playground.cli.handlers.opening import opened

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import math
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 
 import msgspec
@@ -11,14 +12,19 @@ from algorithms.machine import counted
 from playground.debug.causes.blame import Case, Odds, causes, fails, jump, odds
 from playground.debug.causes.diagram import Diagram, as_perfetto, as_shiviz, as_svg
 from playground.debug.causes.graph import Graph, Point
+from playground.debug.causes.harm import Group, Trial, ended, groups_of, tried
+from playground.debug.causes.harm_table import HarmTable, fault_lines
 from playground.debug.causes.summary import Reason
 from playground.debug.causes.why import Explanation, of_violation, why
 from playground.debug.travel.sharing import moment_of
 from playground.debug.violations import VIOLATION, checked, expectations_of, violation
-from playground.io.errors import BadInput
+from playground.io.errors import BadInput, NothingFails
 from playground.io.processes import spread
-from playground.runs.playing.run import check_names
+from playground.runs.playing.leaving_out import Variant
+from playground.runs.playing.run import Run, check_names, is_simulated
+from playground.runs.reports.terminal import width_of_tables
 from playground.runs.scenarios.scenario import Expectations, Scenario
+from playground.search.sweeps.progress import SweepProgress
 from playground.session.language import read_duration, write_duration
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording
@@ -81,7 +87,16 @@ def blamed(
     """The lines of the report, each as soon as it is known. Raises BadInput."""
     with with_bug(plant):
         running = checked(run)
-        check = violation(running, name, expect or expectations_of(run))
+        try:
+            check = violation(running, name, expect or expectations_of(run))
+        except NothingFails as nothing:
+            if name or not is_simulated(run.spec):
+                raise
+            running = running if isinstance(run, Scenario) else ended(running)
+            if not groups_of(running):
+                raise NothingFails(f"{nothing}; it has no fault to leave out either") from None
+            yield from _blamed_for_harm(running, jobs)
+            return
         points = Graph.of(running.recording).points
     recording, finding = running.recording_before_settling if isinstance(run, Scenario) else run, check.violations[0]
     end = recording.until if finding.at is None or finding.lasting else min(finding.at, recording.until)
@@ -100,6 +115,37 @@ def blamed(
     needed = causes(case, play)
     yield from (f"{each.at / 1e6:13.6f}  {each.text}" for each in needed)
     yield "Each of these is a cause: without it the check holds." if needed else "No single command is a cause."
+
+
+def _blamed_for_harm(run: Run, jobs: int) -> Iterator[str]:
+    groups = groups_of(run)
+    width = width_of_tables()
+    without = "each fault" if groups[1:] else "its fault"
+    yield f"Running seed {run.seed} again without {without}, to see which harm goes away."
+    yield from _indented(fault_lines(groups, run.recording_before_settling.until, width))
+    actual = Trial.of(run)
+    others = _trials(run, groups, jobs)
+    table = HarmTable(groups, actual, others)
+    if table.has_unexplained_harm:
+        table = HarmTable(groups, actual, others + _trials(run, [run.fault_spans()], jobs))
+    yield ""
+    yield from _indented(table.lines(width))
+
+
+def _trials(run: Run, groups: Sequence[Group], jobs: int) -> list[Trial]:
+    progress = SweepProgress(len(groups), math.inf, "runs")
+    found: list[Trial] = []
+    try:
+        for trial in spread(tried, [Variant.of(run, group) for group in groups], min(jobs, len(groups))):
+            found.append(trial)
+            progress.show_words(f"{len(found)} of {counted(len(groups), 'run')}")
+    finally:
+        progress.hide()
+    return found
+
+
+def _indented(lines: Iterable[str]) -> Iterator[str]:
+    return (f"  {line}".rstrip() for line in lines)
 
 
 def _conclusion(found: list[Odds], points: list[Point]) -> Iterator[str]:
