@@ -37,6 +37,8 @@ _NOW_METHODS = {
 MOVED = {
     **OF_0_8_0,
     **OF_0_7_0,
+    "playground.cli.handlers.run:Move": "playground.cli.handlers.run_progress",
+    "playground.cli.handlers.run:QUICK": "playground.cli.handlers.run_progress",
     "algorithms.broker.replication.follower:BACKOFF": "algorithms.broker.settings:FETCH_BACKOFF",
     # Paths and names of 0.5.0 that chaos scripts share with the screen and with tests.
     "playground.session.cluster": "playground.runs.cluster",

@@ -15,6 +15,7 @@ from playground.io.escaping import as_argument, brief, visible
 from playground.io.ranges import CLIENTS, NODES
 from playground.io.tables import Table
 from playground.session.default_cluster import named_cluster
+from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import read_duration, write_duration
 from playground.session.plugin.catalogue import system_called
 from playground.session.plugin.faults import write_list
@@ -254,7 +255,7 @@ def _implied(spec: Spec, settings: Sequence[str]) -> Iterator[str]:
         own = {key.removeprefix(prefix): value for key, value in asked.items() if key.startswith(prefix)}
         yield from system_of(service.kind).machines.implied(service, spec.work(service.name), nodes, own)
         yield from _upper_ends(service, own)
-        yield from derived_settings(service, own, asked.get("production_edition", spec.production_edition))
+        yield from derived_settings(service, own, asked.get(PRODUCTION_EDITION, spec.production_edition))
 
 
 def _upper_ends(service: ServiceSpec, asked: Mapping[str, Any]) -> Iterator[str]:

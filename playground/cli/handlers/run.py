@@ -5,19 +5,18 @@ from __future__ import annotations
 import contextlib
 import os
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 import msgspec
-from rich.console import Console
 
-from algorithms.units import SECOND
 from nodes.observation import Observer
 from playground.checks.decision import EXIT_CODES
 from playground.checks.verdict import CheckResult
 from playground.cli.commands import planting
 from playground.cli.event_options import FILE, EventOptions
 from playground.cli.handlers.run_files import history_of, saved_after_an_error
+from playground.cli.handlers.run_progress import RunProgress
 from playground.debug.reports.cases import Suite, annotate, junit, suite_of
 from playground.io.console import Report
 from playground.io.errors import BUG, BadInput
@@ -36,7 +35,6 @@ from playground.runs.scenarios.compared_designs import designs_of, first_design,
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.runs.scenarios.single_fault import FAULT, KILL, NO_FAULT, SingleFault
 from playground.runs.scenarios.what_if import edited
-from playground.runs.steps.length import length_of
 from playground.session.debugging import before_each_stop, debugging_on_a_terminal
 from playground.session.own_code import OPTIONS, node_of
 from playground.session.recording import save
@@ -51,14 +49,9 @@ if TYPE_CHECKING:
     from playground.debug.reports.page import Chapter
     from playground.debug.stored.saving import Notes
 
-Move = Callable[[int], None]
-
 INTERRUPTED = 130
 BY_GRAVITY = (EXIT_CODES["pass"], EXIT_CODES["undecided"], EXIT_CODES["fail"], BUG, INTERRUPTED)
 """The exit codes of runs. Several runs end with the last of these that any of them has."""
-
-QUICK = 0.2
-"""Real seconds. A shorter run gets no progress bar, which would only flicker and is slow to import."""
 
 
 class Options(msgspec.Struct, frozen=True):
@@ -217,9 +210,13 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     observers = (*(recorder.observers if recorder else ()), *(notes.observers if notes else ()), *options.observers)
     if first := _first_run() if options.verify else None:
         observers = (*observers, first.observe)
+    progress = RunProgress(scenario)
     with (
         debugging_on_a_terminal(),
-        Run.guarded(scenario, options.seed, observers=observers, given=options.given) as running,
+        contextlib.closing(progress),
+        Run.guarded(
+            scenario, options.seed, observers=(*observers, *progress.observers), given=options.given
+        ) as running,
         saved_after_an_error(
             lambda: running, outputs, {FILE: lambda: _events_so_far(recorder, running, options, outputs)}
         ),
@@ -229,7 +226,7 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
         if notes is not None:
             notes.follow(running.session)
         programs = ProgramWatcher(running)
-        interrupted = _play(running, scenario.name)
+        interrupted = _play(running, progress)
         result = running.result(interrupted=interrupted)
     if not interrupted and (options.tells_effort or must_show_work(running)):
         result = decided(result, evidence_of(running, result, programs))
@@ -265,42 +262,18 @@ def _events_so_far(recorder: Recorder | None, running: Run, options: Options, ou
     hand_out(options.events, recorder.log, (), running.scenario.spec, outputs[FILE])
 
 
-def _play(running: Run, name: str) -> bool:
-    """Run to the end, with a progress bar on a terminal. Returns True if Ctrl-C stopped the run.
+def _play(running: Run, progress: RunProgress) -> bool:
+    """Run to the end, and show the progress. Returns True if Ctrl-C stopped the run.
 
     A run stops between two turns, never inside one: half a turn would look like a broken rule.
     """
-    bar_is_due = time.perf_counter() + QUICK
-    move: Move | None = None
-    with contextlib.ExitStack() as shown, interrupts_noted() as interrupted:
-        before_each_stop(shown.close)
+    with interrupts_noted() as interrupted:
+        before_each_stop(progress.close)
         for now in running.go_on():
-            if move is not None:
-                move(now)
-            elif time.perf_counter() > bar_is_due:
-                move = shown.enter_context(_bar(name, running.scenario))
+            progress.move(now)
             if interrupted():
                 return True
     return False
-
-
-@contextlib.contextmanager
-def _bar(name: str, scenario: Scenario) -> Iterator[Move]:
-    """It shows the share that is done, if the steps say how long they take."""
-    console = Console(stderr=True)
-    if not console.is_terminal:
-        yield lambda now: None
-        return
-    from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn, TimeElapsedColumn
-
-    length = length_of(line.step for line in scenario.lines)
-    if length is not None and scenario.chaos:
-        length = max(length, scenario.chaos.start + scenario.chaos.duration)
-    virtual = TextColumn("{task.fields[virtual]}")
-    columns = (TextColumn("{task.description}"), BarColumn(), TaskProgressColumn(), virtual, TimeElapsedColumn())
-    with Progress(*columns, console=console, transient=True) as progress:
-        task = progress.add_task(name, total=length or None, virtual="")
-        yield lambda now: progress.update(task, completed=now, virtual=f"{now / SECOND:.1f} s of virtual time")
 
 
 def _hand_out(

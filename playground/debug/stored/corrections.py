@@ -14,6 +14,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from playground.io.release import Release
+from playground.session import editions
 from playground.session.spec import Spec
 
 
@@ -25,8 +26,8 @@ class Correction(NamedTuple):
     what: str
     real_clients: bool = False
     """Whether only a run with real clients can meet it."""
-    needs_tcp: bool = False
-    """Whether only a file that says `use production` can meet it. A recording names its edition."""
+    production_edition: int = editions.FIRST
+    """The edition that brought it. Only a file that says `use production` can meet it, as a recording names its own."""
 
 
 CORRECTIONS = (
@@ -95,7 +96,13 @@ CORRECTIONS = (
         "0.9.0",
         ("raft", "ring", "broker"),
         "production's connections; production_edition=1 gives the old run",
-        needs_tcp=True,
+        production_edition=2,
+    ),
+    Correction(
+        "1.0.0",
+        ("raft", "ring", "broker"),
+        "production's random faults, full disks and head start; production_edition=2 gives the run of 0.9.0",
+        production_edition=3,
     ),
 )
 
@@ -104,7 +111,7 @@ def corrected_since(release: Release, spec: Spec) -> str:
     """What later releases have corrected in this cluster's systems, as in `raft (leases)`; empty if nothing."""
     later = [each for each in CORRECTIONS if release.is_before(each.release)]
     possible = [each for each in later if spec.gateways or not each.real_clients]
-    possible = [each for each in possible if spec.has_tcp or not each.needs_tcp]
+    possible = [each for each in possible if spec.production_edition >= each.production_edition]
     kinds = dict.fromkeys(service.kind for service in spec.services)
     found = {kind: [each.what for each in possible if kind in each.systems] for kind in kinds}
     return " and ".join(f"{kind} ({'; '.join(fixes)})" for kind, fixes in found.items() if fixes)

@@ -13,13 +13,14 @@ from playground.debug.travel.sharing import as_scenario, timed_steps
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import adds_node, carry_out
 from playground.session.default_cluster import CLUSTERS, SCREEN, TILES, named_cluster
+from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import Ask, Command, Who, parse, write
 from playground.session.language.requests import nodes_of, request_of
 from playground.session.language.values import Choice, Group, Named, OnLinks, Partition, Some
 from playground.session.recording import Intervention, Recording, differences
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
-from playground.session.variation import varied
+from playground.session.variation import asked_by, varied
 
 TITLE = "A session on the screen"
 ADD_NODE = "add node"
@@ -38,6 +39,8 @@ def header_of(run: Recording, seen: Collection[str] = ()) -> str:
     if (found := _cluster_of(run, seen)) is None:
         return ""
     name, settings = found
+    if run.spec.production and PRODUCTION_EDITION not in asked_by(settings):  # The default changes with a release.
+        settings = [f"{PRODUCTION_EDITION}={run.spec.production_edition}", *settings]
     lines = (f"use {name}", *(f"set {each}" for each in settings), f"seed {run.seed}")
     return "".join(f"{line}\n" for line in lines) + "\n"
 
@@ -48,7 +51,9 @@ def as_file(run: Recording, path: str, seen: Collection[str] = ()) -> str:
         return as_script(run, seen) or as_scenario(run, TITLE)
     match _cluster_of(run, seen):
         case (name, []):
-            tables = {"title": TITLE, "use": name, "seed": run.seed, "steps": _steps(run)}
+            tables: dict[str, object] = {"title": TITLE, "use": name, "seed": run.seed, "steps": _steps(run)}
+            if run.spec.production:
+                tables["cluster"] = {PRODUCTION_EDITION: run.spec.production_edition}
             return tomli_w.dumps(tables, multiline_strings=True)
     return as_scenario(run, TITLE)
 

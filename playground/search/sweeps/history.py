@@ -13,6 +13,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
 from playground.search.sweeps.progress import span
 from playground.search.sweeps.store import Flake, Store, Summary, Total, open_store, usual_path
+from playground.session import editions
 
 
 def existing(path: str | None) -> AbstractContextManager[Store]:
@@ -33,7 +34,22 @@ def facts(summary: Summary) -> dict[str, Any]:
     """A sweep without its runs, for JSON."""
     fields = summary._asdict()
     number, totals = fields.pop("id"), fields.pop("totals")
+    if advice := _advice_on_edition(summary):
+        fields["advice"] = advice
     return {"sweep": number, **fields, "scenarios": [*map(_total_facts, totals)]}
+
+
+def _advice_on_edition(summary: Summary) -> str:
+    """What the commands of a sweep lack if its release named no edition in them; empty for other sweeps.
+
+    Such a sweep has not stored its cluster either. On any other than `production`, the setting would change the run.
+    """
+    release = summary.version.partition("+")[0]
+    for edition in (editions.FIRST, editions.SECOND):
+        if editions.PRODUCTION[edition].release == release:
+            option = f"--set {editions.PRODUCTION_EDITION}={edition}"
+            return f"to repeat a run of a file that uses production and names no edition, add {option}"
+    return ""
 
 
 def _total_facts(total: Total) -> dict[str, Any]:
@@ -92,6 +108,8 @@ def _row(summary: Summary) -> tuple[str, ...]:
 def run_lines(store: Store, summary: Summary, failed: bool) -> Iterator[str]:
     """A line for each run, or for each that `failed`; then the totals."""
     yield f"sweep {summary.id}, started at {summary.began} with playground {summary.version}"
+    if advice := _advice_on_edition(summary):
+        yield advice
     for total in summary.totals:
         width = max(len(str(seed)) for seed in (total.first_seed, total.last_seed, "seed"))
         yield f"{total.scenario}\n  {'seed':>{width}}  verdict  {'digest':<16}  {'CPU':>9}  Python   host"

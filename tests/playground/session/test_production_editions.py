@@ -2,6 +2,8 @@
 
 import json
 import shlex
+import sqlite3
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -10,13 +12,17 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
+from playground.cli.handlers import run_progress
+from playground.debug.travel.as_script import as_file
 from playground.io.errors import BadInput
 from playground.runs.chaos.tally import injected
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import load
 from playground.runs.scenarios.what_if import edited
 from playground.session import editions
+from playground.session.default_cluster import named_cluster
 from playground.session.production import HEAD_START
+from playground.session.recording import Recording
 
 ETCD = 'use production\nset services=["raft"]\nset nodes=3\nset workload.rate=4\n'
 KAFKA = 'use production\nset services=["broker"]\nset nodes=3\nset workload.rate=2\n'
@@ -70,6 +76,26 @@ def test_an_edition_on_the_command_line_does_what_it_does_in_the_file(text, prof
     assert together.typed == afterwards.typed == in_file.typed
 
 
+WITH_PROFILE = (ETCD.replace("set nodes=3\n", "") + "wait 1s", "--profile", "leaders", "--seed", 4)
+WITH_TABLE = ('title="t"\nuse="production"\n[cluster]\nnodes=3\n[chaos]\nduration="2s"\n', "--seed", 5)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("run", "edition", "digest"),
+    [
+        (WITH_PROFILE, 1, "1e49a6acdf460bee"),
+        (WITH_PROFILE, 2, "df85506288517cd6"),
+        (WITH_TABLE, 1, "d9af3e0bc6efa897"),
+        (WITH_TABLE, 2, "4b5e56fb17bded3a"),
+    ],
+)
+def test_random_faults_in_an_earlier_edition_give_the_digest_that_its_release_printed(run, edition, digest):
+    text, *options = run
+    ran = playground("run", written(text), *options, "--set", f"production_edition={edition}", "--json", "-")
+    assert json.loads(ran.out)["digest"][:16] == digest
+
+
 @pytest.mark.parametrize("value", ["0", "99", "old", "[1]"])
 def test_an_edition_that_does_not_exist_is_refused(value):
     with pytest.raises(BadInput, match="production_edition"):
@@ -92,6 +118,27 @@ def test_only_commands_for_production_name_an_edition():
     moved = scenario_of("wait 1s", "use=production", "production_edition=2")
     assert moved.typed == "test.chaos --set use=production --set production_edition=2"
     assert moved.spec.production_edition == 2
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("file", ["saved.chaos", "saved.toml"])
+def test_a_saved_session_names_its_edition(file):
+    spec = named_cluster("production", "the test")
+    text = as_file(Recording(spec=spec, seed=1, interventions=(), until=SECOND), file)
+    assert f"production_edition={editions.LATEST_PRODUCTION}" in text.replace(" ", "")
+    assert scenario_of(text).spec == spec
+
+
+@pytest.mark.slow
+def test_the_history_of_a_sweep_names_its_edition_even_if_its_release_did_not():
+    store = ("--store", "sweeps.sqlite")
+    playground("sweep", written(ETCD + "wait 1s"), "--seeds", 1, "--jobs", 1, *store)
+    (run,) = json.loads(playground("history", "show", *store, "--json").out)["runs"]
+    assert f"--set production_edition={editions.LATEST_PRODUCTION} " in run["repeat"]
+    with closing(sqlite3.connect("sweeps.sqlite")) as database, database:
+        database.execute("UPDATE sweeps SET version = '0.9.0+bd98536e'")
+        database.execute("UPDATE runs SET scenario = 'test.chaos'")
+    assert "--set production_edition=2" in playground("history", "show", *store).out
 
 
 # ---------------------------------------------------------------- random faults
@@ -175,3 +222,12 @@ def test_the_time_to_notice_a_failure_does_not_lengthen_the_head_start(setting):
 def test_a_cluster_with_long_timeouts_is_ready_at_time_0(service, settings):
     script = KAFKA.replace("broker", service) + f"wait 1ms\nexpect health({service}) == ok\nwait 1s"
     assert Run.of(scenario_of(script, *settings)).play().result().verdict == "pass"
+
+
+@pytest.mark.slow
+def test_a_long_run_shows_its_progress_from_the_head_start_on(monkeypatch):
+    monkeypatch.setattr(run_progress, "QUICK", 0)
+    monkeypatch.setattr(run_progress, "BETWEEN_LINES", 0)
+    ran = playground("run", written(ETCD + "set head_start=16s\nwait 1s"), "--json", "-")
+    assert json.loads(ran.out)["verdict"] == "pass"
+    assert ran.both.index("of the head start left") < ran.both.index("of virtual time")
