@@ -14,7 +14,7 @@ from playground.io.errors import BadInput, together
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.ranges import CLIENTS, NODES
 from playground.io.tables import Table
-from playground.session.default_cluster import named_cluster
+from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import read_duration, write_duration
 from playground.session.plugin.catalogue import system_called
@@ -177,9 +177,11 @@ def is_setting(spec: Spec, name: str, value: str) -> bool:
     """Whether this is our own full name of a setting. The value only helps to tell, and need not be valid."""
     from playground.session.settings_in_force import set_lines  # Few runs need it.
 
+    if key_of(name) == USE:
+        return value_of(value) in CLUSTERS
     if not meanings_of(name, spec):
         with suppress(BadInput):
-            return bool(varied(spec, [f"{name}={value}"]))
+            return bool(_varied(spec, [f"{name}={value}"], ""))
     if key_of(name) in ("zones", "zone_aware", "client_zones", "real_timings"):  # No line has them while they are off.
         return True
     return any(line.startswith(f"set {key_of(name)}=") for line in set_lines(spec))
