@@ -40,7 +40,7 @@ from nodes.draws import Draws
 from nodes.faults import DiskFault, Fault, Latency, PostponeTimer, TimerFault, WipeDisk
 from nodes.losses import NO_TARGET, SERVICE_STOPPED, WENT_DOWN
 from nodes.network import Link, Network
-from nodes.node import LOST_POWER, Fence, Node, Timer
+from nodes.node import CLIENT_WENT_DOWN, LOST_POWER, Fence, Node, Timer
 from nodes.observation import Audience, Crashed, Lost, Observation, Observer, Watch
 from nodes.random_streams import BatchedStream, RandomStream
 
@@ -365,7 +365,7 @@ class Environment:
         for packet in self.agenda.take_arrivals(partial(is_between, node.name, node.name)):
             self.lose(packet, WENT_DOWN)
         for request_id in asked:
-            self._answer(request_id, Unknown(f"{node.name} went down"))
+            self._answer(request_id, Unknown(CLIENT_WENT_DOWN.format(node.name)))
         if self.transport is not None:
             self.transport.end_processes(node)
         if reason == LOST_POWER:
@@ -419,4 +419,4 @@ class Environment:
             if isinstance(item, Arrival):
                 self.lose(item, WENT_DOWN)
             elif isinstance(item, Question):
-                self._answer(item.request_id, Failed(f"{item.node} went down"))
+                self._answer(item.request_id, Failed(CLIENT_WENT_DOWN.format(item.node)))

@@ -22,6 +22,8 @@ from nodes.random_streams import RandomStream
 
 KILLED, LOST_POWER, SHUT_DOWN = "killed", "lost power", "shut down"
 """The `down_reason` of a node after these faults. After a crash it is a sentence."""
+CLIENT_WENT_DOWN = "{} went down"
+"""Why the open requests of a node end with it. It is part of digests."""
 
 Factory = Callable[[], Machine]
 """Makes a machine at each boot. It must be picklable: a class, or a `functools.partial` of one."""

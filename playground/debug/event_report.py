@@ -11,6 +11,7 @@ from playground.checks.verdict import CheckResult, Finding
 from playground.runs.conditions.evaluation import calls_in
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.run import Run
+from playground.runs.steps.claims import which_step
 from playground.session.events.explanation import LAST, evidence, explanation
 from playground.session.events.happening import Happening
 from playground.session.events.lines import event, text_lines
@@ -87,7 +88,7 @@ def unmet_calls(running: Run, result: RunResult) -> list[Call]:
     first = first_violation(result.checks)
     unmet = first[1].which if first and first[0].name == STEPS else ""
     for line in running.scenario.lines:
-        if unmet == f"line {line.number}" and isinstance(line.step, Expect | ExpectFor | WaitUntil):
+        if unmet == which_step(line.number) and isinstance(line.step, Expect | ExpectFor | WaitUntil):
             return list(calls_in(line.step.condition))
     return []
 

@@ -64,6 +64,11 @@ def stated_number(variable: str, example: int) -> int:
     return int(stated or 0)
 
 
+NO_RETURN = "did not return within"
+NO_TIME_LEFT = "has used up its time"
+"""How a sandbox says that it has ended a turn from outside. A gradebook looks for these words."""
+
+
 class OverLimit(BaseException):
     """Ends a user's code. `except Exception` does not catch it."""
 

@@ -93,9 +93,11 @@ class Line(Record, frozen=True):
     is_outcome: bool = False
     """Whether it ends an episode, so that the picture is worth a longer look."""
     actor: str = ""
-    """Who acted if no command did: a `trigger` that was set earlier, or a `node` that has crashed."""
+    """Who acted, if the line's author knows it: such as a `trigger` that was set earlier, or a `node` that crashed."""
     kind: LineKind = LineKind.OTHER
     offer: Offer | None = None
+    faults: tuple[Record, ...] = ()
+    """The faults that it tells of."""
 
 
 class RequestCounts(Record, frozen=True, tag="Served"):

@@ -11,6 +11,7 @@ from tui.dashboard.picture import Picture, Staging, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
+from tui.live.what_if import WHAT_IF
 
 ROOM_FOR_BOTH = 90
 """In fewer columns, a failed check leaves no room for the time that the figures count."""
@@ -51,7 +52,7 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     words, checks = ("", "") if "status" in picture.view.hidden else (words, checks)
     title = picture.view.title or "cluster playground"
     reserved = len(spans[-2]) if spans and not picture.view.title else 0
-    for name in (title, "what if" if title.startswith("what if ") else "playground"):
+    for name in (title, WHAT_IF if title.startswith(f"{WHAT_IF} ") else "playground"):
         if x + len(name) + len(words) + reserved + 4 <= left.width:
             x = left.text(x, 0, name, colors.bright, bold=True) + 2
             break

@@ -42,6 +42,7 @@ class Group(NamedTuple):
     """The clients that have their name written. The others are counted."""
     ailing: tuple[str, ...] = ()
     """The named clients that are down or paused. Each has a chip, since a cross between two names reads as a cut."""
+    is_cut_off: bool = False
 
     @property
     def unnamed(self) -> str:
@@ -114,9 +115,10 @@ def _groups(picture: Picture, width: int, troubled: Collection[str]) -> list[Gro
         groups = [Group(topology.sides[0], note=f"clients, load {load:g}x")]
     has_two_sides = len(topology.sides) == 2
     shared = "reach both sides" if has_two_sides and width >= WORDY else "on no side"
-    for clients, note in ((topology.shared, shared), (topology.stranded, "cut off")):
-        if clients:
-            groups.append(Group(Side((), clients), note=note))
+    if topology.shared:
+        groups.append(Group(Side((), topology.shared), note=shared))
+    if topology.stranded:
+        groups.append(Group(Side((), topology.stranded), note="cut off", is_cut_off=True))
 
     clients = tuple(name for group in groups for name in group.side.clients)
     ailing = [name for name in clients if not picture.machines[name].up or picture.machines[name].paused]
@@ -217,7 +219,7 @@ def _clients(canvas: Canvas, left: int, group: Group, picture: Picture) -> dict[
     columns: dict[str, range] = {}
     x = left + 2
     if group.side.clients:
-        canvas.text(x, BELOW, group.note, colors.vermilion if group.note == "cut off" else colors.dim)
+        canvas.text(x, BELOW, group.note, colors.vermilion if group.is_cut_off else colors.dim)
     for name in group.named:
         draw = canvas.chip if name in group.ailing else canvas.name
         columns[name] = range(x, draw(x, NAMES, name))

@@ -9,6 +9,7 @@ from heapq import merge
 from itertools import islice, takewhile
 from operator import attrgetter
 
+from nodes.faults import Fault
 from playground.runs.narration.story.actions import action_lines
 from playground.session.language import Ask, parse
 from playground.session.language.faults import faults_of
@@ -73,7 +74,7 @@ def _line(run: LiveRun, done: Intervention) -> Line:
     """As it was typed, unless it has a scenario's names for machines, which the screen does not show."""
     typed = done.text if done.names else done.typed or done.text
     client = _client_of(done.text)
-    line = partial(Line, done.at, "", nodes=(client,) if client else ())
+    line = partial(Line, done.at, "", nodes=(client,) if client else (), actor=_giver_of(run, done))
     match typed.split(": ")[-1].split():
         case ["add", "consumer", *_]:
             return line(f"Added the consumer {client}.")
@@ -95,28 +96,50 @@ def actor_of(run: LiveRun, line: Line) -> str:
     """Who did what a line without a service tells of: its own actor, "you", a scenario's "step", or "chaos"."""
     if line.actor:
         return line.actor
-    done, by_time = run.session.interventions, attrgetter("at")
-    places = range(bisect_left(done, line.at, key=by_time), bisect_right(done, line.at, key=by_time))
-    others = [done[place] for place in places if place not in run.branches.current.typed]
-    if len(others) < len(places) and not any(line.text in _sentences(run, each) for each in others):
+    own, others = _commands_at(run, line.at)
+    # The user may act in the very instant at which a scenario has stopped. A line that joins both is the user's.
+    unexplained = set(line.faults).difference(*(_faults_in(each.text) for each in others))
+    if own and (unexplained or not line.faults):
         return "you"
-    if (scenario := run.branches.scenario) is not None and scenario.chaos is not None:
-        causes = [each for each in others if line.text in _sentences(run, each)] or others
-        return "step" if any((each.typed or each.text) in run.branches.steps for each in causes) else "chaos"
+    causes = [each for each in others if not set(line.faults).isdisjoint(_faults_in(each.text))]
+    return _source_of(run, causes or others)
+
+
+def _giver_of(run: LiveRun, command: Intervention) -> str:
+    own, _ = _commands_at(run, command.at)
+    return "you" if any(each is command for each in own) else _source_of(run, [command])
+
+
+def _commands_at(run: LiveRun, at: int) -> tuple[list[Intervention], list[Intervention]]:
+    """The commands of one instant: those that were given on this screen, and the others."""
+    done = run.session.interventions
+    typed = run.branches.current.typed
+    by_time = attrgetter("at")
+    places = range(bisect_left(done, at, key=by_time), bisect_right(done, at, key=by_time))
+    return [done[place] for place in places if place in typed], [done[place] for place in places if place not in typed]
+
+
+def _source_of(run: LiveRun, commands: Sequence[Intervention]) -> str:
+    """Who gave commands that did not come from this screen."""
+    scenario = run.branches.scenario
+    if scenario is not None and scenario.chaos is not None:
+        return "step" if any((each.typed or each.text) in run.branches.steps for each in commands) else "chaos"
     if scenario is not None or run.actor == "step":
         return "step"
-    return run.actor if run.actor and any(not each.is_request for each in others) else "you"
+    return run.actor if run.actor and any(not each.is_request for each in commands) else "you"
 
 
-def _sentences(run: LiveRun, done: Intervention) -> list[str]:
-    """What the story says of a command. The user may act in the very instant at which a scenario has stopped."""
-    if done.is_request or is_socket_line(done.text):
-        return [_line(run, done).text]
-    return [each.text for each in _fault_lines(run, [done])]
+@lru_cache(maxsize=2 * RECENT)
+def _faults_in(text: str) -> tuple[Fault, ...]:
+    """The faults of a recorded command."""
+    if is_socket_line(text):
+        return ()
+    command = parse(text)
+    return () if isinstance(command, Ask) else tuple(faults_of(command))
 
 
 def _fault_lines(run: LiveRun, commands: Sequence[Intervention]) -> list[Line]:
     """The lines for commands of one instant that are no requests."""
     servers = [name for name in run.session.world.names if name not in run.session.spec.clients]
-    faults = [fault for command in commands for fault in faults_of(parse(command.text))]
+    faults = [fault for command in commands for fault in _faults_in(command.text)]
     return action_lines(commands[0].at, faults, servers)

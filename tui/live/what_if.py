@@ -18,6 +18,9 @@ from tui.live.last_fault import last_fault
 from tui.live.live import LiveRun
 from tui.systems.questions import LastFault, Question, SeenEpisode, Situation
 
+WHAT_IF = "what if"
+"""How a heading with changes begins, and all that a narrow header keeps of it."""
+
 OFFERED = 3
 """How many questions are offered."""
 
@@ -47,7 +50,7 @@ class WhatIf:
         changes = [each for each in self.settings if key_of(each) != USE]
         parts = [str(cluster)] if cluster else []
         if changes:
-            parts.append(f"what if {in_words(changes)}")
+            parts.append(f"{WHAT_IF} {in_words(changes)}")
         return ", ".join(parts)
 
 

@@ -116,7 +116,7 @@ def candidate(canvas: Canvas, name: str, caption: str, tally: Tally | None = Non
     if canvas.machines[name].paused:
         return Member(name, "paused", ill=True)
     meaning = "a candidate in an election"
-    if caption.endswith("pre-votes"):
+    if tally is not None and tally.is_pre_vote:
         meaning = "a node that asks for pre-votes: it begins an election only if enough others miss the leader too"
     return Member(name, caption, canvas.look.glyphs.roles[Role.CANDIDATE], meaning, loud=True, tally=tally)
 

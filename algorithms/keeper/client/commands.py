@@ -38,6 +38,9 @@ from algorithms.keeper.recipes.lock import ElectionRecipe, LockRecipe
 from algorithms.keeper.recipes.queue import DequeueRecipe, EnqueueRecipe
 from algorithms.machine import Failed, Ok, Outcome, Record, Send, Unknown
 
+FENCED = "fenced"
+"""How the reason begins if a resource refuses an old token. It is part of digests."""
+
 SENDABLE = frozenset(get_args(Sendable))
 RECIPES = frozenset((Lock, Unlock, Elect, Resign, EnterBarrier, LeaveBarrier, Enqueue, Dequeue, Join, Leave, Members))
 HOLDING = ("held", "leading")
@@ -215,5 +218,5 @@ def _outcome_of(message: WriteResource | ReadResource, response: ResourceRespons
     if isinstance(message, ReadResource):
         return Ok(response.value)
     if response.rejected:
-        return Failed(f"fenced: {message.name} has seen the newer token {response.token:#x}")
+        return Failed(f"{FENCED}: {message.name} has seen the newer token {response.token:#x}")
     return Ok(response.token)

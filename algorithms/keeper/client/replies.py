@@ -22,6 +22,9 @@ from algorithms.keeper.messages import (
 )
 from algorithms.machine import Failed, Ok, Outcome, Record
 
+STAT_START = "version "
+"""A stat is answered as a text, which is part of digests."""
+
 
 def outcome_of(operation: Record, reply: Reply) -> Outcome:
     """`Ok` with the value that `commands.py` promises, or `Failed`."""
@@ -89,6 +92,11 @@ def stat_in_words(stat: Stat) -> str:
     """`version 2, czxid 0x1_00000003, ...`"""
     owner = f", ephemeral of {stat.ephemeral_owner:#x}" if stat.ephemeral_owner else ""
     return (
-        f"version {stat.version}, {stat.num_children} children, {stat.data_length} bytes, czxid {stat.czxid}, "
+        f"{STAT_START}{stat.version}, {stat.num_children} children, {stat.data_length} bytes, czxid {stat.czxid}, "
         f"mzxid {stat.mzxid}, pzxid {stat.pzxid}{owner}"
     )
+
+
+def version_in(stat: str) -> int:
+    """The version in a text from `stat_in_words`."""
+    return int(stat.removeprefix(STAT_START).partition(",")[0])

@@ -15,7 +15,7 @@ import msgspec
 
 from playground.checks.histories.stores import StoreFacts
 from playground.checks.histories.values import KEYWORD_MARK, NEMESIS, BadLine, shown
-from playground.io.errors import nearest
+from playground.io.errors import closest
 from playground.io.escaping import brief
 
 EXAMPLE = '{"process": 0, "type": "invoke", "f": "get", "key": "x", "value": null}'
@@ -145,8 +145,8 @@ def _lacks(found: dict[str, Any], field: str, other: Any) -> bool:
 
 def _wrong_field(found: dict[str, Any], error: str) -> str:
     if "type" not in found:
-        close = nearest("type", [each for each in found if each not in FIELDS])
-        return f'"type" is missing{close.replace("did you mean", "this line has").rstrip("?")}'
+        close = closest("type", [each for each in found if each not in FIELDS])
+        return f'"type" is missing; this line has "{close}"' if close else '"type" is missing'
     for field, kind in KINDS.items():
         if f"$.{field}`" in error:
             return f'"{field}" must be {kind}, not {shown(found[field])}'

@@ -99,17 +99,17 @@ def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
     """One sentence for all messages with the same fate."""
     groups: dict[str, list[Flight]] = {}
     for each in flights:
-        is_lost = each.loss and each.lost_at <= now
-        groups.setdefault(f"lost ({each.loss})" if is_lost else "still under way", []).append(each)
-    for fate, group in groups.items():
+        groups.setdefault(each.loss if each.lost_at <= now else "", []).append(each)
+    for loss, group in groups.items():
+        fate = f"lost ({loss})" if loss else "still under way"
         first = group[0]
         numbers = " ".join(f"#{each.number}" for each in group[:3]) + (
             f" and {len(group) - 3} more" if len(group) > 3 else ""
         )
         kinds = ", ".join(dict.fromkeys(each.kind for each in group))
-        fault = lost_by(graph, first) if fate.startswith("lost") else delayed_by(graph, first, now)
+        fault = lost_by(graph, first) if loss else delayed_by(graph, first, now)
         text = f"{kinds} {numbers} from {first.sender.node} to {first.target}: {fate}"
-        ending = f"lost: {first.loss}" if fate.startswith("lost") else "held up"
+        ending = f"lost: {first.loss}" if loss else "held up"
         # The line has the time of the first message, at which a count of all would be false.
         noun, verb = ("messages", "are") if group[1:] else ("message", "is")
         said = f"{first.sender.node}'s {noun} to {first.target} ({kinds}) {verb} {ending}."

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
+from playground.io.problems import problem_of
 from playground.runs.chaos.fitting import for_production, keeping
 from playground.runs.scenarios.chaos_script import after_real_start, has_real_start, names_after
 from playground.runs.scenarios.scenario import (
@@ -140,7 +141,9 @@ def _check(scenario: Scenario, spec: Spec, where: str) -> None:
         try:
             parse_step(text, scenario.where, line.number, names)
         except BadInput as error:
-            reason = str(error).removeprefix(scenario.where).partition(": ")[2].partition("; did you mean")[0]
+            problem = problem_of(error)
+            is_guess = problem.meant_word or problem.meant_line  # The step has no typing mistake.
+            reason = problem.fact if is_guess else str(problem)
             raise BadInput(f'{where}: the scenario\'s step "{text}" is impossible then: {reason}') from None
         names = names_after(line.step, names, spec)
     checks = checks_of(spec)

@@ -114,7 +114,12 @@ def failed_steps(wrong: list[Claim], where: str) -> tuple[str, tuple[Finding, ..
     for each in wrong[:MOST_NAMED]:
         text = f"line {each.line}: {each.text} ({each.detail})"
         clauses.append(f"{text}, at {write_duration(each.at)}")
-        findings.append(Finding(f"{where}, {text}", each.at, cause=" ".join(each.causes), which=f"line {each.line}"))
+        findings.append(Finding(f"{where}, {text}", each.at, cause=" ".join(each.causes), which=which_step(each.line)))
     if len(wrong) > MOST_NAMED:
         clauses.append(f"and {len(wrong) - MOST_NAMED} more")
     return f"{where}, {'; '.join(clauses)}", tuple(findings)
+
+
+def which_step(line: int) -> str:
+    """The `which` of a finding about the step in this line."""
+    return f"line {line}"

@@ -23,6 +23,9 @@ from playground.session.plugin.followed import Remark, Step, Tone
 from playground.session.workload import Workload
 from playground.status.words import listed
 
+ONLY_SENT = "sent"
+"""The answer that a tracer's `success` gives for a write that nobody acknowledges."""
+
 M = TypeVar("M", bound=Record)
 
 WRITES = (Save, Append, Trim, Erase)

@@ -23,7 +23,7 @@ from nodes.observation import Turn
 from nodes.world import World
 from playground.session.events.sentences import in_all
 from playground.session.plugin.followed import Remark, Tone
-from playground.session.plugin.following import Following, Reaction, Tracer, Trail, sends, shown
+from playground.session.plugin.following import ONLY_SENT, Following, Reaction, Tracer, Trail, sends, shown
 from playground.status.words import listed, they
 from playground.systems.broker.lookup import leading_replica, record_of
 from playground.systems.broker.reaction.walk import BrokerReaction
@@ -240,7 +240,7 @@ class ProduceTracer(Tracer):
     def success(self, outcome: Record) -> tuple[str, str]:
         copies = self._copies
         if not isinstance(outcome, Produced) or copies is None or outcome.offset < 0:
-            return "sent", "With acks=0 it waits for no answer, and cannot notice a loss."
+            return ONLY_SENT, "With acks=0 it waits for no answer, and cannot notice a loss."
         if copies.in_transaction:
             return f"offset {outcome.offset}", "It counts only if its transaction commits."
         record = record_of(self.trail.world, self.trail.service, copies.partition)  # It may have changed since.

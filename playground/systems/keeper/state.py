@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from algorithms.keeper.client.commands import FENCED
 from algorithms.keeper.errors import Error
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.zab.state import State
@@ -31,7 +32,7 @@ class KeeperState(ElectionState):
 
     title = "the keeper"
     blocking = ("lock", "elect", "barrier enter", "barrier leave", "dequeue")
-    refusals = (*(error.name for error in ANSWERS), "fenced")
+    refusals = (*(error.name for error in ANSWERS), FENCED)
     timer = "zab silence"
     term_noun, quorum_noun = "epoch", "quorum"
     outsider = "is an observer, which has no vote"

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import AsyncIterator
 
 from algorithms.keeper import commands
+from algorithms.keeper.client.replies import version_in
 from algorithms.keeper.commands import Mode
 from algorithms.keeper.tree.paths import ROOT, why_not
 from algorithms.keeper.view import RecipeView
@@ -36,9 +36,6 @@ MODES = {
 
 LONGEST_TRY = 4 * SECOND
 """How long a lock with `timeout=0` waits for the servers to tell whether it is free."""
-
-VERSION = re.compile(r"version (\d+),")
-"""How the answer to `GetStat` begins. That text has no fields, but digests contain it, so it cannot change."""
 
 
 class KeeperClient(ServiceClient):
@@ -71,9 +68,7 @@ class KeeperClient(ServiceClient):
     async def version(self, path: str) -> int:
         """How often the data of a znode has been replaced. For a conditional `set`, read it before the data."""
         outcome = await self._caller.read(commands.GetStat(_path(path)))
-        found = VERSION.match(outcome.value)
-        assert found is not None, f"A stat begins with the version, unlike {outcome.value}."
-        return int(found[1])
+        return version_in(outcome.value)
 
     async def delete(self, path: str, *, version: int | None = None) -> None:
         """Delete a znode without children if it has this version, or any."""

@@ -32,6 +32,7 @@ from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
 from playground.systems.maelstrom.delivery import Delivery
 from playground.systems.maelstrom.keys import ActiveKeys
+from playground.systems.maelstrom.retrying import ERROR_START
 from playground.systems.maelstrom.rules.declared import requests_of
 from playground.systems.maelstrom.rules.requests import content_of
 from playground.systems.maelstrom.server import PROTOCOL, Offence
@@ -345,5 +346,5 @@ def _error(asked: Body, reply: Body) -> Record:
     if code == ErrorCode.PRECONDITION_FAILED and asked["type"] in ("cas", "acquire"):
         return Ok(False)
     name = next((f" ({each.name.lower().replace('_', '-')})" for each in ErrorCode if each == code), "")
-    reason = brief(f"error {code}{name}: {reply.get('text') or ''}".removesuffix(": "), 160)
+    reason = brief(f"{ERROR_START.format(code)}{name}: {reply.get('text') or ''}".removesuffix(": "), 160)
     return Failed(reason) if code in DEFINITE else Unknown(reason)

@@ -59,10 +59,7 @@ def varied(scenario: Scenario, changes: str, node: str = "") -> Scenario:
     is_program = bool(node) and class_in(node) is None
     if "time" in asked:
         scenario = _lasting(scenario, _time("time", asked["time"]))
-    try:
-        scenario = replace(scenario, spec=changed(scenario.spec, list(_settings(scenario.spec, asked)), "--with"))
-    except BadInput as error:
-        raise BadInput(str(error).replace("--set", "--with", 1)) from None
+    scenario = replace(scenario, spec=changed(scenario.spec, list(_settings(scenario.spec, asked)), "--with"))
     if asked.get("workload") == OWN:
         scenario = replace(scenario, title="Requests and rules of your own", story="")
     if asked.get("faults") == UNSTATED:

@@ -16,6 +16,9 @@ from playground.systems.maelstrom.rules.requests import drawn
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.workloads import is_refusal, json_of
 
+ERROR_START = "error {}"
+"""How the reason of an outcome begins, with the code of the reply. It is part of digests."""
+
 FIRST_WAIT, LONGEST_WAIT = 125 * MS, 2 * SECOND
 LONGEST_TIMER = 60 * SECOND
 """A timer beyond this is not waited for in full. It is hardly meant to bring a cluster back."""
@@ -75,7 +78,8 @@ def is_served(workload: str, request: str, outcome: Record) -> bool:
     """A `cas` may find another value, but a lock must be granted. In a workload of the user's own, an error may be the
     right answer, unless it says to try again."""
     if isinstance(outcome, Failed):
-        return workload == OWN and not outcome.reason.startswith(f"error {ErrorCode.TEMPORARILY_UNAVAILABLE:d} ")
+        unavailable = ERROR_START.format(ErrorCode.TEMPORARILY_UNAVAILABLE.value)
+        return workload == OWN and not outcome.reason.startswith(f"{unavailable} ")
     return not isinstance(outcome, Unknown) and not (
         workload == "lock" and request == "acquire" and is_refusal(outcome)
     )

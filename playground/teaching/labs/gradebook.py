@@ -17,6 +17,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_cell, brief, visible
 from playground.io.own_files import REPORT_HEADING
 from playground.io.processes import spread
+from playground.io.run_limits import NO_RETURN, NO_TIME_LEFT, EndlessTurn
 from playground.teaching.labs import reports
 from playground.teaching.labs.archives import File, in_download
 from playground.teaching.labs.grading import LabError, Mark, grade, unearned
@@ -27,7 +28,7 @@ from playground.teaching.labs.validation import validate
 
 ERROR = "error"
 """The status of a row without a mark, because the lab or the playground has failed."""
-HANGING = re.compile("EndlessTurn|did not return within|has used up its time")
+HANGING = re.compile("|".join(map(re.escape, (EndlessTurn.__name__, NO_RETURN, NO_TIME_LEFT))))
 """How the sandbox says that a turn did not end."""
 CRASH = re.compile("(?:no-crash|assertions): ")
 NUMBER_OR_DATE = re.compile(r"(?![1-9]\d{0,10}$)\d[\d.,:/eE% -]*")

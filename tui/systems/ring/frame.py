@@ -10,6 +10,9 @@ from enum import Enum
 
 from msgspec import Struct
 
+LIVES_ON, DELETED_ON, BELONGS_ON = "lives on", "deleted on", "belongs on"
+"""The values of `KeyFace.verb`."""
+
 
 class Circle(Struct, frozen=True, eq=False):
     """A ring of tokens: owners[i] owns (bounds[i-1], bounds[i]], and owners[0] also owns the range after the last

@@ -16,7 +16,7 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.versions import NOTHING, Versions, is_deleted, join, live_values
 from nodes.node import Node
-from tui.systems.ring.frame import Copy, KeyFace, Replica
+from tui.systems.ring.frame import BELONGS_ON, DELETED_ON, LIVES_ON, Copy, KeyFace, Replica
 from tui.systems.ring.words import sibling_words
 
 HINT_CELL = PREFIX
@@ -97,9 +97,9 @@ def key_face(
     stops = [(sign, name, tokens_of(table, at, (name,))[0] / TOP)
              for table, found in walks if table for name, sign in found.items()]  # fmt: skip
     later, own = later if later != homes else (), [held.get(home, NOTHING) for home in homes]
-    verb = "lives" if all(map(live_values, own)) else "deleted" if all(map(is_deleted, own)) else "belongs"
-    verb = "belongs" if later else verb
-    return KeyFace(key, at / TOP, len(live_values(all_)), f"{verb} on", tuple(replicas), later, tuple(stops))
+    verb = LIVES_ON if all(map(live_values, own)) else DELETED_ON if all(map(is_deleted, own)) else BELONGS_ON
+    verb = BELONGS_ON if later else verb
+    return KeyFace(key, at / TOP, len(live_values(all_)), verb, tuple(replicas), later, tuple(stops))
 
 
 def tokens_of(ring: HashRing, position: int, homes: tuple[str, ...]) -> tuple[int, ...]:

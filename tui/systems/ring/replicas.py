@@ -8,7 +8,7 @@ from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.frame.scene import Scene
-from tui.systems.ring.frame import Copy, KeyFace, Replica
+from tui.systems.ring.frame import DELETED_ON, LIVES_ON, Copy, KeyFace, Replica
 from tui.systems.ring.keys import key_face
 from tui.systems.ring.spread import Spread
 
@@ -44,8 +44,8 @@ def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
     strays = [it for it in replicas if it.token is None and not _plus(face, it)]
     replicas = [each for each in replicas if each not in strays]
     room = canvas.width - x - sum(len(each.node) + 2 + len(_plus(face, each)) for each in replicas) + 1
-    wordings: tuple[str, ...] = (f"{face.verb} ", "on " * (face.verb == "lives on"), "")
-    if has_walk and face.verb == "lives on" and not strays:
+    wordings: tuple[str, ...] = (f"{face.verb} ", "on " * (face.verb == LIVES_ON), "")
+    if has_walk and face.verb == LIVES_ON and not strays:
         wordings = ("walks clockwise to ", "walks to ", *wordings)
     x = canvas.text(x, y, next(each for each in wordings if len(each) <= max(0, room)))
     for replica in replicas:
@@ -53,7 +53,7 @@ def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
             break
         x = canvas.text(x, y, _plus(face, replica), colors.gold)
         x = _sign(canvas, canvas.name(x, y, replica.node), y, replica) + 1
-    words = "but still on " if face.verb == "deleted on" else "and "
+    words = "but still on " if face.verb == DELETED_ON else "and "
     for stray in (each for each in strays if each.copy is Copy.HINT or {*each.values} - {"deleted"}):
         words = "hint " if stray.copy is Copy.HINT else words
         if x + len(words + stray.node) < canvas.width:

@@ -69,12 +69,15 @@ def captions(
         naming.meanings |= {name: each.words(nodes.get(name, ()), number) for name, each in names.items()}
         if isinstance(step, Let):
             names[step.name] = _Name(step.name, naming.who(step.who), isinstance(step.who, InRole), number)
-        clause = _clause(_as_done(step, done.get(place), naming), naming)
-        if isinstance(step, After) and place and _sends_a_request(steps[place - 1]):
+        played = _as_done(step, done.get(place), naming)
+        if isinstance(played, After) and place and _sends_a_request(steps[place - 1]):
             # The request's caption gets its answer, which this step does not wait for.
-            clause = f"{lasting(step.delay)} after that request is sent,{clause.partition(',')[2]}"
-        elif isinstance(step, After) and found and not found[-1].acts:
-            clause = clause.partition(", ")[2]  # The delay counts from a wait, which the list of steps leaves out.
+            clause = f"{lasting(played.delay)} after that request is sent, {_actions(played.actions, naming)}"
+        elif isinstance(played, After) and found and not found[-1].acts:
+            # The delay counts from a wait, which the list of steps leaves out.
+            clause = _actions(played.actions, naming)
+        else:
+            clause = _clause(played, naming)
         actions = getattr(step, "actions", ())
         if clause:
             words = _finished(clause, actions[0].command if actions else None)

@@ -8,6 +8,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from algorithms.machine import Asked, Failed, Ok, Received, Record, Send, SetTimer, TimerFired, Unknown
+from nodes.node import CLIENT_WENT_DOWN
 from nodes.observation import Observation, Turn
 from playground.io.errors import BadInput
 from playground.runs.narration.following.base import PATIENCE, BaseFollower, following_of, posthumous
@@ -16,7 +17,7 @@ from playground.session.events.sentences import in_all
 from playground.session.language import Ask, write
 from playground.session.language.requests import verb_of
 from playground.session.plugin.followed import Followed, Remark, Step, Tone
-from playground.session.plugin.following import WRITES, Reaction, Tracer, Trail, shown
+from playground.session.plugin.following import ONLY_SENT, WRITES, Reaction, Tracer, Trail, shown
 from playground.session.plugin.system import System
 from playground.session.requests import comparable
 from playground.session.session import Session
@@ -50,9 +51,10 @@ class MessageTracer(Tracer):
                     targets.setdefault(self._name(effect.message), []).append(effect.target)
             elif type(effect) is SetTimer and node == self.trail.client:
                 self._timers.add(effect.name)
-        actions = ["writes to its disk"] if any(isinstance(each, WRITES) for each in turn.effects) else []
+        writes = any(isinstance(each, WRITES) for each in turn.effects)
+        actions = ["writes to its disk"] if writes else []
         actions += [f"sends {name} to {listed(list(dict.fromkeys(names)))}" for name, names in targets.items()]
-        if actions[:1] == ["writes to its disk"] and not self.trail.can_write(node):
+        if writes and not self.trail.can_write(node):
             actions = ["cannot write to its disk"]  # What it sends waits for that write.
         if actions and len(self.trail.steps) < MOST_STEPS:
             text = f"{node} {listed([cause, *actions] if cause else actions)}."
@@ -173,7 +175,7 @@ class Follower(BaseFollower):
         for place, step in enumerate(trail.steps):
             if step.tone == "good" or step is self._answer_step:
                 trail.steps[place] = replace(step, tone="bad")
-        told = "takes the write for sent, and it" if self._answer.text == "sent" else "was told ok, and the write"
+        told = "takes the write for sent, and it" if self._answer.text == ONLY_SENT else "was told ok, and the write"
         trail.tell(f"{client} {told} is lost: {loss}.", client, tone="bad")
         self._answer = Remark(client, "lost", "bad")
 
@@ -194,7 +196,7 @@ class Follower(BaseFollower):
         elif isinstance(outcome, Unknown):
             reason = in_all(outcome.reason)
             answer, text = "unknown", f"{client} gives up{after}, and cannot know the outcome: {reason}."
-            if (is_down := not trail.world.node(client).up) or reason == f"{client} went down":
+            if (is_down := not trail.world.node(client).up) or outcome.reason == CLIENT_WENT_DOWN.format(client):
                 text = f"{client} {'is down' if is_down else 'has restarted'}, and does not know the outcome."
         else:
             answer, meaning = self._tracer.success(outcome)
@@ -206,7 +208,7 @@ class Follower(BaseFollower):
                     tone, meaning = "waiting", f"A power loss can still take it from {listed(liars, 5)}, whose {disks}."
             elif not any(each.tone == "bad" for each in trail.steps):
                 tone = "waiting" if self._tracer.is_doubtful else "good"
-            is_blind = self._tracer.is_write and answer == "sent"
+            is_blind = self._tracer.is_write and answer == ONLY_SENT
             news = "takes the write for sent" if is_blind else f"gets its answer{after}: {answer}"
             text = f"{client} {news}. {meaning}".rstrip() + posthumous(self._sender)
         self._answer = Remark(client, answer, tone)

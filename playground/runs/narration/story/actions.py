@@ -49,6 +49,10 @@ def action_lines(at: int, done: Sequence[Fault], servers: Sequence[str]) -> list
 
 def action_line(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
     """The line for one fault, or for several of which each `continues` the one before."""
+    return replace(_worded(at, done, servers), faults=tuple(done))
+
+
+def _worded(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
     first = done[0]
     tone = Health.OK if fault_line(first)[0] in (Sort.UP, Sort.HEALED) else Health.DEGRADED
     if isinstance(first, LinkFault):

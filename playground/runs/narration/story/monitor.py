@@ -159,7 +159,8 @@ class Monitor:
             self._links.setdefault(seen.fault, is_void(seen.fault, self._world))
         elif type(seen) is Injected and (isinstance(seen.fault, LinkFault) or not is_void(seen.fault, self._world)):
             if ends_partition(seen.fault, self._world):
-                self.tell(fired(Line(seen.at, "", "Ended the earlier partition."), self._world.firing))
+                ending = Line(seen.at, "", "Ended the earlier partition.", faults=(seen.fault,))
+                self.tell(fired(ending, self._world.firing))
             self._tell_of(seen.at, seen.fault)
         elif type(seen) is Crashed:
             text = f"{seen.node} crashed: {seen.reason}."

@@ -29,6 +29,7 @@ import msgspec
 from algorithms.maelstrom.protocol import MALFORMED
 from playground.io.input_file import MB, read_text
 from playground.io.notices import warn
+from playground.io.run_limits import NO_RETURN, NO_TIME_LEFT
 from playground.io.sandbox import SECONDS, confine
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
@@ -173,7 +174,7 @@ class _Confined(Guest):
     def react(self, given: Input) -> Output:
         sandbox, reply = self._sandbox, bytearray()
         if sandbox.seconds_left <= 0:
-            return Output(end="was not run, because the submission has used up its time")
+            return Output(end=f"was not run, because the submission {NO_TIME_LEFT}")
         if not self._has_reported:
             self._hear_report()
         began = time.monotonic()
@@ -185,7 +186,7 @@ class _Confined(Guest):
                     raise TimeoutError
             output = msgspec.json.decode(reply, type=Output)
         except TimeoutError:
-            output = Output(end=f"did not return within {sandbox.patience:g} s")
+            output = Output(end=f"{NO_RETURN} {sandbox.patience:g} s")
         except (OSError, *MALFORMED):
             output = Output(end="ended its process, or was ended for using too much processor time or memory")
         took = time.monotonic() - began

@@ -100,9 +100,10 @@ class MoveSteps:
 
     def _decision(self, state: State, before: Ring) -> str:
         ring, settings = state.ring, state.settings
-        decider = "a majority accepts" if settings.membership == "agreed" else f"{state.name} announces"
+        is_agreed = settings.membership == "agreed"
+        decider = "a majority accepts" if is_agreed else f"{state.name} announces"
         decision = f"{decider} ring epoch {ring.epoch}"
-        opening = decision.replace("a majority", "A majority")
+        opening = decision.capitalize() if is_agreed else decision  # A node's name keeps its small letter.
         if expelled := newly_expelled(before, ring):
             return f"{opening}, which removes {listed(expelled)} by force, so no key is copied first."
         if ring.coming:

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 import algorithms
 from algorithms.balancer import rules as balancer
 from algorithms.broker import rules as broker
+from algorithms.broker.errors import Error
 from algorithms.keeper import rules as keeper
 from algorithms.machine import Note, Rule, Words
 from algorithms.raft import rules as raft
@@ -32,7 +33,7 @@ from playground.session.events.happening import Happening, Sort
 from playground.session.events.lines import event, text_lines
 from playground.session.events.run_log import RunLog
 from playground.session.events.selection import Selection
-from playground.session.events.sentences import fault_sentence, is_routine, log_of, note_clause, sentence
+from playground.session.events.sentences import fault_sentence, in_all, is_routine, log_of, note_clause, sentence
 from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.spec import Spec
 
@@ -310,3 +311,9 @@ def test_every_event_under_random_faults_has_all_its_words(system):
         running.play()
     assert len(log.lines) > 20
     assert [each.text for each in log.lines if not each.words or re.search(r"\{\w+", each.text + sentence(each))] == []
+
+
+def test_a_reason_of_several_tries_claims_nothing_that_only_the_last_one_shows() -> None:
+    """`in_all` rewords these errors' own texts, so it has to change with them."""
+    assert "written" not in in_all(Error.NOT_ENOUGH_REPLICAS.value)
+    assert in_all(f"{Error.REQUEST_TIMED_OUT.value} (delivery.timeout.ms)").startswith("no acknowledgement")
