@@ -19,6 +19,7 @@ from playground.runs.playing.run import Run, played
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import CLUSTERS, named_cluster, showcase
+from playground.session.editions import LATEST_PRODUCTION
 from playground.session.recording import Recording
 from playground.session.recording import load as load_recording
 from playground.session.session import Session
@@ -72,7 +73,8 @@ def test_other_settings_and_a_node_for_one_service_are_written_out():
 )
 def test_a_script_names_the_cluster_and_the_settings_that_the_user_has_chosen(name, settings):
     header = header_of(Recording(varied(showcase(), [f"use={name}", *settings]), 1, (), 0))
-    assert header.strip().splitlines() == [f"use {name}", *(f"set {each}" for each in settings), "seed 1"]
+    edition = [f"set production_edition={LATEST_PRODUCTION}"] if name == "production" else []
+    assert header.strip().splitlines() == [f"use {name}", *edition, *(f"set {each}" for each in settings), "seed 1"]
 
 
 @pytest.mark.parametrize("seed", cases(slow=[7], long=range(8, 16)))

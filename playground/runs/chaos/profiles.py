@@ -62,7 +62,7 @@ class Chaos(Record, frozen=True):
     """Whether, in the profile `uniform`, all messages but those of clients may overtake each other from the end of the
     other faults to that of the run. A later write hides one that was overtaken, so only the last ones can show it."""
     fitted: tuple[str, ...] = ()
-    """Those of `duration`, `gap` and `longest` that follow from the timeouts of the cluster `production`."""
+    """Which of `duration`, `gap` and `longest` follow from the timeouts of the cluster `production`."""
 
 
 class Aim(NamedTuple):

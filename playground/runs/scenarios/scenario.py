@@ -111,7 +111,7 @@ class Recipe(Record, frozen=True):
     text: str
     path: str
     settings: tuple[str, ...]
-    """Those that `load` was given."""
+    """The settings that `load` was given."""
     changes: tuple[Change, ...] = ()
 
     def then(self, change: Change) -> Recipe:

@@ -62,8 +62,9 @@ def test_a_weak_design_fails_and_gets_the_textbook_cure_on_one_screen(run, scrip
     assert report["cure"]["settings"] == cure.split()
     assert report["cure"]["survives"]
     lines = ran.out.splitlines()
-    assert len(lines) < 24
-    assert max(map(len, lines)) <= 80
+    # Only the terminal may wrap the command, so that it can be copied.
+    assert all(len(line) <= 80 or line.endswith(report["watch"]) for line in lines)
+    assert sum(1 + (len(line) > 80) for line in lines) < 24
     assert report["rows"][0]["effect"] in Path("t.html").read_text(encoding="utf-8")
     failing = {(each["fault"], each["seed"]) for each in report["stayed_down"]}
     assert int(ElementTree.parse("t.xml").getroot().get("failures")) == len(failing)
