@@ -60,7 +60,7 @@ class Picker(Choices):
     def in_time(self, now: int, due: int) -> int:
         """When the first fault of a run strikes, which was drawn for `due` (us).
 
-        Real timeouts make the gaps long, so a short run would often have no fault, and end undecided. A fault that
+        Real timeouts make the gaps long, so a short run would often have no fault, and test nothing. A fault that
         would come too late therefore moves into the first half of the time that is left.
         """
         if not (self._must_strike and now < self.end <= due):

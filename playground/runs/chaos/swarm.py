@@ -171,15 +171,16 @@ class SwarmSchedule:
         if 0 < drawn.budget < len({*out, *self._out()}) and out and picker.sometimes(0.7):
             lasts //= BLACKOUT
         lasts = min(lasts, self._end - now)
-        # A system may refuse a fault of its own, so that counts only if the seed has no others.
-        self._has_struck |= kind in KINDS or KINDS.keys().isdisjoint(drawn.kinds)
         if kind not in KINDS:
+            # A system may refuse a fault of its own, so that counts only if the seed has no others.
+            self._has_struck |= KINDS.keys().isdisjoint(drawn.kinds)
             self._strikes.append(Strike(kind, now + lasts))
             yield picker.own_fault(kind, now, lasts)
             return
         row = KINDS[kind]
         faults = self._between(row, victims, moment) if row.end in ("heal", "release") else self._of_each(row, victims)
         if faults:
+            self._has_struck = True
             held = moment.message if kind == "hold-kind" else ""
             self._strikes.append(Strike(kind, now + lasts, out, tuple(faults), held))
         if 0 < drawn.budget <= len(self._out()) and not self._injector.profile.is_thorough:
