@@ -23,6 +23,7 @@ from playground.session.language.names import no_such
 from playground.session.language.values import Ask, Named, Reach, names_in
 from playground.session.plugin.inspection import Farewell
 from playground.session.plugin.machines import VOTERS, Variable
+from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import (
     AtServer,
     Checking,
@@ -177,7 +178,8 @@ class LogChecking(Checking):
         """Give the present voters to each client that knows none of them, as the operator who replaced them would."""
         world = session.world
         leaders = session.state(service).leaders
-        if not leaders or "endpoints" not in session.system(service).requests.verbs:
+        kind = next(each.kind for each in session.spec.services if each.name == service)
+        if not leaders or "endpoints" not in system_of(kind).requests.verbs:  # A plug-in may have its own verbs.
             return False
         voters = log_views(world, service)[leaders[0].node].voters
         clients = {name: client_of(world, name, service) for name in session.spec.clients}
