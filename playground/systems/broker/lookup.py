@@ -29,6 +29,9 @@ from playground.checks import calls
 
 T = TypeVar("T")
 
+Log = tuple[TopicPartition, int]
+"""A partition and its topic's id, because a later topic may have the same name."""
+
 
 def brokers(world: World, service: str) -> dict[str, State]:
     """The state of each broker and separate controller that is up, in the order of the world's nodes."""

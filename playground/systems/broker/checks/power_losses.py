@@ -9,15 +9,13 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from algorithms.broker.records import RecordBatch, Value
 from algorithms.units import SECOND
 from playground.checks.findings import Excuse
 from playground.checks.verdict import Lead
-
-if TYPE_CHECKING:
-    from playground.systems.broker.checks.retained import Log
+from playground.systems.broker.lookup import Log
 
 UNSYNCED = "unsynced records"
 """The name of the weakness."""

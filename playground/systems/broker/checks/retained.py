@@ -27,13 +27,11 @@ from playground.checks.findings import Findings
 from playground.io.wording import value_words
 from playground.session.events.sentences import note_clause
 from playground.systems.broker.checks.power_losses import PowerLosses
+from playground.systems.broker.lookup import Log as Log
 
 COMMITTED_STAYS = "committed-stays"
 GUARANTEES = {COMMITTED_STAYS: "no log dropped or changed a committed record, except by deleting it on purpose"}
 NAMES = tuple(GUARANTEES)
-
-Log = tuple[TopicPartition, int]
-"""A partition and its topic's id, because a later topic may have the same name."""
 
 
 SLACK = 1_000

@@ -15,7 +15,7 @@ from playground.debug.violations import fatal_moment
 from playground.io.errors import NothingFails
 from playground.runs.playing.result import LIVENESS, STEPS
 from playground.runs.playing.run import Run, played
-from playground.runs.scenarios.scenario import _read_file
+from playground.runs.scenarios.scenario import read_file
 from playground.runs.scenarios.what_if import edited
 from playground.search.shrinking import attempt
 from playground.session.language import parse
@@ -39,12 +39,12 @@ def check_of(result, name):
 @pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 6)))
 @pytest.mark.parametrize(("service", "profile"), [("broker", "recovery"), ("ring", "outages"), ("raft", "disks")])
 def test_a_random_run_and_its_commands_have_one_verdict(service, profile, seed):
-    scenario = edited(_read_file(RANDOM, "random.toml"), [f'services=["{service}"]']).with_profile(profile)
+    scenario = edited(read_file(RANDOM, "random.toml"), [f'services=["{service}"]']).with_profile(profile)
     random = Run.of(scenario, seed).play()
     result, commands, settle = random.result(), random.recording_before_settling, scenario.expect.settle
     assert result.outcome == "pass"
 
-    scripted = played(_read_file(as_scenario(commands, "The same faults", settle), "same.toml")).result()
+    scripted = played(read_file(as_scenario(commands, "The same faults", settle), "same.toml")).result()
     assert (verdicts(scripted), scripted.by_design) == (verdicts(result), result.by_design)
     # A recording has the commands of the final healing, and so no settle phase of its own.
     assert verdicts(played(random.recording).result(), LIVENESS) == verdicts(result, LIVENESS)
@@ -129,3 +129,16 @@ def test_excused_findings_never_crowd_out_another():
 )
 def test_only_its_own_power_loss_erases_a_lying_disk(commands, erases):
     assert erases_disks([parse(command) for command in commands.split("; ")]) is erases
+
+
+@pytest.mark.slow
+def test_a_generation_whose_record_a_blackout_took_may_be_given_out_again():
+    """Only n1 has the offsets topic. Afterwards c4 founds the group anew."""
+    run = script_run(
+        'set services=["broker"]; set nodes=1; at 1s group g add c3 orders; wait 250ms; '
+        "power-loss n1; kill c3; restart n1; group g add c4 orders; wait 1s"
+    )
+    # The seed decides how much the disk keeps.
+    results = (Run.of(run.scenario, seed).play().result() for seed in range(1, 20))
+    result = next(result for result in results if "one-owner-a-generation" in broken(result))
+    assert result.outcome == "pass"
