@@ -18,6 +18,7 @@ from cluster_playground.moved_28f93e45 import OF_0_3_0
 from cluster_playground.moved_49eb6c43 import OF_0_2_0
 from cluster_playground.moved_828a549d import OF_0_8_0
 from cluster_playground.moved_c06ae8ac import OF_0_7_0
+from cluster_playground.moved_cdfbf4b6 import OF_0_9_0
 from cluster_playground.moved_f575810 import EARLIER
 
 _NOW_METHODS = {
@@ -35,6 +36,7 @@ _NOW_METHODS = {
 """The functions of each system's module `system` that have become methods of its parts."""
 
 MOVED = {
+    **OF_0_9_0,
     **OF_0_8_0,
     **OF_0_7_0,
     "playground.cli.handlers.run:Move": "playground.cli.handlers.run_progress",
@@ -478,7 +480,6 @@ MOVED = {
         "playground.runs.results.overview playground.figures.record playground.figures.experience "
         "playground.figures.recovery"
     ),
-    "playground.figures.wording": "playground.figures.measures",
     "playground.runs.statistics:percentile": "playground.figures.latencies",
     "playground.runs.results.screen_figures": "playground.runs.results.screen_services",
     "playground.systems.broker.lookup:lag": "cluster_playground.earlier_figures",

@@ -36,5 +36,4 @@ OF_0_8_0 = {
     "tui.views.lesson_layout:on_a_large_screen": ":with_column",
     "tui.views.lesson_layout:on_a_small_screen": "cluster_playground.earlier_layout",
     "tui.widgets.tutor:ONE_ROW": "cluster_playground.retired",
-    "playground.systems.broker.state.causes:Lack": ":Shortage",
 }

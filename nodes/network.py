@@ -69,9 +69,9 @@ class Link:
     """
 
     __slots__ = (
-        "_floor", "_lanes", "_mean", "_seed", "_span", "cut", "duplicate", "extra", "held", "is_disturbed", "kinds",
-        "latency", "limit", "loss", "met_at", "parted", "plain", "queue", "reorder", "sent_until", "source", "target",
-        "tcp", "usual", "window",
+        "_floor", "_lanes", "_mean", "_seed", "_span", "cut", "duplicate", "extra", "has_lost", "held", "is_disturbed",
+        "kinds", "latency", "limit", "loss", "met_at", "parted", "plain", "queue", "reorder", "sent_until", "source",
+        "target", "tcp", "usual", "window",
     )  # fmt: skip
 
     def __init__(self, source: str, target: str, usual: Latency, seed: int | str, tcp: bool = False) -> None:
@@ -80,6 +80,8 @@ class Link:
         self._lanes: dict[str, Lane] = {}
         self.kinds: dict[str, Link] = NO_KINDS
         """By kind of message: a second link, which its packets cross after this one, with the faults of that kind."""
+        self.has_lost = False
+        """Whether chance has ever taken a packet."""
         self.met_at = -1
         """When a fault of this link last had a packet to act on."""
         self.empty()
@@ -188,6 +190,19 @@ class Link:
         return self.blocked or self.loss > 0
 
     @property
+    def loses_packets(self) -> bool:
+        """Whether it delivers nothing, or has a loss that has shown."""
+        return self.undelivered >= 1 or (self.loss > 0 and self.has_lost)
+
+    @property
+    def has_touched_packets(self) -> bool:
+        """Whether its present faults may have lost, delayed or doubled a packet yet."""
+        if self.has_lost or self.latency != self.usual or any(each.has_touched_packets for each in self.kinds.values()):
+            return True
+        touches_all = self.blocked or self.held or self.extra or self.limit or self.duplicate or self.reorder
+        return bool(touches_all) and self.met_at >= 0
+
+    @property
     def one_way(self) -> int:
         """How long a packet takes on average, without the time in a queue (us)."""
         return self._floor + self._span // 2 + self._mean + self.extra
@@ -198,7 +213,9 @@ class Link:
             return True
         self.met_at = at
         lane = self._lanes.get(service) or self._lane(service)
-        return lane.disorder.random() >= self.undelivered
+        arrives = lane.disorder.random() >= self.undelivered
+        self.has_lost |= not arrives and self.undelivered < 1
+        return arrives
 
     def _lane(self, service: str) -> Lane:
         lane = self._lanes[service] = Lane(self._seed, "link", self.source, self.target, service)
@@ -270,6 +287,7 @@ class Link:
         for wait in (*RETRANSMISSIONS, 0) if self.tcp else (0,):
             if lane.disorder.random() >= self.loss:
                 return waited
+            self.has_lost = True
             waited += wait
         return None
 

@@ -202,7 +202,7 @@ def words_for(default: object) -> set[str]:
     ("table", "record", "elsewhere"),
     [
         ("[workload]", WorkloadSpec, ("n", "r", "w")),
-        ("[chaos]", Chaos, ("kinds", "like", "nemesis", "stated", "varied", "is_served", "ends_in_disorder")),
+        ("[chaos]", Chaos, ("kinds", "like", "nemesis", "stated", "varied", "fitted", "is_served", "ends_in_disorder")),
         ("[expect]", Expectations, ()),
     ],
 )

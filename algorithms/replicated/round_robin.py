@@ -50,6 +50,11 @@ class GrpcClient(LogClient):
 
     # ------------------------------------------------------------ connections
 
+    @property
+    def disconnected(self) -> tuple[str, ...]:
+        """The servers to which it has no connection."""
+        return tuple(self._pauses)
+
     def _start(self, saved: Saved) -> None:
         super()._start(saved)
         for server in self._servers:

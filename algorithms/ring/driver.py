@@ -43,6 +43,11 @@ class DriverPolicies(RingClient):
 
     # ------------------------------------------------------------ connections
 
+    @property
+    def disconnected(self) -> tuple[str, ...]:
+        """The servers to which it has no connection."""
+        return tuple(self._closed)
+
     @abstractmethod
     def _stop_using(self, server: str) -> None:
         """Put the node into `_closed` until there is a new connection."""

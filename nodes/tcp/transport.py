@@ -82,7 +82,7 @@ class Transport:
             socket.has_timed_out
             for socket in self._in_use.values()
             if socket.service == service
-            and not (socket.link.undelivered or socket.other.link.undelivered)
+            and not (socket.link.loses_packets or socket.other.link.loses_packets)
             and service in self._world.nodes[socket.link.target].machines
         )
 

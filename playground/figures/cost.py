@@ -10,8 +10,8 @@ from enum import Enum
 from typing import NamedTuple
 
 from algorithms.machine import Record, counted
+from playground.figures.outage_words import extent_of, what_is_down
 from playground.figures.record import Outage, ServiceFigures
-from playground.figures.wording import extent_of, what_is_down
 from playground.status.backlog import LONG_UNREAD
 from playground.status.words import in_tenths, listed
 
@@ -27,7 +27,7 @@ class Cost(Record, frozen=True):
     wholly_down: int
     """The part of the total outage in which everything was down."""
     extent: Outage | None
-    """All outages as one: it has each shard that was down at some time."""
+    """All outages as one: it has the most shards that were down at once."""
     still_waiting: int
     """How many requests are slow by now, and have not ended."""
     behind_by: int

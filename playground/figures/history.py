@@ -84,12 +84,12 @@ class HistoryRecorder:
 
     def history(self, now: int) -> RequestHistory:
         """The result does not change when the run goes on."""
-        outages = self._meter.outages
+        log = self._meter.log(now)
         waiting = [(request.began, now) for request in self._meter.overdue(now)[:1]]
-        down = [(outage.since, outage.until) for outage in outages.certain(now)]
+        down = [(time.start, time.stop) for time in log.times(0, now)]
         return RequestHistory(
             until=now,
             served=tuple(self._served.all),
             troubled=(*self._troubled.all, *waiting, *down),
-            outages=tuple((outage.since, outage.until) for outage in outages.whole(now)),
+            outages=tuple((time.start, time.stop) for time in log.wholly_down(0, now)),
         )

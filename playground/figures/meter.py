@@ -14,28 +14,28 @@ from msgspec.structs import replace
 
 from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Record, Unknown
 from algorithms.units import SECOND
-from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
-from nodes.observation import Crashed, Injected, Observation, Turn
+from nodes.faults import Kill, LinkFault, Pause, PowerLoss, Restart, StopService
+from nodes.observation import Crashed, Injected, Observation, Observer, Turn, Watch
 from playground.checks.stale_reads import READS, WRITES, StaleReads
 from playground.figures.cost import Cost
-from playground.figures.diagnosis import Diagnosis, Symptoms
-from playground.figures.downtimes import Downtimes
+from playground.figures.diagnosis import Diagnosis
+from playground.figures.explanation import explained
+from playground.figures.intervals import within
 from playground.figures.latencies import Latencies, Percentile
 from playground.figures.outages import Outages
-from playground.figures.record import GroupFigures, ServiceFigures
+from playground.figures.record import GroupFigures, Outage, ServiceFigures
 from playground.figures.requests import DEADLINE, End, Kind, OpenRequest, Request
-from playground.figures.setbacks import Setbacks
-from playground.figures.stoppages import Stoppages
+from playground.figures.server_watch import ServerWatch
+from playground.figures.summary import OutageLog, longest_of, peak_of, present_outage, summary
 from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import LONG_UNREAD, Unread, time_behind
-from playground.status.patience import PAUSE
-from playground.status.state import WHOLE
-from playground.status.timeline import Timeline
+from playground.status.patience import PAUSE, SILENCE
+from playground.status.timeline import Leadership, Timeline
 from playground.status.values import Health
 
-LOOK = 50_000
-"""The least time between two looks at the servers while requests are unserved (us)."""
+START_LOOK = 10_000
+"""The least time between two looks at whether the service is ready (us)."""
 READING = frozenset((*READS, "read", "exists", "stat", "ls", "poll"))
 """The operations of histories that change nothing."""
 MOST_ERRORS = 100
@@ -52,7 +52,7 @@ class Mark(NamedTuple):
 
 
 class ServiceMeter:
-    """Counts the requests of one service. Give `observe` its clients' turns, and what happens to nodes.
+    """Counts the requests of one service. Give `observe` its turns and what happens to nodes, as `watch` does.
 
     What it records depends on the observations alone, and reading it changes nothing. So the screen and a report have
     the same figures for the same run. It keeps no list of requests, so it can run for any time.
@@ -68,7 +68,10 @@ class ServiceMeter:
         self._reading = self._system.requests.reading
         self._regulars = workload.clients if workload else ()
         self._skips_start = skips_start
-        self._is_starting = True
+        self._clients = frozenset(timeline.servers.clients)
+        self._next_start_look = 0
+        self._faulty_links: dict[tuple[str, str], None] = {}
+        """The ends of those that have got a fault during the start."""
         self._ready_at = 0
         """When an undisturbed start has ended."""
         self.patience = timeline.patience
@@ -83,11 +86,7 @@ class ServiceMeter:
         self._stale = StaleReads()
         self._paused: dict[tuple[str, int], Record] = {}
         """The commands of paused clients. They count no longer, but their outcomes decide which reads are stale."""
-        self._next_look = 0
-        self._is_disturbed = False
-        """Whether a fault has come since the last look."""
-        self._downtimes = Downtimes()
-        self._stoppages = Stoppages(timeline)
+        self._servers = ServerWatch(timeline, self._follow_servers)
         self._measure_from(0)
 
     def _measure_from(self, since: int) -> None:
@@ -95,16 +94,12 @@ class ServiceMeter:
         """The figures cover the requests that began from then on."""
         self.open: dict[tuple[str, int], OpenRequest] = {}
         """The plain requests that are under way, by client and number, oldest first."""
-        self.outages = Outages(self.patience, bool(self.shard_noun), self._regulars, self._downtimes)
+        self.outages = Outages(self._servers.witness, self._regulars, self._servers.down)
         self.client_outages: dict[str, Outages] = {}
         self.backlog = self._system.inspection.backlog(self._timeline)
         self.ends: Counter[End] = Counter()
         """Of the requests that count. `WAITING` ones were overdue when their clients stopped."""
         self._slow = 0
-        self._hindrances = Symptoms()
-        """The faults that were in force while requests were slow."""
-        self._hindered_for = 0
-        self._setbacks = Setbacks(self.patience)
         self._in_time = 0
         self._too_late = 0
         self._longest_plain_wait = 0
@@ -116,21 +111,35 @@ class ServiceMeter:
 
     # ------------------------------------------------------------ observing
 
+    def watch(self, observer: Observer) -> Watch:
+        """What a world needs in order to feed this meter. The `observer` must call `observe`."""
+        return Watch(observer, self._timeline.servers.service, after_faults=self.after_faults)
+
+    def after_faults(self) -> None:
+        """All faults of a command have been carried out."""
+        self._servers.after_faults(self._timeline.servers.world.now)
+
+    @property
+    def has_started(self) -> bool:
+        """Whether the service has become ready, or was disturbed before that."""
+        return self._servers.has_started
+
     def observe(self, seen: Observation) -> Sequence[Request]:
         """Returns the requests that have ended with this observation."""
-        if self._is_starting:
-            self._follow_start(seen)
+        servers = self._servers
+        if not servers.has_started and self._ends_start(seen):
+            servers.end_start(seen.at)
         if type(seen) is not Turn:
-            if type(seen) is Injected or type(seen) is Crashed:
-                self._is_disturbed = True
-                self._stoppages.disturb(seen.at)
+            servers.disturb(seen.at, is_fault=type(seen) is Injected)
             return self._disturb(seen)
-        if seen.at >= self._next_look:
-            self._look(seen.at)
+        if seen.at >= servers.next_look:
+            servers.look(seen.at)
+        if seen.node not in self._clients:
+            return ()
+        servers.down.see_client(seen.at)
         if self.backlog is not None:
             self.backlog.observe(seen)
         if type(seen.event) is Asked:
-            self._stoppages.disturb(seen.at)
             self._begin(seen, seen.event.request_id, seen.event.command, is_asked=True)
         ended = []
         for effect in seen.effects:
@@ -140,17 +149,37 @@ class ServiceMeter:
                 ended.append(request)
         return ended
 
-    def _follow_start(self, seen: Observation) -> None:
+    def _ends_start(self, seen: Observation) -> bool:
+        """A fault of a link disturbs the start only once it has touched a packet."""
+        if type(seen) is Injected:
+            if not isinstance(seen.fault, LinkFault):
+                return True
+            ends = seen.fault.source, seen.fault.target
+            self._faulty_links[ends] = None
+            return self._timeline.servers.world.network.link(*ends).has_touched_packets  # This one may heal it.
         if type(seen) is not Turn:
-            self._is_starting = type(seen) is not Injected
-        elif type(seen.event) is Asked:
-            self._is_starting = False
-        elif seen.at >= self._next_look and self._is_ready(seen.at):
-            self._is_starting = False
-            self._ready_at = seen.at
-            if self._skips_start and self.outages.all(seen.at):
-                self._paused |= {key: request.command for key, request in self.open.items()}
-                self._measure_from(seen.at)
+            return False
+        is_client = seen.node in self._clients
+        if is_client and type(seen.event) is Asked:
+            return True
+        if is_client and seen.at >= self._next_start_look:
+            self._next_start_look = seen.at + START_LOOK
+            if self._is_ready(seen.at):
+                self._leave_out_start(seen.at)
+                return True
+        return seen.at >= self._servers.next_look and self._are_packets_touched()
+
+    def _are_packets_touched(self) -> bool:
+        network = self._timeline.servers.world.network
+        return any(network.link(*ends).has_touched_packets for ends in self._faulty_links)
+
+    def _leave_out_start(self, now: int) -> None:
+        if self._are_packets_touched():
+            return
+        self._ready_at = now
+        if self._skips_start and self.outages.all(now):
+            self._paused |= {key: request.command for key, request in self.open.items()}
+            self._measure_from(now)
 
     def _is_ready(self, now: int) -> bool:
         """Whether requests are served, consumers have caught up, and the servers lack nothing."""
@@ -158,28 +187,9 @@ class ServiceMeter:
             return False
         return self._timeline.state().status.health is Health.OK
 
-    def _look(self, now: int) -> None:
-        self._stoppages.look(now)
-        troubled = [outages for outages in (self.outages, *self.client_outages.values()) if outages.wants_look(now)]
-        # Under overload, answers keep coming and each one is late, so no stretch without a success grows long.
-        oldest = next(iter(self.open.values()), None)
-        slow = oldest if oldest is not None and now - oldest.began >= self.patience else None
-        # Asking that is cheap, so ask again soon. Only a diagnosis is costly.
-        if not (troubled or slow or self._is_disturbed or self._downtimes or self._setbacks.unexplained):
-            self._next_look = now + LOOK // 5
-            return
-        self._next_look = now + LOOK
-        self._is_disturbed = False
-        diagnosis = Diagnosis(self._timeline.state())
-        self._downtimes.look(diagnosis, now)
-        self._setbacks.look(diagnosis, self.open.values(), now)
-        for outages in troubled:
-            outages.look(diagnosis, now)
-        if slow is not None:
-            symptom = diagnosis.of_shard(next(iter(slow.shards), WHOLE), slow.is_read, [slow.client])
-            if symptom.is_hindered:
-                self._hindrances.add(symptom, diagnosis, now)
-                self._hindered_for += LOOK
+    def _follow_servers(self, before: Diagnosis, now: int) -> None:
+        for outages in (self.outages, *self.client_outages.values()):
+            outages.follow(before, now)
 
     def _begin(self, turn: Turn, number: int, command: Record, is_asked: bool) -> None:
         client = turn.node
@@ -208,7 +218,7 @@ class ServiceMeter:
         request = OpenRequest(client, number, turn.at, command, shards=shards, is_read=operation in READING)
         self.open[client, number] = request
         if client not in self.client_outages:
-            self.client_outages[client] = Outages(self.patience, bool(self.shard_noun))
+            self.client_outages[client] = Outages(self._servers.witness)
         self.outages.begin(request)
         self.client_outages[client].begin(request)
 
@@ -267,9 +277,10 @@ class ServiceMeter:
     def _end(self, opened: OpenRequest, at: int, end: End, error: str = "") -> Request:
         outage = 0
         if opened.kind is Kind.PLAIN:
+            if end in (End.OK, End.REFUSED) and any(map(self._servers.witness.is_down, opened.parts)):
+                self._servers.look(at)  # They have probably recovered since the last look.
             outage = self.outages.end(opened, at, end)
             self.client_outages[opened.client].end(opened, at, end)
-            self._setbacks.end(opened, end)
             self._longest_plain_wait = max(self._longest_plain_wait, at - opened.began)
         request = Request(
             client=opened.client,
@@ -279,6 +290,8 @@ class ServiceMeter:
             kind=opened.kind,
             error=error,
             ended_outage=outage,
+            shards=opened.shards,
+            is_read=opened.is_read,
         )
         if self.counts(request):
             self._count(request)
@@ -343,47 +356,59 @@ class ServiceMeter:
         """The counts at this instant, for `cost`."""
         return Mark(now, self.ends.copy(), self._slow)
 
+    def log(self, now: int, since: int = 0) -> OutageLog:
+        """The intervals that reach beyond the instant `since`."""
+        outages, unasked = self.outages.measured(now, since)
+        of_clients = sorted(self.client_outages.items())
+        apart = {client: own.not_shared_with(self.outages, client, now, since) for client, own in of_clients}
+        return OutageLog(
+            until=now,
+            outages=outages,
+            unasked=unasked,
+            of_clients={client: own for client, own in apart.items() if own},
+            clients=[client for client in apart if client in self._regulars] or list(apart),
+            sent=self.outages.sent,
+            witness=self._servers.witness,
+            shard_noun=self.shard_noun,
+            ready_at=self._ready_at,
+            forgotten=self.outages.forgotten,
+        )
+
+    def present_outage(self, now: int) -> Outage | None:
+        """What is down now, and since when all of that has been. None if nothing is, or if nobody asks any more."""
+        return present_outage(self.outages.all(now, now - SILENCE), len(self.outages.sent))
+
     def cost(self, mark: Mark, now: int) -> Cost:
-        """What the clients have paid since the mark. It has no latencies, so it is cheap enough for every frame."""
+        """What the clients have paid since the mark. Without latencies and causes, it is cheap enough for a frame."""
+        log = self.log(now, mark.at)
         return Cost(
             since=mark.at,
-            figures=self._figures_since(mark, now),
-            wholly_down=self.outages.wholly_down(now, mark.at),
-            extent=self.outages.as_one(now, mark.at),
+            figures=self._figures_since(mark, log),
+            wholly_down=sum(map(len, log.wholly_down(mark.at, now))),
+            extent=peak_of(within(log.outages, mark.at, now), log),
             still_waiting=len(self.overdue(now)),
             behind_by=self.behind_by(now),
         )
 
-    def _figures_since(self, mark: Mark, now: int) -> ServiceFigures:
-        """The counts of requests, and the times of trouble. A request belongs to the time in which it has ended."""
+    @property
+    def title(self) -> str:
+        """What sentences call the service: "Raft", "the ring", or the name that the user gave it."""
+        spec = self._timeline.spec
+        title = self._kind.title_with(spec.settings) if spec.name == self._system.name else ""
+        return title or str(spec.name)
+
+    def _figures_since(self, mark: Mark, log: OutageLog) -> ServiceFigures:
+        """A request belongs to the time in which it has ended."""
+        now = log.until
         ends = self.ends - mark.ends
-        served = ends[End.OK] + ends[End.REFUSED]
-        failed = ends[End.FAILED] + ends[End.UNKNOWN]
-        waiting = ends[End.WAITING] + len(self.overdue(now))
-        requests = served + failed + waiting
-        outage = self.outages.longest(now, mark.at)
-        longest_outage = outage.length if outage else 0
-        times = self.outages.times(now, max(mark.at, self._ready_at))
-        clients = sorted(self.client_outages.items())
-        apart = {client: own.not_shared_with(self.outages, now, mark.at) for client, own in clients}
-        return ServiceFigures(
-            requests=requests,
-            served=served,
-            availability=100 * served / requests if requests else None,
-            longest_outage=longest_outage if requests else None,
-            latency_p50=None,
-            latency_p99=None,
-            failed=failed,
-            unknown=ends[End.UNKNOWN],
-            waiting=waiting,
-            slow=self._slow - mark.slow,
-            outage=outage,
-            shard_noun=self.shard_noun,
-            cut_off={client: own for client, own in apart.items() if own},
-            unread_for=self._unread_for(mark.at, now),
-            outage_count=len(times) if requests else None,
-            total_outage=sum(map(len, times)) if requests else None,
-        )
+        ends[End.WAITING] += len(self.overdue(now))
+        figures = summary(log, mark.at, now, ends, self._slow - mark.slow)
+        return replace(figures, unread_for=self._unread_for(mark.at, now))
+
+    @property
+    def later_leaders(self) -> list[Leadership]:
+        """The leaders after the first. Where each shard has its own leader, clients do not notice the service's."""
+        return [] if self._kind.has_shards else self._timeline.elected[1:]
 
     def _unread_for(self, since: int, now: int) -> int | None:
         if self.backlog is None or not self.backlog.peak_lags:
@@ -392,12 +417,13 @@ class ServiceMeter:
 
     def figures(self, now: int) -> ServiceFigures:
         """What the clients have got until now. Lost writes, stale reads and recovery are for the run to add."""
-        counts = self._figures_since(Mark(at=0, ends=Counter(), slow=0), now)
+        log = self.log(now)
+        counts = self._figures_since(Mark(at=0, ends=Counter(), slow=0), log)
         outages = self.outages
         overdue = self.overdue(now)
         p50, p99 = self.percentiles(now, 50, 99) or (None, None)
         full = outages.full.longest(now)
-        of_clients = {client: own.longest(now) for client, own in sorted(self.client_outages.items())}
+        of_clients = {client: longest_of(own.all(now), log) for client, own in sorted(self.client_outages.items())}
         # A client that retries has many short requests in one long wait, so its outages count as waits too.
         under_way = (*self.open.values(), *self.lengthy.values())
         waits = [now - request.began for request in under_way if request.kind is not Kind.UNCOUNTED]
@@ -406,34 +432,28 @@ class ServiceMeter:
         unread = self.backlog.waits(now) if self.backlog else []
         groups = self._groups(unread, now)
         held_back = [group.held_back for group in groups.values() if group.held_back]
-        stayed_down, stayed_down_for = self._stoppages.present(now)
-        wider = outages.widest(now)
+        stayed_down, stayed_down_for = self._servers.stoppages.present(now)
         decided = self._in_time + self._too_late + sum(one.meets(DEADLINE) is False for one in overdue)
         figures = replace(
             counts,
             latency_p50=p50.value if p50 else None,
             latency_p99=p99.value if p99 else None,
-            hindrance=self._hindrances.main.cause,
-            hindered_for=self._hindered_for,
             error=max(self._errors, key=self._errors.__getitem__, default=""),
             longest_wait=max([longest_ended, *waits]) if counts.requests or waits else None,
             longest_full_outage=full if counts.requests else None,
-            wider_outage=wider,
-            further_outages=outages.further(now, self._ready_at, beside=[counts.outage, wider]),
             client_outages=of_clients,
             peak_lag=max((group.peak_lag for group in groups.values()), default=None),
             groups=groups,
             served_in_time=100 * self._in_time / decided if decided else None,
-            why_slow=self._setbacks.why_slow,
-            why_failed=self._setbacks.why_failed,
+            title=self.title,
             held_back_for=max((wait.length for wait in held_back), default=0) if groups else None,
             stayed_down=stayed_down,
             stayed_down_for=stayed_down_for,
-            came_back=tuple(self._stoppages.ended),
+            came_back=tuple(self._servers.stoppages.ended),
         )
         is_lower_bound = {
             "longest_outage": counts.outage and counts.outage.is_open,
-            "total_outage": any(one.is_open for one in outages.all(now)),
+            "total_outage": any(one.is_open for one in log.outages),
             "longest_full_outage": full and full == len(outages.full.unfinished(now)),
             "latency_p50": p50 and p50.is_lower_bound,
             "latency_p99": p99 and p99.is_lower_bound,
@@ -443,7 +463,8 @@ class ServiceMeter:
                 wait.is_open and (wait == figures.unread or wait.length >= LONG_UNREAD) for wait in unread
             ),
         }
-        return replace(figures, at_least=tuple(name for name, is_so in is_lower_bound.items() if is_so))
+        figures = replace(figures, at_least=tuple(name for name, is_so in is_lower_bound.items() if is_so))
+        return explained(figures, log)
 
     def _groups(self, unread: Sequence[Unread], now: int) -> dict[str, GroupFigures]:
         if self.backlog is None:

@@ -86,7 +86,9 @@ class RecentRequests:
     def are_suffering(self, now: int) -> bool:
         """Whether an outage goes on, a request has waited for long, or requests fail although no outage does."""
         outages = self._meter.outages
-        if outages.present(now) or any(request.took >= PAUSE * self._patience for request in self._meter.overdue(now)):
+        if self._meter.present_outage(now) or any(
+            request.took >= PAUSE * self._patience for request in self._meter.overdue(now)
+        ):
             return True
         recently = now - SILENCE
         quiet_since = max((outage.until for outage in outages.all(now, recently)), default=recently)

@@ -6,6 +6,7 @@ from msgspec import field
 
 from algorithms.machine import Record
 from playground.status.backlog import Misread, Unread
+from playground.status.causes import Cause
 from playground.status.phases import Phase
 from playground.status.stoppage import Stoppage
 
@@ -18,17 +19,24 @@ class Outage(Record, frozen=True):
     is_open: bool = False
     """Whether no success was seen after it. It has then lasted at least that long."""
     shards: tuple[str, ...] = ()
-    """The shards that were down, unless all were."""
+    """The shards that were down all that time, unless all were."""
     shard_count: int = 0
     """How many shards the service had; 0 if it is not sharded."""
     only: str = ""
-    """`reads` or `writes`, if the others were served."""
+    """`reads` or `writes`, if the others were not down all that time."""
     cause: str = ""
-    """What the servers' state showed for most of that time, as a clause; empty if it showed nothing."""
+    """What the servers lacked for longest, as a clause; empty if they lacked nothing for long."""
     first_cause: str = ""
-    """What it showed at first, if a further fault has changed the cause."""
+    """What they lacked at first, if that was something else."""
     phases: tuple[Phase, ...] = ()
-    """Its causes in order, each with its own time, if it had several."""
+    """Its causes in order, each with its own time, unless one held nearly throughout."""
+    varies: bool = False
+    """Whether its `shards` are only the most that were down at once."""
+
+    @property
+    def width(self) -> int:
+        """How many shards were down."""
+        return len(self.shards) or self.shard_count
 
     @property
     def length(self) -> int:
@@ -36,11 +44,50 @@ class Outage(Record, frozen=True):
 
     @property
     def is_partial(self) -> bool:
-        return bool(self.shards or self.only)
+        return bool(self.shards or self.only or self.varies)
 
     def overlap(self, since: int, until: int) -> int:
         """How much of it lies between these instants."""
         return max(0, min(self.until, until) - max(self.since, since))
+
+
+class CausePhase(Record, frozen=True):
+    """A time in which one cause held."""
+
+    cause: Cause
+    since: int
+    until: int
+
+    @property
+    def length(self) -> int:
+        return self.until - self.since
+
+
+class Period(Record, frozen=True):
+    """The outages of shards that went down together and for one reason. One sentence tells them.
+
+    The first began at `since`, and the last ended at `until`. Each lasted from the `shortest` to the `longest` time.
+    """
+
+    since: int
+    until: int
+    shortest: int
+    longest: int
+    shards: tuple[str, ...] = ()
+    """Empty if all were down."""
+    shard_count: int = 0
+    only: str = ""
+    """`reads` or `writes`, if the others were not down with them."""
+    is_open: bool = False
+    lasts: bool = False
+    """Whether it went on at the last step. One that is only open may have ended after the clients gave up."""
+    is_earlier: bool = False
+    """Whether it began before the window that is summed up."""
+    phases: tuple[CausePhase, ...] = ()
+    client: str = ""
+    """The one that was not served, if others were."""
+    is_asked: bool = True
+    """Whether any request met it."""
 
 
 class GroupFigures(Record, frozen=True):
@@ -83,7 +130,7 @@ class ServiceFigures(Record, frozen=True):
     slow: int = 0
     """The requests that were served, but late."""
     hindrance: str = ""
-    """The fault that was in force for most of the time in which requests were slow, if it makes answers late."""
+    """The overload that has lasted longest, if requests were slow."""
     error: str = ""
     """The most frequent reason for which a request failed."""
     longest_wait: int | None = None
@@ -120,7 +167,7 @@ class ServiceFigures(Record, frozen=True):
     misread: tuple[Misread, ...] = ()
     """Both kinds by group, with their causes."""
     hindered_for: int = 0
-    """About how long requests were slow while some `hindrance` was in force."""
+    """How long requests had to pass an overloaded server."""
     stayed_down: tuple[Stoppage, ...] = ()
     """What the servers could not do at the last step, whether or not a client asked for it."""
     came_back: tuple[Stoppage, ...] = ()
@@ -132,14 +179,17 @@ class ServiceFigures(Record, frozen=True):
     further_outages: tuple[Outage, ...] = ()
     """The next longest outages, at other times than `outage` and `wider_outage`."""
     why_slow: str = ""
-    """What most of the slow and waiting requests met, of any kind of fault; empty if the servers were down."""
+    """If requests were slow or wait: the cause of a client's own outage, or else the `hindrance`."""
     why_failed: str = ""
     """The same for the failed requests."""
-
-    @property
-    def told_outages(self) -> list[Outage]:
-        """The outages that have a sentence."""
-        return [outage for outage in (self.outage, self.wider_outage, *self.further_outages) if outage]
+    peak: Outage | None = None
+    """The time of the longest outage, with the most shards that were down at once."""
+    periods: tuple[Period, ...] = ()
+    """What was down, with the causes. A long run keeps only the gravest."""
+    further_stoppages: tuple[Stoppage, ...] = ()
+    """The long ones among `stayed_down` and `came_back` that no outage covers, such as those of commits."""
+    title: str = ""
+    """What sentences call the service, such as "Raft" or "the ring"."""
 
     @property
     def unread(self) -> Unread | None:

@@ -6,6 +6,7 @@ from collections import Counter
 from typing import NamedTuple
 
 from nodes.observation import Observation, Turn
+from playground.figures.meter import ServiceMeter
 from playground.session.plugin.inspection import Removed
 from playground.session.session import Session
 
@@ -20,9 +21,13 @@ class Removal(NamedTuple):
 
 
 class RecoveryWork:
-    """The work of one service. What happens before the first command is its start, and is left out."""
+    """The work of one service. What happens before the first command is its start, and is left out.
 
-    def __init__(self, session: Session, service: str) -> None:
+    So is what happens until the `meter` has seen the start end, since a command may have had no effect.
+    """
+
+    def __init__(self, session: Session, service: str, meter: ServiceMeter | None = None) -> None:
+        self._meter = meter
         self._commands = session.interventions
         self._timeline = session.timelines[service]
         self._inspection = session.system(service).inspection
@@ -33,7 +38,7 @@ class RecoveryWork:
             session.watch(service, self._observe, only_servers=True)
 
     def _observe(self, seen: Observation) -> None:
-        if type(seen) is Turn and self._commands:
+        if type(seen) is Turn and self._commands and (self._meter is None or self._meter.has_started):
             for kind in self._inspection.recovery_in(seen):
                 self._counts[kind] += 1
             if (removed := self._inspection.removed_in(seen)) and removed.epoch > self._epoch:

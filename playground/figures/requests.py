@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
+from playground.status.state import WHOLE
 
 DEADLINE = SECOND
 """The deadline of the figure that every report has. A condition can ask for any other."""
@@ -47,6 +48,11 @@ class OpenRequest(NamedTuple):
     shards: tuple[str, ...] = ()
     is_read: bool = False
 
+    @property
+    def parts(self) -> list[tuple[str, bool]]:
+        """Each shard that it needs, with `is_read`."""
+        return [(shard, self.is_read) for shard in self.shards or (WHOLE,)]
+
 
 class Request(NamedTuple):
     """A request that has ended, or that counts as `WAITING` at the instant `ended`."""
@@ -59,6 +65,8 @@ class Request(NamedTuple):
     error: str = ""
     ended_outage: int = 0
     """How long the full outage was that its success has ended."""
+    shards: tuple[str, ...] = ()
+    is_read: bool = False
 
     @property
     def took(self) -> int:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from playground.status.cause_words import in_words
 from playground.status.elections import ElectionState
 from playground.status.patience import VERY_LONG
 from playground.status.response import Response, done, response_of, stuck, working
@@ -70,7 +71,9 @@ def election_response(state: ElectionState, before: Office | None, absences: Abs
 def _without_leader(state: ElectionState) -> Response:
     if not state.eligible:
         none_left = f"No {state.quorum_noun} is left"
-        return stuck(f"No leader: {state.shortage_with(', and ')}.", f"{none_left} to elect a leader.", f"{none_left}.")
+        return stuck(
+            f"No leader: {in_words(state.lack_of_voters)}.", f"{none_left} to elect a leader.", f"{none_left}."
+        )
     if candidate := state.favourite():
         return working(state.campaign(candidate), f"{candidate} wants to be elected.", "It elects a leader.")
     old = state.timeline.seat.last

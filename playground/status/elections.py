@@ -7,14 +7,16 @@ from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
 from typing import Any, ClassVar, NamedTuple
 
+from msgspec.structs import replace
+
 from playground.io import wording
-from playground.status.faults import absences, hindrances, overloads, so, together
-from playground.status.patience import VERY_LONG
+from playground.status.cause_words import in_words
+from playground.status.causes import NO_SPACE, Cause, Missing, Reason, missing_among
 from playground.status.servers import Servers
 from playground.status.state import WHOLE, Leader, ServiceState
 from playground.status.stoppage import Lack, Stoppage, Work
 from playground.status.values import HEADLINE, Health, Offer, Status
-from playground.status.words import are_needed, lasting, they
+from playground.status.words import lasting, they
 
 Quorums = tuple[tuple[tuple[str, ...], int], ...]
 """Groups of servers, each with how many of them are needed. There are two while the members change."""
@@ -209,26 +211,30 @@ class ElectionState(ServiceState):
     def has_stuck_shards(self) -> bool:
         return bool(self.lack_of_room)
 
-    def down_shards(self, is_read: bool) -> Mapping[str, str]:
+    @classmethod
+    def inputs(cls, machine: Any) -> object:
+        member = cls.member(machine)
+        return member and (member.role, member.term, cls.mark(machine))
+
+    def why_down(self, is_read: bool) -> Mapping[str, Cause]:
         if self.lack_of_room and not (is_read and self.leader):
-            return {WHOLE: f"{self.lack_of_room}, and too few others can commit"}
+            full = (Missing(name, NO_SPACE) for name in self.servers.full(self.voters))
+            return {WHOLE: Cause(Reason.NO_ROOM, (*full, *self._missing_voters))}
         if self.leader:
             return {}
         if not self.eligible:
-            missing = self.electorate.missing(self.voters)
-            faults = absences(self.electorate, missing) if len(missing) < len(self.voters) else []
-            return {WHOLE: so(faults, self.shortage_with("; "))}
+            return {WHOLE: replace(self.lack_of_voters, missing=self._missing_voters)}
         old = self.timeline.seat.last
-        if not old:
-            cause = so(self._faults_of_voters, "no leader is elected yet")
-        elif old in self.voters and old not in self.eligible:
-            cause = f"the leader {self.electorate.absence([old])}, and no other is elected yet"
-            is_overdue = self.world.now - self.timeline.seat.since >= VERY_LONG * self.timeline.patience
-            if is_overdue and (faults := self._faults_of_voters):
-                cause += f", because {together(faults)}"
-        else:
-            cause = so(self._faults_of_voters, f"{old} no longer leads, and no other is elected yet")
-        return {WHOLE: self.timeline.decided_by(cause, self.election_timeout)}
+        timeout = self.timeline.timeout(self.election_timeout)
+        if old in self.voters and old not in self.eligible:
+            missing = missing_among(self.electorate, [old], self.eligible)
+            return {WHOLE: Cause(Reason.LEADER_LOST, missing, timeout=timeout)}
+        return {WHOLE: Cause(Reason.ELECTION, timeout=timeout)}
+
+    @property
+    def _missing_voters(self) -> tuple[Missing, ...]:
+        missing = self.electorate.missing(self.voters)
+        return missing_among(self.electorate, missing, [name for name in self.voters if name not in missing])
 
     def stoppage_of(self, work: Work, cause: str) -> Stoppage:
         if self.eligible and not self.lack_of_room:
@@ -236,13 +242,6 @@ class ElectionState(ServiceState):
         quorums = (count for own in self.everyone.values() for _, count in own.to_win)
         needed = max(quorums, default=len(self.voters) // 2 + 1)
         return Stoppage(work, Lack.MAJORITY, cause, replicas=len(self.voters), needed=needed)
-
-    @property
-    def _faults_of_voters(self) -> list[str]:
-        """What can depose a leader that reaches a quorum, or keep voters from agreeing on one."""
-        cut = self.servers.broken_link(self.eligible)
-        faults = [*([cut] if cut else ()), *hindrances(self.servers, self.eligible)]
-        return faults or overloads(self.servers, self.eligible, self.timeline.patience)
 
     def _led(self) -> Status:
         """The status while a leader works. Of several troubles, the first one below is told."""
@@ -394,13 +393,14 @@ class ElectionState(ServiceState):
     @property
     def shortage(self) -> str:
         """Why nobody is eligible, as a sentence without its full stop."""
-        clause = self.shortage_with(", and ")
+        clause = in_words(self.lack_of_voters)
         return clause[0].upper() + clause[1:]
 
-    def shortage_with(self, joint: str) -> str:
-        """The `shortage` as a clause. `joint` stands before the number that is needed."""
+    @property
+    def lack_of_voters(self) -> Cause:
+        """The count behind the `shortage`."""
         if not any(map(self.servers.runs, self.members)):
-            return "no server is running"
+            return Cause(Reason.NO_SERVER, subject="server")
         quorums = next((own.to_work for own in self.everyone.values() if own.to_win == self.quorums), self.quorums)
         counts = [
             _Turnout(len(group) - len(self.servers.missing(group)), len(group), needed) for group, needed in quorums
@@ -411,7 +411,7 @@ class ElectionState(ServiceState):
         if len(counts) > 1:  # The members are changing, and the new ones come first.
             which = "new " if counts[0] == worst else "old "
         if count >= needed:  # Servers disagree on the members, or the old ones are cut off from the new.
-            return f"no voter reaches enough of the {self.voters_noun} that its log names"
+            return Cause(Reason.MEMBERS_DIFFER, subject=self.voters_noun)
         if not count:
-            return f"no {which}{self.voters_noun.removesuffix('s')} is running"
-        return f"only {count} of {total} {which}{self.voters_noun} can work together{joint}{are_needed(needed)}"
+            return Cause(Reason.NO_SERVER, subject=which + self.voters_noun.removesuffix("s"))
+        return Cause(Reason.NO_MAJORITY, present=count, total=total, needed=needed, subject=which + self.voters_noun)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from algorithms.machine import counted
-from nodes.network import Link
 from nodes.node import Node
 from nodes.world import World
 from playground.status.values import HEADLINE
@@ -34,11 +33,6 @@ def is_slow(node: Node) -> bool:
 def has_slow_disk(node: Node) -> bool:
     """Whether a fault makes its writes take longer."""
     return node.disk.latency > node.disk.usual_latency
-
-
-def is_slow_link(link: Link) -> bool:
-    """Whether a fault delays all its packets."""
-    return bool(link.extra or link.limit) or link.latency != link.usual
 
 
 class Servers:
@@ -168,19 +162,6 @@ class Servers:
         links = (link for name in among for link in self.world.network.links_from[name].values())
         is_disturbed = any(link.is_disturbed and link.target in among for link in links)
         return is_disturbed or any(hindrance(self.world.node(name)) for name in among)
-
-    def disturbed_links(self) -> list[Link]:
-        """The links from and to servers that have a fault, but are not cut."""
-        by_source = self.world.network.links_from.values()
-        disturbed = [link for own in by_source for link in own.values() if link.is_disturbed and not link.blocked]
-        return [link for link in disturbed if link.source in self or link.target in self]
-
-    def weak_links(self) -> str:
-        """`lossy links` or `slow links`, if an open link of a server is; a fault for one kind of message is neither."""
-        weak = self.disturbed_links()
-        if any(link.loss for link in weak):
-            return "lossy links"
-        return "slow links" if any(map(is_slow_link, weak)) else ""
 
     def first_timer(self, timer: str, among: Iterable[str]) -> tuple[int, str]:
         """When this timer runs out first on one of these servers, and on which; (0, "") if it is set on none."""

@@ -10,6 +10,8 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from nodes.world import World
+from playground.status.cause_words import in_words
+from playground.status.causes import Cause, Reason, common_cause, missing_among
 from playground.status.seats import Seat
 from playground.status.servers import Servers
 from playground.status.stoppage import Lack, Stoppage, Work
@@ -35,6 +37,8 @@ class Past(Protocol):
     def elections(self) -> int: ...
 
     def progress_before(self, age: int) -> Mapping[Any, int]: ...
+
+    def timeout(self, setting: str, client: str = "") -> str: ...
 
     def decided_by(self, cause: str, setting: str, client: str = "") -> str: ...
 
@@ -209,24 +213,59 @@ class ServiceState:
         """The names of all shards; none unless the system has a `shard_noun`."""
         return ()
 
-    def down_shards(self, is_read: bool) -> Mapping[str, str]:
-        """The shards that can serve no client's reads, or writes, each with the reason. `WHOLE` stands for all.
+    def why_down(self, is_read: bool) -> Mapping[str, Cause]:
+        """The shards that can serve no client's reads, or writes, each with its cause. `WHOLE` stands for all."""
+        servers = self.servers
+        if any(map(servers.runs, servers.names)):
+            return {}
+        return {WHOLE: Cause(Reason.NO_SERVER, missing_among(servers, servers.names), subject="server")}
 
-        A reason is a clause that stays the same for as long as it holds.
+    def down_shards(self, is_read: bool) -> Mapping[str, str]:
+        """`why_down` in words. A plug-in may override this instead, with clauses that stay the same while they hold."""
+        return {shard: in_words(cause) for shard, cause in self.why_down(is_read).items()}
+
+    @classmethod
+    def states_causes(cls) -> bool:
+        """Whether it gives its own clauses in `down_shards`."""
+        return cls.down_shards is not ServiceState.down_shards
+
+    @cached_property
+    def causes(self) -> Mapping[bool, Mapping[str, Cause]]:
+        """For reads (True) and for writes: the answer of `why_down`, or of a plug-in's `down_shards`."""
+        if not self.states_causes():
+            return {is_read: self.why_down(is_read) for is_read in (False, True)}
+        return {
+            is_read: {shard: Cause(Reason.STATED, subject=text) for shard, text in self.down_shards(is_read).items()}
+            for is_read in (False, True)
+        }
+
+    @classmethod
+    def inputs(cls, machine: Any) -> object:
+        """A cheap value that changes whenever a turn of this machine can change `why_down` or `stoppages`.
+
+        The figures keep those answers until a fault comes or one of these values changes. A subclass that has its
+        own answers, and not this method, is asked at every look.
         """
-        return {} if any(map(self.servers.runs, self.servers.names)) else {WHOLE: "no server is running"}
+        has_own_answers = cls.why_down is not ServiceState.why_down or cls.stoppages is not ServiceState.stoppages
+        return object() if has_own_answers or cls.has_leaders else None
+
+    @property
+    def contacts(self) -> Mapping[str, str]:
+        """By shard: the one server to which clients must send its requests, if there is such a server."""
+        return {WHOLE: self.leader} if self.has_leaders and self.leader and not self.clients_take_turns else {}
 
     def stoppages(self) -> list[Stoppage]:
         """The work that the servers cannot do now, whoever asks. By default, that of the `down_shards`."""
         found = []
         told: set[str] = set()
         for work in (Work.WRITES, Work.READS):
-            if not (down := self.down_shards(work is Work.READS)):
+            if not (down := self.causes[work is Work.READS]):
                 continue
             names = (self.shards or down) if WHOLE in down else down
             if shards := tuple(name for name in names if name not in told):
-                stoppage = self.stoppage_of(work, down.get(WHOLE) or down[shards[0]])
-                found.append(replace(stoppage, shards=shards, shard_count=len(self.shards)))
+                cause = down.get(WHOLE) or common_cause(down[shard] for shard in shards)
+                stoppage = self.stoppage_of(work, in_words(cause))
+                found.append(replace(stoppage, shards=shards, shard_count=len(self.shards), why=cause))
                 told.update(shards)
         return found
 
@@ -235,7 +274,7 @@ class ServiceState:
         return Stoppage(work, Lack.REPLICAS, cause)
 
     def servers_of(self, shard: str) -> list[str]:
-        """The servers whose faults can make requests to this shard late. `WHOLE` stands for any shard."""
+        """The servers that requests to this shard wait for. `WHOLE` stands for any shard."""
         return self.servers.names
 
     @cached_property

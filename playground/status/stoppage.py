@@ -5,6 +5,7 @@ from __future__ import annotations
 from enum import StrEnum
 
 from algorithms.machine import Record
+from playground.status.causes import Cause
 
 
 class Work(StrEnum):
@@ -51,6 +52,10 @@ class Stoppage(Record, frozen=True):
     since: int = 0
     """From when to when all of it was seen to be down (true us). The figures add these times."""
     until: int = 0
+    why: Cause | None = None
+    """The record from which the `cause` was worded."""
+    has_fenced_leader: bool = False
+    """Whether a leader that cannot be replaced still serves the clients that know it."""
 
     @property
     def length(self) -> int:

@@ -74,9 +74,13 @@ class Timeline:
     def state(self) -> ServiceState:
         return self.kind(self)
 
+    def timeout(self, setting: str, client: str = "") -> str:
+        """A setting by its real name, with its value; empty if it has none. A client's begins with `client.`."""
+        return self.name_timeout(setting, client) if setting and self.name_timeout else ""
+
     def decided_by(self, cause: str, setting: str, client: str = "") -> str:
-        """The cause, with the setting that decides how long it lasts. A client's begins with `client.`."""
-        words = self.name_timeout(setting, client) if setting and self.name_timeout else ""
+        """The cause, with the `timeout` that decides how long it lasts."""
+        words = self.timeout(setting, client)
         return f"{cause} ({words})" if words else cause
 
     def attach(self) -> None:

@@ -11,6 +11,8 @@ SENTENCE = 70
 """The most characters in a status's headline and sentence."""
 
 
+DETECTING = "failure detection"
+"""The episode of a service that has yet to notice a missing node."""
 RECOVERING = "recovering"
 """The headline of a service that works again, and has not served a client since."""
 

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.figures.wording import of_lag, of_misread, of_requests
+from playground.figures.wording import of_lag, of_misread
 from playground.runs.playing.run import Run
 from playground.session.language import faults_of, parse
 from playground.status.backlog import NEVER_READ, READ_TWICE
@@ -25,27 +25,12 @@ class Harm(NamedTuple):
 
 
 def harms_of(run):
-    """The first sentence on each service's requests, and those on its consumers."""
-    first_fault = min((span.since for span in run.fault_spans()), default=0)
+    """The sentences on each service's consumers. `true_reports` tests the causes of outages."""
     for service, figures in run.figures().items():
-        if figures.outage:
-            alone = replace(figures, wider_outage=None, cut_off={})
-            yield Harm(next(of_requests(service, alone)), _time_down(service, figures.outage, first_fault))
         for sentence in of_lag(service, figures):
             yield Harm(sentence, _figure(service, "unread_for"))
         for kind in (NEVER_READ, READ_TWICE):
             yield from (Harm(sentence, _figure(service, kind)) for sentence in of_misread(service, figures, kind))
-
-
-def _time_down(service, outage, first_fault):
-    """An outage can begin with the start, which no fault is blamed for."""
-    since = max(outage.since, first_fault)
-
-    def size(run):
-        others = run.experiences(service)[service].outages
-        return max((other.overlap(since, outage.until) for other in others), default=0)
-
-    return size
 
 
 def _figure(service, name):
@@ -57,8 +42,6 @@ def is_blamed(command, sentence):
     if command.is_request:
         return False
     cause = sentence.split(": ", 2)[-1]
-    if cause.startswith("one fault follows another"):
-        return True
     named = set(re.findall(r"\b[a-z]+\d+\b", cause))
     for fault in faults_of(parse(command.text)):
         if hasattr(fault, "groups") or hasattr(fault, "source"):

@@ -11,7 +11,7 @@ from algorithms.kv import Get
 from algorithms.machine import Answer, Invoke, Ok, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
-from playground.figures.diagnosis import Diagnosis
+from playground.figures.diagnosis import diagnose
 from playground.figures.meter import ServiceMeter
 from playground.runs.playing.run import Run
 from playground.runs.reports.terminal import print_report
@@ -112,6 +112,7 @@ class MadeUp:
             shards = all_shards
             shard_noun = "shard" if all_shards else ""
             leader = its_leader
+            has_leaders = bool(its_leader) and not all_shards
 
             @classmethod
             def shards_of(cls, timeline, client, request_id, command):
@@ -131,7 +132,7 @@ def diagnosis(*faults, down=(), writes=None, reads=None, is_sharded=True, leader
     service = MadeUp(*faults, is_sharded=is_sharded, leader=leader)
     service.down_writes = writes or dict.fromkeys(down, "no quorum")
     service.down_reads = reads or dict.fromkeys(down, "no quorum")
-    return Diagnosis(service.timeline.state())
+    return diagnose(service.timeline.state())
 
 
 def turn(at, client, *effects, event=TimerFired("work")):  # noqa: B008

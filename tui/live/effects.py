@@ -17,9 +17,11 @@ from playground.checks.harm import Harm
 from playground.debug.travel.branches import Branch
 from playground.figures.cost import Cost
 from playground.figures.history import HistoryRecorder, RequestHistory
+from playground.figures.intervals import within
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import Outage
 from playground.figures.recovery import RecoveryWork
+from playground.figures.summary import longest_of, peak_of
 from playground.session.failure import crash_handler
 from playground.session.plugin.system import Watcher
 from playground.session.session import Session, play_again
@@ -87,7 +89,7 @@ class EffectMeter:
         self._harm: Harm = getattr(watcher, "harm", None) or Harm()
         if hasattr(watcher, "harm"):  # Any other watcher only checks invariants.
             session.world.add_observer(Watch(getattr(watcher, "observe_harm", watcher.observe), service))
-        session.world.add_observer(Watch(self._observe, service, frozenset(session.spec.clients)))
+        session.world.add_observer(meter.watch(self._observe))
         self.begin(session.world.now)
 
     @classmethod
@@ -135,12 +137,10 @@ class EffectMeter:
     def _longest_outage(self, since: int, history: RequestHistory) -> Outage | None:
         """Of the outages that reach beyond the fault. A slow start before the fault is not counted against it."""
         first_served = history.served[0][0] if history.served else history.until
-        found = []
-        for outage in self.meter.outages.all(history.until):
-            if outage.until > since:
-                is_start = outage.since < min(first_served, since)
-                found.append(replace(outage, since=since) if is_start else outage)
-        return max(found, key=lambda outage: outage.length, default=None)
+        log = self.meter.log(history.until, since)
+        found = [replace(each, since=since) if each.since < min(first_served, since) else each for each in log.outages]
+        longest = longest_of(found, log)
+        return longest and peak_of(within(found, longest.since, longest.until), log)
 
 
 class Aftermath:

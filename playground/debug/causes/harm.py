@@ -5,14 +5,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from playground.figures.intervals import Interval, covered, joined, times_of
 from playground.figures.measures import adds_nothing, numbers_of
-from playground.figures.record import Outage, ServiceFigures
+from playground.figures.record import ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.leaving_out import Variant
 from playground.runs.playing.run import Run
@@ -48,8 +49,8 @@ class Measured(NamedTuple):
     """What is compared of one service: as much of its `Experience` as is worth sending to another process."""
 
     figures: ServiceFigures
-    outages: Sequence[Outage]
-    client_outages: Mapping[str, Sequence[Outage]]
+    outages: Sequence[Interval]
+    client_outages: Mapping[str, Sequence[Interval]]
     patience: int
 
 
@@ -159,13 +160,13 @@ def harms(actual: Trial, others: Sequence[Trial]) -> list[Harm]:
 
 def _outages(service: str, runs: Sequence[Measured]) -> Iterator[Harm]:
     patience = runs[0].patience
-    times = _joined(runs[0].outages, patience)
+    times = joined(times_of(runs[0].outages), patience)
     longest = sorted(times, key=len, reverse=True)[:MOST_OUTAGES]
-    rest = [_downtime(run.outages).value or 0 for run in runs]
+    rest = [_time_down(run.outages).value or 0 for run in runs]
     for time in (time for time in times if time in longest):
         # The same outage begins and ends a little earlier or later in another run.
         window = range(time.start - patience // 2, time.stop + patience // 2)
-        inside = [_downtime(run.outages, window) for run in runs]
+        inside = [_time_down(run.outages, window) for run in runs]
         yield Harm(service, OUTAGE, inside[0], inside[1:], since=time.start)
         rest = [left - (down.value or 0) for left, down in zip(rest, inside, strict=True)]
     if rest[0] or max(rest) > patience:
@@ -175,7 +176,7 @@ def _outages(service: str, runs: Sequence[Measured]) -> Iterator[Harm]:
 
 def _client_outages(service: str, runs: Sequence[Measured]) -> Iterator[Harm]:
     for client in runs[0].client_outages:
-        actual, *others = (_downtime(run.client_outages.get(client, ())) for run in runs)
+        actual, *others = (_time_down(run.client_outages.get(client, ())) for run in runs)
         yield Harm(service, OUTAGE, actual, others, client=client)
 
 
@@ -205,17 +206,9 @@ def _is_harm(harm: Harm, run: Measured) -> bool:
     return not adds_nothing(numbers_of(run.figures), harm.figure)
 
 
-def _downtime(outages: Sequence[Outage], window: range = _ALWAYS) -> Amount:
+def _time_down(outages: Sequence[Interval], window: range = _ALWAYS) -> Amount:
     """For how much of this time anything was down."""
-    overlaps = (range(max(time.start, window.start), min(time.stop, window.stop)) for time in _joined(outages))
-    return Amount(sum(map(len, overlaps)), any(outage.is_open and outage.until in window for outage in outages))
-
-
-def _joined(outages: Iterable[Outage], pause: int = 0) -> list[range]:
-    found: list[range] = []
-    for outage in sorted(outages, key=lambda outage: outage.since):
-        if found and outage.since - found[-1].stop < pause:
-            found[-1] = range(found[-1].start, max(found[-1].stop, outage.until))
-        else:
-            found.append(range(outage.since, outage.until))
-    return found
+    return Amount(
+        covered(window.start, window.stop, outages),
+        any(outage.is_open and outage.until in window for outage in outages),
+    )

@@ -7,7 +7,6 @@ from string import ascii_uppercase
 from textwrap import shorten, wrap
 
 from algorithms.machine import counted
-from algorithms.units import SECOND
 from playground.debug.causes.harm import (
     LOST_DATA,
     MOST_GROUPS,
@@ -21,6 +20,7 @@ from playground.debug.causes.harm import (
     harms,
 )
 from playground.figures.measures import measure_of, written
+from playground.figures.outage_words import instant
 from playground.io.wording import listed
 from playground.runs.reports.figure_table import table_lines
 from playground.runs.reports.layout import wrapped
@@ -39,10 +39,10 @@ def fault_lines(groups: Sequence[Group], end: int, width: int) -> Iterator[str]:
     count = sum(map(len, groups))
     if count > len(groups):
         yield f"Its {count:,} faults are more than {MOST_GROUPS}, so they are left out in groups."
-    digits = len(_instant(groups[-1][0].since))
+    digits = len(instant(groups[-1][0].since))
     for letter, group in zip(LETTERS, groups, strict=False):
         first = group[0]
-        opening = f"{letter}  {_instant(first.since):>{digits}}  "
+        opening = f"{letter}  {instant(first.since):>{digits}}  "
         if len(group) > 1:
             commands = ", ".join(fault.command for fault in group)
             yield opening + shorten(
@@ -126,7 +126,7 @@ class HarmTable:
         if not any(harm.actual.value for harm in self._harms):
             yield "The run had no outage, no failed or slow request, and no lost data."
         for harm in (harm for harm in self._harms if harm.since is not None or harm.figure in LOST_DATA):
-            what = "the loss of data" if harm.since is None else f"the outage from {_instant(harm.since)}"
+            what = "the loss of data" if harm.since is None else f"the outage from {instant(harm.since)}"
             gone, _ = self._needed(harm)
             if len(gone) > 1:
                 yield f"{harm.service}: {what} needs {listed([LETTERS[place] for place in gone])} together."
@@ -165,8 +165,4 @@ def _label(harm: Harm, is_first: bool) -> str:
         return f"down for {harm.client} only"
     if harm.since is None:
         return "down" if is_first else "down, other times"
-    return f"down from {_instant(harm.since)}"
-
-
-def _instant(at: int) -> str:
-    return f"{at / SECOND:,.1f} s"
+    return f"down from {instant(harm.since)}"

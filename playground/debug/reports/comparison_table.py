@@ -190,8 +190,8 @@ class ComparisonTable:
             runs = [(heading, figures) for heading, figures in runs if figures.outage or figures.cut_off]
             if runs and not self.verbose:
                 runs = [max(runs, key=lambda run: run[1].longest_outage or 0)]
-            headings = {next(sentences_of(row.service, figures)): heading for heading, figures in reversed(runs)}
-            yield from (_under(heading, sentence) for sentence, heading in reversed(headings.items()))
+            headings = {next(sentences_of(row.service, figures), ""): heading for heading, figures in reversed(runs)}
+            yield from (_under(heading, sentence) for sentence, heading in reversed(headings.items()) if sentence)
 
     def _causes_of_lag(self) -> Iterator[str]:
         """Why records lay unread, in the median run of the worst design, if the table has that row."""

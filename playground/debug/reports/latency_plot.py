@@ -74,9 +74,10 @@ class LatencyPlot:
         )
         for fault in self._overview.faults:
             yield self._band(fault.since, fault.until, top, HEIGHT, "shade", fault.command)
-        for outage in experience.outages:
-            label, height = ("partly down", 3) if outage.is_partial else ("outage", 6)
-            yield self._band(outage.since, outage.until, bottom + 1, height, "outage", label)
+        log = experience.log
+        for label, height, times in (("partly down", 3, log.times), ("outage", 6, log.wholly_down)):
+            for time in times(0, log.until):
+                yield self._band(time.start, time.stop, bottom + 1, height, "outage", label)
         for took in (MS * 10**power for power in range(self._decades + 1)):
             y = bottom - self._rise(took)
             yield element("line", x1=LEFT, x2=LEFT + WIDTH, y1=y, y2=y)

@@ -26,6 +26,7 @@ from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run, played
 from playground.runs.reports.figure_table import as_texts, run_rows, sweep_rows
+from playground.runs.reports.headline import headline, lasting_harm
 from playground.runs.reports.sentences import (
     caveat,
     check_lines,
@@ -36,7 +37,7 @@ from playground.runs.reports.sentences import (
     why_lines,
 )
 from playground.runs.reports.terminal import MARKS
-from playground.runs.reports.unrecovered import unrecovered_line
+from playground.runs.reports.timeline import timeline_of
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.events.explanation import explanation
 from playground.session.events.sentences import sentence
@@ -84,9 +85,10 @@ def chapter(
         "run.html",
         result=result,
         caveat=caveat(result),
+        headline=headline(result) if overview else lasting_harm(result),
+        timeline=timeline_of(overview, verbose=False) if overview else None,
         rows=as_texts(run_rows(overview)) if overview else (),
         remarks=[
-            *filter(None, [unrecovered_line(result.figures)]),
             *(idle_lines(overview) if overview else ()),
             *(why_lines(result) if overview else ()),
             *(line for found in result.by_design for line in found.lines()),

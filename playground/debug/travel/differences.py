@@ -202,10 +202,11 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str]) -> Iterator
     for name, label in REQUESTS.items():
         count = getattr(figures, name)
         yield name, Reading(count, written(name, count), label)
-    outage = figures.outage
+    # Of an outage that lasts, what matters is what stays down, and not the fail-over with which it began.
+    outage = figures.outage if figures.outage and figures.outage.is_open else figures.peak or figures.outage
     is_countable = outage is None or outage.shard_count > 0  # Without a running node, nobody knows the ring's ranges.
     if figures.shard_noun and figures.longest_outage is not None and is_countable:
-        down = len(outage.shards) or outage.shard_count if outage else 0
+        down = outage.width if outage else 0
         text = f"{down} of {outage.shard_count}" if outage else "none"
         label = f"{figures.shard_noun}s it hit"
         whole = outage.shard_count if outage else 0

@@ -57,15 +57,16 @@ class CheckedSession:
         self._attach_checkers()
         self._first_nodes = session.world.names
         self._halts = Halts(session).found
-        self.recovery = {name: RecoveryWork(session, name) for name in session.timelines}
-        followers = {name: session.system(name).inspection.deliveries(session, name) for name in session.timelines}
-        self._deliveries = {name: deliveries for name, deliveries in followers.items() if deliveries is not None}
-        self.measurements = {
-            name: Measurement(ServiceMeter(timeline, spec.work(name), skips_start=spec.script_rules))
+        meters = {
+            name: ServiceMeter(timeline, spec.work(name), skips_start=spec.script_rules)
             for name, timeline in session.timelines.items()
         }
-        for name, measurement in self.measurements.items():
-            session.world.add_observer(Watch(measurement.observe, name, clients))
+        self.recovery = {name: RecoveryWork(session, name, meter) for name, meter in meters.items()}
+        followers = {name: session.system(name).inspection.deliveries(session, name) for name in session.timelines}
+        self._deliveries = {name: deliveries for name, deliveries in followers.items() if deliveries is not None}
+        self.measurements = {each.name: Measurement(meters[each.name], each.checkers) for each in self._services}
+        for measurement in self.measurements.values():
+            session.world.add_observer(measurement.meter.watch(measurement.observe))
         session.play_head_start()
         _CHECKED[id(session)] = self
         self._looked_at = 0
@@ -226,6 +227,7 @@ class CheckedSession:
             longest_outage=None,
             longest_full_outage=None,
             outage=None,
+            peak=None,
             wider_outage=None,
             further_outages=(),
             outage_count=None,

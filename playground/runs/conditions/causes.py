@@ -2,25 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from playground.figures.record import ServiceFigures
 from playground.figures.wording import of_held_back, of_misread, of_requests, of_stayed_down, of_unread
 from playground.runs.checking.checked_session import CheckedSession
 from playground.session.language.conditions import Call, Word
-from playground.status.backlog import NEVER_READ, READ_TWICE
+from playground.session.language.figures import BY_QUESTION, Topic
 
 if TYPE_CHECKING:
     from playground.session.session import Session
 
-OF_REQUESTS = ("availability", "served-within", "outage", "outages", "total-outage", "full-outage", "latency")
-OF_SERVICE = dict.fromkeys(OF_REQUESTS, of_requests) | {
-    "stayed-down-for": of_stayed_down,
-    "held-back-for": of_held_back,
+OF_SERVICE: dict[Topic, Callable[[str, ServiceFigures], Iterator[str]]] = {
+    Topic.REQUESTS: of_requests,
+    Topic.OUTAGES: of_requests,
+    Topic.STAYED_DOWN: of_stayed_down,
+    Topic.HELD_BACK: of_held_back,
 }
-OF_UNREAD = ("unread-for", "peak-lag")
-OF_MISREAD = {"never-read": NEVER_READ, "read-twice": READ_TWICE}
 
 
 def causes_behind(calls: Sequence[Call], session: Session) -> tuple[str, ...]:
@@ -31,15 +30,17 @@ def causes_behind(calls: Sequence[Call], session: Session) -> tuple[str, ...]:
 
 
 def _behind(call: Call, run: CheckedSession) -> Iterator[str]:
+    if (figure := BY_QUESTION.get(call.function)) is None:
+        return
     words = [argument.text for argument in call.arguments if isinstance(argument, Word)]
     services = [name for name in run.measurements if name in words[:1]] or list(run.measurements)
-    if call.function in OF_MISREAD:
+    if figure.topic is Topic.DELIVERY:
         for service, figures in run.figures(*run.misread(*services)).items():
-            yield from of_misread(service, figures, OF_MISREAD[call.function])
-    elif call.function in (*OF_SERVICE, *OF_UNREAD):
+            yield from of_misread(service, figures, figure.field)
+    elif figure.topic in (*OF_SERVICE, Topic.LAG):
         for service, experience in run.experiences(*services).items():
-            if call.function in OF_SERVICE:
-                yield from OF_SERVICE[call.function](service, experience.figures)
+            if figure.topic in OF_SERVICE:
+                yield from OF_SERVICE[figure.topic](service, experience.figures)
             else:
                 yield from _of_groups(service, experience.figures, words)
 

@@ -1,8 +1,11 @@
 """A run's result in the forms that people and programs read.
 
     terminal       prints the report of "playground run"
-    layout         what that report leaves out to fit a screen
-    sentences      the sentences of that report
+    layout         the middle of that report
+    headline       its sentence on how the run ended
+    incident       divides the run into a step for each fault
+    timeline       those steps in words
+    sentences      its other sentences
     figure_table   its table, with a column for each service
     strips         its picture of faults and outages over time
     json_report    the report for programs

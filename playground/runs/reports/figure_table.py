@@ -4,76 +4,44 @@ from __future__ import annotations
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import zip_longest
 from textwrap import wrap
 from typing import Any
 
 from algorithms.machine import counted
 from playground.figures.measures import MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
+from playground.figures.outage_words import extent_of
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import extent_of
 from playground.runs.playing.overview import Overview
-from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE
 
 Cell = tuple[str, ...]
-"""A figure, and the details that follow it. A crowded table leaves those out, and a narrow one puts them below."""
+"""A figure, and the details that follow it. A narrow table puts those below."""
 Row = Sequence[str | Cell]
-OUTAGE, UNREAD = MEASURES["longest_outage"].label, MEASURES["unread_for"].label
-IN_TIME, OUTAGES = MEASURES["served_in_time"].label, MEASURES["outage_count"].label
-NEVER, TWICE = MEASURES[NEVER_READ].label, MEASURES[READ_TWICE].label
-HELD = MEASURES["held_back_for"].label
-ROWS = ("served", IN_TIME, OUTAGE, OUTAGES, "latency p50/p99", UNREAD, HELD, "lost writes", NEVER, TWICE, "stale reads")
-MANY_OUTAGES = 3
-NEARLY_ALL_IN_TIME = 99
+TOLD_ELSEWHERE = ("total_outage", "latency_p99", "peak_lag", "stayed_down_for")
+"""The figures without a row of their own: they share another's cell, or the timeline has them."""
+LABELS = {"latency_p50": "latency p50/p99"}
 MOST_CLIENTS = 2
 GLUE = "\N{NO-BREAK SPACE}"
-LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 11))
+LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 25), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 11))
 """From roomy to tight: what separates two cells, and the width at which a cell is wrapped."""
 
 
-def run_rows(
-    overview: Overview, with_recovery: bool = True, with_quiet_rows: bool = True, detailed: Collection[str] = ROWS
-) -> list[Row]:
-    """The headings, and a row for each figure that adds something. Recovery takes as many rows as it needs.
-
-    A row is quiet if it holds no surprise. Only the `detailed` rows have more than one part in a cell.
-    """
+def run_rows(overview: Overview) -> list[Row]:
+    """The headings, and a row for each figure that adds something. Recovery takes as many rows as it needs."""
     columns = [_cells(overview, name) for name in overview.figures]
     rows: list[Row] = [("", *overview.figures)]
-    for label in ROWS:
-        if any(_needs_row(figures, label, with_quiet_rows) for figures in overview.figures.values()):
-            rows.append((label, *(column[label] if label in detailed else column[label][0] for column in columns)))
-    if with_recovery:
-        works = (_work(figures) or ["no work" if figures.recovery else "-"] for figures in overview.figures.values())
-        rows += zip_longest(["recovery"], *works, fillvalue="")
-    return rows
+    for name, measure in MEASURES.items():
+        if name not in TOLD_ELSEWHERE and any(_needs_row(figures, name) for figures in overview.figures.values()):
+            rows.append((LABELS.get(name, measure.label), *(column[name] for column in columns)))
+    works = (_work(figures) or ["no work" if figures.recovery else "-"] for figures in overview.figures.values())
+    return [*rows, *zip_longest(["recovery"], *works, fillvalue="")]
 
 
-def _needs_row(figures: ServiceFigures, label: str, with_quiet_rows: bool) -> bool:
-    numbers = numbers_of(figures)
-    if label == UNREAD:
-        return figures.unread_for is not None and (with_quiet_rows or figures.unread_for >= LONG_UNREAD)
-    if label == IN_TIME:  # It is a surprise if the row above seems to say that all went well.
-        is_surprise = figures.served == figures.requests and (figures.served_in_time or 0) < NEARLY_ALL_IN_TIME
-        return not adds_nothing(numbers, "served_in_time") and (with_quiet_rows or is_surprise)
-    if label == OUTAGES:
-        are_many = (figures.outage_count or 0) >= MANY_OUTAGES
-        return not adds_nothing(numbers, "outage_count") and (with_quiet_rows or are_many)
-    if label == HELD:
-        return bool(figures.held_back_for)
-    if label == NEVER:
-        return bool(figures.never_read)
-    return bool(figures.read_twice) if label == TWICE else True
-
-
-def recovery_sentence(overview: Overview, most_kinds: int | None = None) -> str:
-    """The last rows of the table in less room, with at most so many kinds of work for each service."""
-    works = {name: _work(figures) for name, figures in overview.figures.items()}
-    clauses = [f"{name} {', '.join(work[:most_kinds])}" for name, work in works.items() if work]
-    if any(work[:most_kinds] != work for work in works.values()):
-        clauses.append("-v has more")
-    return f"recovery: {'; '.join(clauses) or 'no work'}"
+def _needs_row(figures: ServiceFigures, name: str) -> bool:
+    if name == "unread_for":
+        return figures.unread_for is not None
+    return not adds_nothing(numbers_of(figures), name)
 
 
 def _work(figures: ServiceFigures) -> list[str]:
@@ -83,23 +51,19 @@ def _work(figures: ServiceFigures) -> list[str]:
 
 
 def _cells(overview: Overview, service: str) -> dict[str, Cell]:
-    """A service's column, by the label of each row."""
+    """A service's column, by the figure of each row."""
     figures = overview.figures[service]
     latency = f"{value_of(figures, 'latency_p50')}/{value_of(figures, 'latency_p99')}"
     unread = (value_of(figures, "unread_for"), f"peak lag {value_of(figures, 'peak_lag')}")
     lost = "unknown" if figures.lost_writes is None and figures.requests else value_of(figures, "lost_writes")
     return {
-        "served": _served(figures),
-        IN_TIME: (value_of(figures, "served_in_time"),),
-        OUTAGE: _outage(overview, service),
-        OUTAGES: _outages(figures),
-        "latency p50/p99": ("-" if figures.latency_p50 is None else latency,),
-        UNREAD: unread if figures.groups else ("-",),
-        HELD: (value_of(figures, "held_back_for"),),
-        "lost writes": (lost,),
-        NEVER: (value_of(figures, NEVER_READ),),
-        TWICE: (value_of(figures, READ_TWICE),),
-        "stale reads": (value_of(figures, "stale_reads"),),
+        **{name: (value_of(figures, name),) for name in MEASURES},
+        "availability": _served(figures),
+        "longest_outage": _outage(overview, service),
+        "outage_count": _outages(figures),
+        "latency_p50": ("-" if figures.latency_p50 is None else latency,),
+        "unread_for": unread if figures.groups else ("-",),
+        "lost_writes": (lost,),
     }
 
 
@@ -108,7 +72,7 @@ def _served(figures: ServiceFigures) -> Cell:
         return ("no requests",)
     counts = {"failed": figures.failed, "wait": figures.waiting}
     if figures.outage and figures.served == figures.requests:  # Otherwise 100% would seem to deny the outage.
-        counts["late"] = figures.slow
+        counts["slow"] = figures.slow
     others = (f"{count:,} {what}" for what, count in counts.items() if count)
     return (f"{value_of(figures, 'availability')} of {figures.requests:,}", *others)
 
@@ -118,7 +82,7 @@ def _outage(overview: Overview, service: str) -> Cell:
     if figures.longest_outage is None:
         return ("nobody asked",)
     parts = [value_of(figures, "longest_outage")]
-    if outage := figures.outage:
+    if outage := figures.peak:
         parts[0] += " at start" * overview.is_down_at_start(service)
         parts.append(extent_of(outage, figures.shard_noun))
     apart = sorted(figures.cut_off.items(), key=lambda pair: -pair[1].length)[:MOST_CLIENTS]

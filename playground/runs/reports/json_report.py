@@ -10,6 +10,7 @@ import msgspec
 from algorithms.machine import Record
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
+from playground.figures.summary import OutageLog
 from playground.runs.playing.result import RunResult
 
 
@@ -61,6 +62,7 @@ def _further(result: RunResult) -> dict[str, Any]:
         found["shortfalls"] = plain(result.shortfalls)
     if overview := result.overview:
         found |= {"figures_until": overview.until, "fault_spans": plain(overview.faults), "idle": overview.idle}
+        found["intervals"] = {name: _intervals(own.log) for name, own in overview.experiences.items()}
     found |= {
         "services": {section.service: plain(section.facts) for section in result.sections},
         "shown": [plain(block) for block in result.shown],
@@ -76,6 +78,11 @@ def _further(result: RunResult) -> dict[str, Any]:
         "by_design": plain(result.by_design),
     }
     return {key: value for key, value in found.items() if value}
+
+
+def _intervals(log: OutageLog) -> dict[str, Any]:
+    clients = {client: plain(tuple(own)) for client, own in log.of_clients.items()}
+    return {"outages": plain(tuple(log.outages)), "unasked": plain(tuple(log.unasked)), "clients": clients}
 
 
 def plain(value: Any) -> Any:

@@ -5,14 +5,17 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from enum import IntEnum
+from itertools import pairwise
 
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import CheckResult, in_total
-from playground.figures.measures import FURTHER, value_of
+from playground.figures.measures import value_of
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import of_held_back, of_lag, of_misread, of_stoppage, troubles, untold_stoppages
+from playground.figures.wording import (
+    of_misread,
+    sentences_of,
+)
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.chaos.drawing import AT_THE_BUDGET
@@ -32,6 +35,8 @@ MOST_KINDS = 6
 LONGEST_FAULTS = 130
 """Characters up to which faults are listed one by one. More of them are counted by kind."""
 MOST_SHARDS, MOST_SHORTFALLS = 12, 5
+MOST_BLAMED = 8
+"""Each fault costs `blame` another run."""
 NOT_MEASURED = "nobody asked before the final healing, so no outage was measured"
 LONG_WAIT = SECOND
 """A report names a wait of this length even if other clients were served meanwhile."""
@@ -119,66 +124,14 @@ def _load_in_toml(prerequisites: dict[str, str]) -> Iterator[str]:
         yield f"  Under [cluster.{name}], also add {prerequisites[name]}."
 
 
-class Urgency(IntEnum):
-    """How much a reader would miss a sentence. A crowded report leaves out the lowest first; the table stays."""
-
-    REPEATS = 0
-    """Records that are read twice are the usual price of a rebalance."""
-    FAIL_OVER = 1
-    DETAIL = 2
-    MAIN = 3
-
-
 def why_lines(result: RunResult) -> Iterator[str]:
-    """For each service that has suffered: what was down, from when, and why. Then the nodes that a service removed."""
-    return (sentence for _, sentence in ranked_causes(result))
-
-
-def ranked_causes(result: RunResult) -> Iterator[tuple[Urgency, str]]:
-    """The `why_lines`, each with its urgency."""
-    # Among several services, the details of the table say more than the lesser troubles of one.
-    further = Urgency.REPEATS if len(result.figures) > 1 else Urgency.DETAIL
+    """What a run without a timeline has suffered, and why. Of one that has a timeline, only what belongs to no step."""
     for service, figures in result.figures.items():
-        yield from _ranked_troubles(service, figures, further)
-        for stoppage in untold_stoppages(figures):
-            is_worst = stoppage.length > FURTHER * (figures.longest_outage or 0)
-            yield Urgency.MAIN if is_worst else further, of_stoppage(service, stoppage, figures)
-        yield from ((Urgency.MAIN, sentence) for sentence in of_held_back(service, figures))
-        for sentence in of_lag(service, figures):
-            is_worst = (figures.unread_for or 0) > (figures.longest_outage or 0)
-            yield Urgency.MAIN if is_worst else Urgency.DETAIL, sentence
-        yield from ((Urgency.MAIN, sentence) for sentence in of_misread(service, figures, NEVER_READ))
-        yield from ((Urgency.REPEATS, sentence) for sentence in of_misread(service, figures, READ_TWICE))
-    yield from ((Urgency.DETAIL, sentence) for sentence in _removals(result))
-
-
-def _removals(result: RunResult) -> Iterator[str]:
-    if result.overview is None:
-        return
-    removals = [span for span in result.overview.faults if span.setting]
-    until = result.overview.until
-    for setting in dict.fromkeys(span.setting for span in removals):
-        own = [span for span in removals if span.setting == setting]
-        nodes = few_listed(list(dict.fromkeys(span.node for span in own)))
-        returns = sum(span.until < until for span in own)
-        counts = f"{counted(len(own), 'removal')}, {counted(returns, 'return')}"
-        yield f"{setting.partition('.')[0]}: removes {nodes} as dead ({setting}): {counts}."
-
-
-def _ranked_troubles(service: str, figures: ServiceFigures, further: Urgency) -> Iterator[tuple[Urgency, str]]:
-    """Only the one that lasted longest can be a main sentence. `further` is the urgency of further outages."""
-    found = list(troubles(service, figures))
-    worst = max(found, key=lambda each: each.outage.length if each.outage else figures.hindered_for, default=None)
-    for trouble in found:
-        outage = trouble.outage
-        if outage in figures.further_outages:
-            yield further, trouble.sentence
-        elif outage and not outage.is_open and outage.length < LONG_WAIT:
-            yield Urgency.FAIL_OVER, trouble.sentence
-        elif trouble is worst and (outage or figures.failed):
-            yield Urgency.MAIN, trouble.sentence
+        if result.overview is None:
+            yield from sentences_of(service, figures)
         else:
-            yield Urgency.DETAIL, trouble.sentence
+            yield from of_misread(service, figures, NEVER_READ)
+            yield from of_misread(service, figures, READ_TWICE)
 
 
 def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:
@@ -230,6 +183,19 @@ def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
     return [*f"{label}: {first.sentence}{rest}".split("\n"), *([f"cause: {first.cause}"] if first.cause else [])]
 
 
+def blame_command(result: RunResult) -> str:
+    """The command that tells which fault did which harm, if faults overlap and no guarantee is broken."""
+    if result.overview is None or not result.typed or result.interrupted:
+        return ""
+    if any(check.expected == "fail" or (check.verdict != "pass" and check.name != STEPS) for check in result.checks):
+        return ""
+    faults = [span for span in result.overview.faults if span.is_command]
+    if len(faults) > MOST_BLAMED or not any(later.since < span.until for span, later in pairwise(faults)):
+        return ""
+    harms = ((it.periods, it.slow, it.failed, it.stale_reads, it.lost_writes) for it in result.figures.values())
+    return f"playground blame {result.arguments}" if any(map(any, harms)) else ""
+
+
 def next_command(result: RunResult) -> str:
     """The one command that helps most with a failed run; empty if none does."""
     failed = [check for check in result.checks if check.verdict == "fail"]
@@ -253,7 +219,7 @@ def next_command(result: RunResult) -> str:
 
 def brief_lines(result: RunResult, with_faults: bool = True) -> list[str]:
     """The faults, what clients saw, and whatever else a reader must not miss. An overview speaks for its services."""
-    lines = _fault_lines(result) if with_faults or result.effort or result.stats.crashes else []
+    lines = _fault_lines(result) if with_faults or result.effort else []
     if with_faults and not result.faults and (asked := _one_by_one(result.requests)):  # Then these are what was done.
         lines.append(f"commands: {asked}")
     overview = result.overview
@@ -311,8 +277,9 @@ def _fault_lines(result: RunResult) -> list[str]:
 
 
 def _faults(result: RunResult) -> str:
-    crashes = result.stats.crashes
-    crashed = f"; {counted(crashes, 'node')} crashed on {'its' if crashes == 1 else 'their'} own" if crashes else ""
+    nodes = result.stats.crashed_nodes
+    times = f", {result.stats.crashes:,} times in all" if result.stats.crashes > len(nodes) else ""
+    crashed = f"; {few_listed(nodes)} crashed on {'its' if len(nodes) == 1 else 'their'} own{times}" if nodes else ""
     return f"faults: {_one_by_one(result.faults) or _by_kind(result.faults) or 'none'}{crashed}"
 
 
@@ -355,9 +322,9 @@ def _leaders(result: RunResult, most: int) -> Iterator[str]:
 
 def _outage_details(service: str, figures: ServiceFigures) -> Iterator[str]:
     """What the sentence on a partial outage leaves out, and the error that clients got most often."""
-    if figures.outage and figures.outage.shards:
+    if figures.peak and figures.peak.shards:
         full = value_of(figures, "longest_full_outage")
-        shards = few_listed(figures.outage.shards, MOST_SHARDS)
+        shards = few_listed(figures.peak.shards, MOST_SHARDS)
         yield f"{service}: the longest outage hit {shards}; the longest time without any success: {full}"
     if figures.error:
         yield f"{service}: the most frequent error: {figures.error}"
@@ -386,8 +353,7 @@ def _outage_words(figures: ServiceFigures) -> str:
     if figures.longest_outage is None:
         return "nobody asked under the faults, so no outage was measured"
     if figures.longest_outage:
-        at_least = "at least " * ("longest_outage" in figures.at_least)
-        return f"the longest outage lasted {at_least}{lasting(figures.longest_outage)}"
+        return f"the longest outage lasted {value_of(figures, 'longest_outage')}"
     if (figures.longest_wait or 0) >= LONG_WAIT:
         return f"there was no outage of the service, but a client waited {lasting(figures.longest_wait or 0)}"
     return "there was no outage"

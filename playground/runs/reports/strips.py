@@ -10,15 +10,13 @@ from msgspec.structs import replace
 from rich.text import Text
 
 from playground.figures.experience import Experience
-from playground.figures.record import Outage
+from playground.figures.intervals import Interval, extents, joined
 from playground.figures.requests import Request
-from playground.figures.wording import untold_stoppages
+from playground.figures.summary import OutageLog
 from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
-from playground.status.backlog import LONG_UNREAD
-from playground.status.patience import VERY_LONG
 from playground.status.words import fitted
 
 FINE, TROUBLE, UNREAD, PARTLY_DOWN, OUTAGE, QUIET = "▇", "▄", "~", "░", "_", "·"
@@ -33,6 +31,7 @@ SIGNS = {
 Span = tuple[str, int, int]
 """A sign, and from when to when it is drawn."""
 LONG_LABEL, SHORT_LABEL, LONGEST_NAME = 32, 12, 18
+MOST_LANES = 8
 PAUSE = 500_000
 """A shorter time between two requests that fared alike is drawn as they are (us). Every workload has such pauses."""
 
@@ -40,13 +39,12 @@ PAUSE = 500_000
 class Strips:
     """The picture, `width` columns wide. If the faults need more than `most_lanes`, they share one without labels."""
 
-    def __init__(self, overview: Overview, width: int, most_lanes: int) -> None:
+    def __init__(self, overview: Overview, width: int, most_lanes: int = MOST_LANES) -> None:
         self._overview = overview
         self._margin = min(LONGEST_NAME, max(map(len, ("faults", *names_of_strips(overview))))) + 2
         self._cells = width - self._margin
         self.lanes = self._labelled_lanes(overview.faults, LONG_LABEL)
-        self.names_faults = 0 < len(self.lanes) <= most_lanes
-        if not self.names_faults:
+        if len(self.lanes) > most_lanes:
             self.lanes = self._labelled_lanes(overview.faults, SHORT_LABEL)
         if len(self.lanes) > most_lanes:
             self.lanes = self._labelled_lanes(_bundled(overview.faults), LONG_LABEL)
@@ -108,37 +106,39 @@ class Strips:
 
     def _strips(self, experience: Experience) -> Iterator[str]:
         """That of the service, and one for each client that was cut off."""
-        patience = experience.patience
+        log = experience.log
         figures = experience.figures
         held_back = (group.held_back for group in figures.groups.values() if group.held_back)
-        waits = (wait for wait in (*experience.unread, *held_back) if wait.length >= LONG_UNREAD)
-        unasked = [(UNREAD, wait.since, wait.until) for wait in waits]
-        unasked += [(PARTLY_DOWN, stoppage.since, stoppage.until) for stoppage in untold_stoppages(figures)]
-        yield self._strip(experience.requests, experience.outages, unasked, patience)
-        for client, outages in experience.client_outages.items():
-            yield self._strip([one for one in experience.requests if one.client == client], outages, (), patience)
+        others = [(UNREAD, wait.since, wait.until) for wait in (*experience.times_behind(), *held_back)]
+        others += [(PARTLY_DOWN, stoppage.since, stoppage.until) for stoppage in figures.further_stoppages]
+        down = _spans([*log.outages, *log.unasked], log)
+        yield self._strip(experience.requests, [*others, *down], experience.patience)
+        for client, own in log.of_clients.items():
+            requests = [one for one in experience.requests if one.client == client]
+            yield self._strip(requests, [*down, *_spans(own, log)], experience.patience)
 
-    def _strip(
-        self, requests: Sequence[Request], outages: Sequence[Outage], unasked: Sequence[Span], patience: int
-    ) -> str:
-        """A worse sign covers a milder one. `unasked` is the harm that no request shows."""
+    def _strip(self, requests: Sequence[Request], spans: Sequence[Span], patience: int) -> str:
+        """A worse sign covers a milder one."""
         signs: dict[int, str] = {}
         for request in sorted(requests, key=lambda request: request.is_troubled(patience)):
             sign = TROUBLE if request.is_troubled(patience) else FINE
             signs |= dict.fromkeys(self._covered(request.began, request.ended), sign)
-        for sign, since, until in unasked:
-            signs |= dict.fromkeys(self._covered(since, until), sign)
         served = {self._cell(request.ended) for request in requests if request.is_served}
-        # While some shards are down, chance brings short times without any success. They are part of that outage.
-        for outage in sorted(outages, key=lambda one: (one.length >= VERY_LONG * patience, not one.is_partial)):
-            cells = self._covered(outage.since, outage.until)
-            if outage.is_partial:
-                signs |= dict.fromkeys(cells, PARTLY_DOWN)
-            else:
-                signs |= {cell: OUTAGE for cell in cells if cell not in served}
+        for sign, since, until in sorted(spans, key=lambda span: list(SIGNS).index(span[0])):
+            cells = [cell for cell in self._covered(since, until) if sign != OUTAGE or cell not in served]
+            signs |= dict.fromkeys(cells or [self._cell((since + until) // 2)], sign)  # A short one must not vanish.
         strip = "".join(signs.get(cell, QUIET) for cell in range(self._cells))
         pause = rf"([{FINE}{TROUBLE}]){QUIET}{{0,{min(self._cells, self._cell(PAUSE))}}}(?=\1)"
         return re.sub(pause, lambda found: found[1] * len(found[0]), strip)
+
+
+def _spans(intervals: Sequence[Interval], log: OutageLog) -> list[Span]:
+    """Shards, and reads and writes, fail and return a few requests apart. That makes no partial outage of its own."""
+    found = list(extents(intervals, log.kinds))
+    times = joined((range(each.since, each.until) for each in found if each.is_whole), pause=1)
+    whole = [(OUTAGE, time.start, time.stop) for time in times]
+    partial = joined((range(each.since, each.until) for each in found if not each.is_whole), pause=1)
+    return [*whole, *((PARTLY_DOWN, time.start, time.stop) for time in partial if len(time) >= log.witness.patience)]
 
 
 def names_of_strips(overview: Overview) -> list[str]:

@@ -1,4 +1,4 @@
-"""Prints a run's report: the verdict first, and last the command that repeats the run.
+"""Prints a run's report: how it ended first, and last the command that repeats the run.
 
 Scripts rely on the first line, on the digest and on the `repeat:` line. `sentences` has the words between them.
 """
@@ -7,8 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
-from io import StringIO
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 from rich.console import Console
@@ -19,8 +18,11 @@ from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.scoreboard import COLUMNS
-from playground.runs.reports.layout import Layout, wrapped
+from playground.runs.reports import timeline
+from playground.runs.reports.headline import headline, lasting_harm
+from playground.runs.reports.layout import middle_of, wrapped
 from playground.runs.reports.sentences import (
+    blame_command,
     brief_lines,
     caveat,
     check_lines,
@@ -31,7 +33,6 @@ from playground.runs.reports.sentences import (
     unserved_line,
     verdict_line,
 )
-from playground.runs.reports.unrecovered import unrecovered_line
 from playground.runs.steps.line import Claim
 from playground.runs.steps.show import ReportBlock, WalkBlock
 from playground.session.events.notation import Notations
@@ -43,8 +44,6 @@ WIDE = 1_000
 """Columns in which every table fits."""
 PLAIN, WIDEST = 80, 140
 """Columns of the overview in a file or a pipe, and at most on a terminal."""
-HEIGHT = 24
-"""The lines that a report aims at."""
 MOST_STEPS = 5
 """How many failed steps are told without -v."""
 HANG = 4
@@ -74,23 +73,29 @@ def print_report(
     """
     if not verbose:
         result = _without_background(result)
-    report = _Parts(result, wall_seconds, verbose, story, advice)
-    layout = None
-    room = None
-    if result.overview is not None:
-        told = [cause for step in result.failed_steps[:MOST_STEPS] for cause in step.causes]
-        layout = Layout(result, result.overview, width_of_tables(console), verbose, told)
-    if layout is not None and not verbose:
-        # What surrounds the middle is wrapped only as it is printed, so it is printed once to count its lines.
-        paper = StringIO()
-        draft = Console(file=paper, width=width_of_tables(console) + 2, force_terminal=True)
-        _print_all(report, (), layout.strips().names_faults, draft)
-        room = HEIGHT - paper.getvalue().count("\n")
-    if layout is None:
-        _print_all(report, [Text(line, "yellow") for line in _design_lines(result, accepted=True)], False, console)
+    _print_opening(result, verbose, console)
+    for line in _design_lines(result, accepted=False):
+        _print_line(Text(line, "yellow"), console)
+    notations = Notations()
+    _print_checks(result, verbose, console, notations)
+    for line in story:
+        _print_line(line, console)
+        _print_notation(notations.new_in([line]), console)
+    if result.outcome != "pass":
+        _print_headline(result, console)
+    _print_middle(result, verbose, console)
+    if verbose:
+        lines = [*summary_lines(result), size_line(result, wall_seconds)]
     else:
-        strips, middle = layout.fitted(room)
-        _print_all(report, middle, strips.names_faults, console)
+        is_told = result.overview is not None and 0 < len(result.overview.faults) <= timeline.MOST_STEPS
+        lines = brief_lines(result, with_faults=not is_told)
+    for line in lines:
+        if verbose:
+            _print_line(visible(line), console)
+        else:
+            _print_sentence(visible(line), result, console)
+        _print_notation(notations.new_in([line]), console)
+    _print_closing(result, verbose, advice, console)
 
 
 def _without_background(result: RunResult) -> RunResult:
@@ -106,19 +111,8 @@ def _without_background(result: RunResult) -> RunResult:
     )
 
 
-class _Parts(NamedTuple):
-    """The arguments of `print_report`."""
-
-    result: RunResult
-    wall_seconds: float
-    verbose: bool
-    story: Sequence[str]
-    advice: str
-
-
-def _print_all(report: _Parts, middle: Sequence[Text], names_faults: bool, console: Console) -> None:
-    """`names_faults` if the `middle` has done so."""
-    result, wall_seconds, verbose, story, advice = report
+def _print_opening(result: RunResult, verbose: bool, console: Console) -> None:
+    """The title, and how the run ended if it passes. Otherwise the checks come first."""
     mark, colour = MARKS[result.outcome]
     ended = " (interrupted; checked up to that moment)" if result.interrupted else ""
     # A script's title begins with its name.
@@ -126,29 +120,26 @@ def _print_all(report: _Parts, middle: Sequence[Text], names_faults: bool, conso
     title = result.title.removeprefix(result.scenario) if is_named else f": {result.title}"
     heading = Text.assemble((f"{mark} {result.scenario}", colour), title, ended, (caveat(result), "yellow"))
     console.print(heading, soft_wrap=not console.is_terminal)
-    _print_verdict(result, verbose, console)
-    for line in _design_lines(result, accepted=False):
-        _print_line(Text(line, "yellow"), console)
-    notations = Notations()
-    _print_checks(result, verbose, console, notations)
-    for line in story:
-        _print_line(line, console)
-        _print_notation(notations.new_in([line]), console)
-    for text in middle:
-        _print_line(text, console, 2 if text else 0)
-    for shown in result.shown:
-        _print_shown(shown, verbose, console)
-    if verbose:
-        lines = [*summary_lines(result), size_line(result, wall_seconds)]
-    else:
-        lines = [*brief_lines(result, not names_faults)]
-    for line in lines:
-        if verbose:
-            _print_line(visible(line), console)
-        else:
-            _print_sentence(visible(line), result, console)
-        _print_notation(notations.new_in([line]), console)
+    if result.unserved:
+        _print_line(Text(unserved_line(result), "yellow"), console)
+    if result.outcome == "pass":
+        _print_headline(result, console)
+    if result.outcome != "pass" or result.overview is None:
+        _print_sentence(verdict_line(result, verbose), result, console)
+
+
+def _print_headline(result: RunResult, console: Console) -> None:
+    harm = lasting_harm(result)
+    for line in wrapped(headline(result) if result.overview else harm, width_of_tables(console)):
+        _print_line(Text(line, "yellow" if harm else ""), console)
+
+
+def _print_closing(result: RunResult, verbose: bool, advice: str, console: Console) -> None:
+    if result.outcome == "pass" and result.overview is not None:
+        _print_sentence(verdict_line(result, verbose), result, console)
     # Commands are never broken into lines, so that they can be copied.
+    if blame := blame_command(result):
+        console.print(Text(f"  which fault did what: {blame}"), soft_wrap=True)
     if advice := advice or next_command(result):
         console.print(Text(f"  next: {advice}", "bold"), soft_wrap=True)
     console.print(Text(f"  digest {result.digest}", "dim"), soft_wrap=True)
@@ -156,18 +147,15 @@ def _print_all(report: _Parts, middle: Sequence[Text], names_faults: bool, conso
         console.print(Text(f"  repeat: {result.repeat}", "dim"), soft_wrap=True)
 
 
-def _print_verdict(result: RunResult, verbose: bool, console: Console) -> None:
-    """The count of the checks, with the harm that it would hide."""
-    verdict = verdict_line(result, verbose)
-    unrecovered = unrecovered_line(result.figures)
-    if result.unserved:
-        _print_line(Text(unserved_line(result), "yellow"), console)
-    elif unrecovered and len(result.figures) > 1:  # The report of several services has no line to spare.
-        verdict = f"{verdict_line(result, verbose=True)} {unrecovered}"
+def _print_middle(result: RunResult, verbose: bool, console: Console) -> None:
+    if result.overview is None:
+        lines = [Text(line, "yellow") for line in _design_lines(result, accepted=True)]
     else:
-        for line in wrapped(unrecovered, width_of_tables(console)):
-            _print_line(Text(line, "yellow"), console)
-    _print_sentence(verdict, result, console)
+        lines = list(middle_of(result, result.overview, width_of_tables(console), verbose))
+    for text in lines:
+        _print_line(text, console, 2 if text else 0)
+    for shown in result.shown:
+        _print_shown(shown, verbose, console)
 
 
 def width_of_tables(console: Console | None = None) -> int:

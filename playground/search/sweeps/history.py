@@ -52,9 +52,14 @@ def _advice_on_edition(summary: Summary) -> str:
     return ""
 
 
+def stable_name(typed: str) -> str:
+    """What JSON and JUnit call a scenario. CI follows a test by its name, so a new edition must not change it."""
+    return typed.removesuffix(f" --set {editions.PRODUCTION_EDITION}={editions.LATEST_PRODUCTION}")
+
+
 def _total_facts(total: Total) -> dict[str, Any]:
     fields = {name: value for name, value in total._asdict().items() if name not in ("outcomes", "notes")}
-    return {**fields, "gaps": total.gaps, **total.outcomes}
+    return {**fields, "scenario": stable_name(total.scenario), "gaps": total.gaps, **total.outcomes}
 
 
 def totals_text(summary: Summary) -> str:

@@ -53,6 +53,13 @@ class RaftState(ElectionState):
         state = machine.state
         return state.leading is not None and (state.current_term, state.log.configuration)
 
+    @classmethod
+    def inputs(cls, machine: Any) -> object:
+        if not isinstance(machine, RaftMachine):
+            return None
+        state = machine.state
+        return state.role, state.current_term, state.configuration
+
     def voter(self, machine: RaftMachine) -> Voter:
         state = machine.state
         configuration, is_asking = state.configuration, state.role == "pre_candidate"

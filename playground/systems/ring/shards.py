@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from algorithms.machine import Record, counted
+from algorithms.machine import Record
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.placement.ring import HashRing
 from algorithms.ring.commands import Delete, Read, Write
 from algorithms.ring.settings import RingSettings
+from algorithms.ring.state import State
 from algorithms.ring.table import Ring, placement
 from nodes.world import World
-from playground.status.faults import absences, so
+from playground.status.causes import CLOSED, NO_SPACE, TAKEN_FOR_DEAD, Cause, Missing, Reason, missing_among
 from playground.status.servers import Servers
 from playground.status.state import WHOLE
 from playground.systems.ring.lookup import table
@@ -40,28 +41,53 @@ def range_of(world: World, service: ServiceSpec, command: Record) -> tuple[str, 
 
 def down_ranges(
     servers: Servers, ring: Ring, sides: Sequence[Sequence[str]], settings: RingSettings, is_read: bool
-) -> dict[str, str]:
-    """The ranges whose reads or writes find their quorum on none of the `sides`, each with the reason."""
-    request, needed = ("a read", settings.r) if is_read else ("a write", settings.w)
+) -> dict[str, Cause]:
+    """The ranges whose reads or writes find their quorum on none of the `sides`, each with its cause."""
+    needed = settings.r if is_read else settings.w
     full = [] if is_read else servers.full(ring.everyone)
-    able = [{*side} - {*full} for side in sides]
-    if max(map(len, able)) < needed:
-        return {WHOLE: so(_lack(servers, ring.names, full), f"{request} lacks the {counted(needed, 'node')} it needs")}
-    if (settings.sloppy_quorum and settings.hinted_handoff) or able == [{*ring.everyone}]:
+    able = [[name for name in side if name not in full] for side in sides]
+    largest = max(able, key=len)
+    if len(largest) < needed:
+        missing = _outside(servers, ring.names, largest, full)
+        return {WHOLE: Cause(Reason.TOO_FEW_NODES, missing, present=len(largest), needed=needed)}
+    if (settings.sloppy_quorum and settings.hinted_handoff) or len(largest) == len(ring.everyone):
         return {}
     placed = placement(ring.members, settings)
-    owners = ({*placed.preference_list_at(number, settings.n)} for number in range(len(placed.bounds)))
-    short = [
-        name
-        for name, replicas in zip(range_names(placed), owners, strict=True)
-        if all(len(side & replicas) < needed for side in able)
+    groups = [{*side} for side in able]
+    absent = {each.node: each for each in _outside(servers, ring.names, largest, full)}
+    found = {}
+    for number, name in enumerate(range_names(placed)):
+        replicas = placed.preference_list_at(number, settings.n)
+        if all(len(group.intersection(replicas)) < needed for group in groups):
+            missing = tuple(absent[replica] for replica in sorted(replicas) if replica in absent)
+            found[name] = Cause(Reason.NO_QUORUM, missing, total=settings.n, needed=needed)
+    return found
+
+
+def _outside(servers: Servers, members: Iterable[str], side: Sequence[str], full: Sequence[str]) -> tuple[Missing, ...]:
+    """Why the other members are of no use to this side."""
+    found: list[Missing] = []
+    for name in (name for name in members if name not in side):
+        if name in full:
+            found.append(Missing(name, NO_SPACE))
+        elif servers.reached(name, side):
+            found.append(Missing(name, TAKEN_FOR_DEAD))
+        else:
+            found += missing_among(servers, [name], side)
+    return tuple(found)
+
+
+def down_for_coordinators(
+    servers: Servers, ring: Ring, states: Mapping[str, State], settings: RingSettings, is_read: bool
+) -> dict[str, Cause]:
+    """The `down_ranges` of Cassandra, whose nodes open late to clients, and ask no replica that they take for dead."""
+    running = list(filter(servers.runs, ring.everyone))
+    coordinators = [name for name in running if states[name].serves_clients]
+    if not coordinators:
+        stopped = missing_among(servers, (name for name in ring.everyone if name not in running))
+        return {WHOLE: Cause(Reason.NO_COORDINATOR, (*stopped, *(Missing(name, CLOSED) for name in running)))}
+    usable = [
+        [other for other in servers.reached(name, running) if other not in states[name].membership.dead]
+        for name in coordinators
     ]
-    why = f"{request} cannot get {needed} of its key's {counted(settings.n, 'replica')}"
-    return dict.fromkeys(short, so(_lack(servers, ring.names, full), why)) if short else {}
-
-
-def _lack(servers: Servers, members: Sequence[str], full: Sequence[str]) -> list[str]:
-    faults = absences(servers, servers.missing(members))
-    if full:
-        faults.append(servers.full_disks(full))
-    return faults or [f"the ring has {counted(len(members), 'node')}"]
+    return down_ranges(servers, ring, usable, settings, is_read)

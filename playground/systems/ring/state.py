@@ -22,10 +22,11 @@ from algorithms.ring.versions import Versions
 from algorithms.ring.view import RingClientView
 from nodes.world import World
 from playground.session.probe import Probe
+from playground.status.causes import Cause, Reason, missing_among
 from playground.status.servers import SPLIT
 from playground.status.state import WHOLE, Heading, Member, Past, ServiceState
 from playground.status.stoppage import Lack, Stoppage, Work
-from playground.status.values import SENTENCE, Health, Offer, Status
+from playground.status.values import DETECTING, SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.blocked_move import BlockedMove, blocked_move, unfinished_gainers
 from playground.systems.ring.checks.reads import PROBE_KEY
@@ -33,7 +34,7 @@ from playground.systems.ring.checks.replicas import JUST_NOW, is_same, waits_for
 from playground.systems.ring.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.lookup import Store, alive, live_keys, newest, servers, store_of, table
 from playground.systems.ring.movement import Change, copies_of, movement
-from playground.systems.ring.shards import down_ranges, range_names, range_of
+from playground.systems.ring.shards import down_for_coordinators, down_ranges, range_names, range_of
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
@@ -148,10 +149,19 @@ class RingState(ServiceState):
     def shards(self) -> Collection[str]:
         return range_names(placement(self.ring.members, self.settings)) if self.ring.members else ()
 
-    def down_shards(self, is_read: bool) -> Mapping[str, str]:
+    def why_down(self, is_read: bool) -> Mapping[str, Cause]:
         if not self.sides:
-            return {WHOLE: "no node is running"}
+            return {WHOLE: Cause(Reason.NO_SERVER, missing_among(self.servers, self.ring.everyone), subject="node")}
+        if self.world.transport is not None:
+            return down_for_coordinators(self.servers, self.ring, self.states, self.settings, is_read)
         return down_ranges(self.servers, self.ring, self.sides, self.settings, is_read)
+
+    @classmethod
+    def inputs(cls, machine: Any) -> object:
+        if not isinstance(machine, RingMachine):
+            return None
+        state = machine.state
+        return state.ring, state.serves_clients, tuple(state.membership.dead)
 
     def stoppage_of(self, work: Work, cause: str) -> Stoppage:
         needed = self.settings.r if work is Work.READS else self.settings.w
@@ -218,7 +228,7 @@ class RingState(ServiceState):
         is_blocked = self.settings.membership == "agreed" and all(len(able & {*side}) < needed for side in self.sides)
         if is_blocked and any(isinstance(it.command, ChangeCommand) for c in self._clients() for it in c.outstanding):
             status = replace(status, sentence=f"A change of members waits: {needed} of {len(voters)} must agree.")
-        if self.shortage is not None and status.episode == "failure detection":
+        if self.shortage is not None and status.episode == DETECTING:
             return replace(status, health=self.shortage.health, headline=self.shortage.headline)
         return self.shortage or status
 
@@ -318,13 +328,13 @@ class RingState(ServiceState):
         due = max((due for due, _, _ in self._verdicts(running)), default=0)
         if any(self.servers.hears(speaker, listener) for listener, speaker in self.servers.cuts(running)):
             sentence = f"{self.servers.broken_link(running)}."
-            episode = "failure detection" if due else ""  # Gossip crosses one way, so a verdict may never come.
+            episode = DETECTING if due else ""  # Gossip crosses one way, so a verdict may never come.
             return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
         if any({*running} - {*self.states[name].everyone} for name in running):  # Nobody probes a stranger.
             return Status(Health.DEGRADED, SPLIT, "The nodes go by different lists of members.")
         if not self.is_estranged:
             sentence = f"Some nodes have yet to declare the other side{'s' * (len(self.sides) > 2)} dead."
-            return Status(Health.DEGRADED, SPLIT, sentence, "failure detection", due=due)
+            return Status(Health.DEGRADED, SPLIT, sentence, DETECTING, due=due)
         kept = [sum(count for (holder, _), count in self.hints.items() if holder in side) for side in self.sides]
         shares = ", ".join(f"{count} on {'+'.join(side)}" for count, side in zip(kept, self.sides, strict=True))
         sentence = f"Hints kept on each side: {shares}."
@@ -343,7 +353,7 @@ class RingState(ServiceState):
         else:
             is_noticed = any(name in self.suspected for name in undecided)
             sentence = f"{self.servers.absence(undecided)}{'' if is_noticed else ', and not suspected yet'}."
-        return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence, "failure detection", due=due)
+        return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence, DETECTING, due=due)
 
     def _absence(self) -> Status:
         kept = Counter({pair: count for pair, count in self.hints.items() if pair[1] in self.missing})

@@ -21,9 +21,11 @@ from typing import NamedTuple
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
+from playground.figures.diagnosis import Diagnoses
 from playground.figures.latencies import percentile
 from playground.figures.outages import Outages
 from playground.figures.requests import End, OpenRequest
+from playground.figures.witness import Witness
 from playground.status.patience import PATIENCE, VERY_LONG
 
 Figures = dict[str, float | bool | list[str] | None]
@@ -112,7 +114,7 @@ def of_report(requests: list[Request], timeline: Timeline) -> Figures:
 def _outages_of(requests: list[Request]) -> Outages:
     """The report's own code finds the outages. It cannot see the servers' state here, so requests must confirm them."""
     is_sharded = requests[0].shard != UNSHARDED
-    outages = Outages(PATIENCE, is_sharded)
+    outages = Outages(Witness(PATIENCE, is_sharded, Diagnoses()))
     events: list[tuple[int, OpenRequest, End | None]] = []
     for number, one in enumerate(requests):
         shards = (one.shard,) if is_sharded else ()

@@ -2,16 +2,17 @@
 
 import pytest
 from helpers.blame import MUCH_SMALLER, harms_of, random_script, random_weak_script, without
-from helpers.measured import flowing, report, scenario_of, script
+from helpers.measured import flowing, scenario_of, script
 from helpers.tiers import cases
+from helpers.true_reports import wrongly_blamed
 from msgspec.structs import replace
 
-from playground.figures.wording import sentences_of
 from playground.runs.playing.run import Run
 from playground.runs.playing.suspects import violations, with_suspects_tested
 from playground.runs.scenarios.built_in import built_in
 from playground.runs.scenarios.scenario import Expectations, load
 from playground.runs.scenarios.what_if import edited
+from playground.status.causes import Reason
 
 BROKER = 'services=["broker"]'
 RING = 'services=["ring"]'
@@ -28,7 +29,8 @@ def survivors(run):
     """The sentences whose harm is still there without the faults that they blame."""
     recording = run.recording_before_settling
     trials = ((harm, without(recording, harm.sentence)) for harm in harms_of(run))
-    return [harm.sentence for harm, again in trials if again and harm.size(again) > MUCH_SMALLER * harm.size(run)]
+    left = [harm.sentence for harm, again in trials if again and harm.size(again) > MUCH_SMALLER * harm.size(run)]
+    return [*left, *wrongly_blamed(run)]
 
 
 # ---------------------------------------------------------------- properties
@@ -69,37 +71,20 @@ def test_with_the_advised_settings_the_harm_of_a_scenario_is_much_smaller(name):
     assert list(useless_advice(replace(scenario, expect=Expectations(scenario.expect.settle)))) == []
 
 
-def two_faults(seed):
-    steps = [line for line in random_script(seed).splitlines() if not line.startswith("set ")]
-    return "\n".join((*steps[:4], "wait 2s"))
-
-
-STRANDED = "isolate app1\nkill leader\nwait 1500ms"
-
-
-@pytest.mark.parametrize("text", cases(slow=[STRANDED], long=map(two_faults, range(200, 230))))
-def test_the_report_of_two_faults_on_all_three_systems_fits_80_by_24_cells(text):
-    lines = report(script(text)[1]).splitlines()
-    assert len(lines) <= 24
-    assert max(len(line) for line in lines if "repeat:" not in line) <= 80
-
-
 # ---------------------------------------------------------------- incidents
 
 
 @pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 6)))
-def test_a_slow_broker_is_named_before_what_it_leads_to(seed):
+def test_a_slow_broker_is_named_by_its_queue(seed):
     _, result = script("slow-node n4 50ms\nwait 4s", BROKER, seed=seed)
-    assert "n4 is slow, so " in next(sentences_of("broker", result.figures["broker"]))
+    assert result.figures["broker"].hindrance.startswith("n4 is overloaded")
 
 
 @pytest.mark.slow
-def test_the_gravest_cause_comes_first_with_its_partitions():
+def test_each_partition_has_its_own_cause():
     _, result = script("set nodes=6\nset zones=3\nkill n4 n5 n6\nwait 2s", BROKER)
-    cause = result.figures["broker"].outage.cause
-    assert cause.startswith(
-        "n4, n5 and n6 are down, so orders/3 has no replica left to lead, and orders/2 and orders/4"
-    )
+    lasting = {each.phases[-1].cause.reason: each.shards for each in result.figures["broker"].periods if each.lasts}
+    assert lasting == {Reason.NO_REPLICA: ("orders/3",), Reason.TOO_FEW_IN_SYNC: ("orders/2", "orders/4")}
 
 
 @pytest.mark.slow

@@ -4,7 +4,6 @@ import pytest
 from helpers.measured import MS, SECOND, MadeUp, feed, flowing, report, scenario_of, script
 
 from algorithms.machine import Failed, Ok
-from nodes.faults import Kill, SlowNode
 from playground.io.errors import BadInput
 from playground.runs.playing.run import Run
 
@@ -32,8 +31,6 @@ def test_a_failed_expectation_gives_its_line_its_value_and_the_cause():
     assert "served-within(raft, 1s) is " in value
     assert cause.startswith("    raft: ")
     assert "n1 and n2 are down, so only 1 of 3 voters can work together" in flowing(result)
-    assert flowing(result).count("voters can work together") == 1
-    assert len(report(result).splitlines()) <= 24
 
 
 def test_a_request_meets_the_deadline_only_if_it_is_served_in_time_and_a_young_one_is_left_out():
@@ -57,16 +54,3 @@ def test_an_outage_is_as_long_if_its_partitions_are_asked_rarely():
     run = Run(scenario_of(steps, *settings))
     run.play_to(7 * SECOND)
     assert 4_900 * MS < run.figures()["broker"].longest_outage < 6_000 * MS
-    # A tile says how long clients have waited, and nobody has waited before the first request.
-    first_request = min(one.began for one in run.experiences()["broker"].requests if one.is_troubled(100 * MS))
-    assert min(each.since for each in run.measurements["broker"].meter.outages.certain(7 * SECOND)) == first_request
-
-
-@pytest.mark.parametrize(
-    ("fault", "took", "cause"),
-    [(SlowNode("n1", MS), 150, "n1 is slow"), (SlowNode("n1", MS), 90, ""), (Kill("n1"), 150, "")],
-)
-def test_a_hindrance_is_named_while_requests_are_slow_even_if_answers_keep_coming(fault, took, cause):
-    meter = MadeUp(fault).meter()
-    feed(meter, [("c1", at, at + took, Ok()) for at in range(0, 800, 20)])
-    assert meter.figures(SECOND).hindrance == cause

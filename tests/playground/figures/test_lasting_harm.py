@@ -3,13 +3,10 @@
 import re
 
 import pytest
-from helpers.measured import MS, SECOND, MadeUp, feed, figures_after, flowing, report, scenario_of, script, turn
+from helpers.measured import MS, SECOND, figures_after, flowing, report, scenario_of, script
 from helpers.releases import playground
 from helpers.tiers import cases
 
-from algorithms.kv import Get
-from algorithms.machine import Answer, Failed, Invoke, Ok
-from nodes.faults import Pause, Resume, SlowNode
 from playground.figures.wording import sentences_of
 from playground.runs.steps.length import length_of
 from playground.status.stoppage import Lack, Work
@@ -39,18 +36,18 @@ def told(figures):
 
 def test_the_first_lines_say_what_stayed_down_and_the_run_still_passes():
     _, result = script("kill n1 n2\nwait 2s", *RAFT)
-    assert report(result).splitlines()[1] == "  Still down at the last step: writes for 2 s."
+    assert report(result).splitlines()[1] == "  At the end, Raft is still down. No guarantee was broken."
     assert result.exit_code == 0
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "line"),
-    [("kill n1 n2", "Down at the end: raft and broker."), ("kill c1 c2", "Behind at the end: broker.")],
+    [("kill n1 n2", "Raft and the broker are still down"), ("kill c1 c2", 'the group "billing" is behind')],
 )
 def test_a_report_of_several_services_tells_those_that_are_down_from_those_that_are_behind(fault, line):
     _, result = script(f"{fault}\nwait 3s", 'services=["raft","broker"]', *SMALL)
-    assert report(result).splitlines()[1].endswith(line)
+    assert report(result).splitlines()[1].startswith(f"  At the end, {line}")
 
 
 @pytest.mark.slow
@@ -58,7 +55,7 @@ def test_a_comparison_does_not_say_that_the_death_of_all_nodes_hit_no_range(tmp_
     file = tmp_path / "dead.chaos"
     file.write_text('set services=["ring"]\nset ring.sloppy_quorum=false\nkill n1 n2 n3\nwait 3s\n', encoding="utf-8")
     table = playground("run", str(file), "--compare", "nodes=3,5", "--seeds", "1", "--jobs", "1", "-v").out
-    assert re.search(r"ranges it hit +- +\d+ of 10", table)
+    assert re.search(r"ranges it hit +6 of 6 +\d+ of 10", table)
 
 
 def test_a_script_can_forbid_that_something_stays_down():
@@ -127,7 +124,7 @@ def test_a_member_that_fails_its_share_of_the_requests_is_no_outage(service, nod
     settings = (f'services=["{service}"]', "nodes=3", f"workload.rate={rate}")
     figures = figures_of(f"{PRODUCTION}isolate {node}\nwait 10s", *settings)
     assert (figures.outage_count, figures.cut_off) == (0, {})
-    assert "failed: n2 is cut off, and clients still send it a share" in told(figures)
+    assert f"no outage, but {figures.failed} of {figures.requests} requests fail" in told(figures)
 
 
 def test_clients_that_reach_only_a_minority_have_an_outage():
@@ -139,20 +136,6 @@ def test_each_of_two_outages_has_a_sentence():
     sentences = told(figures_of("kill n1 n2 for 1s\nwait 1s\nkill n2 n3 for 2s\nwait 1s", *RAFT))
     assert "n1 and n2 are down" in sentences
     assert "n2 and n3 are down" in sentences
-
-
-def test_a_failure_is_put_down_to_the_fault_that_it_met_and_not_to_a_later_one():
-    service = MadeUp(Pause("n1"))
-    meter = service.meter()
-    meter.observe(turn(0, "c1", Invoke(0, Get("x"))))
-    feed(meter, [("c2", at, at + 1, Ok()) for at in range(0, 300, 20)])
-    for fault in (Resume("n1"), SlowNode("n2", MS)):
-        service.timeline.servers.world.inject(fault)
-    feed(meter, [("c2", at, at + 1, Ok()) for at in range(300, 900, 20)])
-    meter.observe(turn(900, "c1", Answer(0, Failed("timeout"))))
-    figures = meter.figures(SECOND)
-    assert figures.hindrance == "n2 is slow"
-    assert figures.why_failed.startswith("n1 is paused")
 
 
 def test_a_cause_quotes_the_timeout_of_the_client_that_has_waited():

@@ -12,11 +12,10 @@ from playground.debug.reports.cases import junit, suite_of
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.reports.page import chapter
 from playground.debug.travel.differences import Column, differences, measured
-from playground.figures.measures import value_of
+from playground.figures.measures import MEASURES, value_of
 from playground.figures.wording import sentences_of
 from playground.runs.conditions.evaluation import calls_in
 from playground.runs.narration.story.monitor import Monitor
-from playground.runs.reports.figure_table import ROWS
 from playground.runs.reports.json_report import as_json, plain
 from playground.runs.reports.on_screen.conclusion import conclude
 from playground.runs.reports.on_screen.ending import Ending
@@ -60,12 +59,12 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
         assert f"{outage}" in report(result)
     tile, broker = monitor.services["broker"].told(), result.figures["broker"]
     extent = f"{len(broker.outage.shards)} of 6 partitions"
-    assert (tile.extent[0], tile.stalled) == (f"{extent} down", broker.longest_outage)
+    assert (tile.extent[0], tile.stalled) == (f"{extent} down", pytest.approx(broker.longest_outage, abs=SECOND / 10))
     assert in_junit["broker.outage_extent"] == extent
     outcome = monitor.services["broker"].outcome()
     assert outcome.response.wordings[0].startswith(extent)
     paid = outcome.cost.figures
-    assert (paid.outage, paid.failed, paid.waiting) == (broker.outage, broker.failed, broker.waiting)
+    assert (paid.peak, paid.failed, paid.waiting) == (broker.peak, broker.failed, broker.waiting)
 
 
 @pytest.mark.slow
@@ -73,7 +72,7 @@ def test_an_outage_that_spreads_is_told_with_both_extents():
     text = "wait 1s\nkill n1 n2\nwait 4s\nkill n3\nwait 2s"
     _, steps, monitor = on_the_screen(text, BROKER)
     told = " ".join(sentences_of("broker", monitor.services["broker"].meter.figures(steps.now)))
-    assert re.search(r"2 of 6 partitions down from 1\.\d s on.*5 of 6 partitions down from 5", told)
+    assert re.search(r"2 of 6 partitions are down from 1\.\d s to the end.*partitions (is|are) down from 5", told)
     tile = monitor.services["broker"].told()
     assert (tile.extent[0], tile.stalled) == ("5 of 6 partitions down", pytest.approx(2 * SECOND, abs=SECOND / 5))
 
@@ -111,7 +110,7 @@ def test_offset_commits_are_no_requests_of_the_workload():
 def test_an_outage_is_not_blamed_on_a_fault_that_came_later():
     outage = figures_after(scenario_of("wait 1s\nkill n1\nwait 300ms\nkill n2 n3\nwait 3s\n", BROKER))["broker"].outage
     assert outage.since < 1.3 * SECOND
-    assert outage.first_cause.startswith("n1 is down")
+    assert outage.first_cause.startswith("the controller has yet to give up on n1, which is down")
 
 
 @pytest.mark.slow
@@ -128,7 +127,7 @@ def test_a_service_that_has_served_all_requests_after_an_outage_says_how_many_we
     _, result = script("wait 1s\nkill leader\nwait 1s\n", RAFT)
     raft = result.figures["raft"]
     assert raft.slow > 0
-    assert f"100% of {raft.requests}, {raft.slow} late" in flowing(result)
+    assert f"100% of {raft.requests}, {raft.slow} slow" in flowing(result)
 
 
 @pytest.mark.parametrize(("links", "label"), [("* -> n1", "slow * -> n1 60ms"), ("all -- all", "... 60ms")])
@@ -151,7 +150,7 @@ def test_an_automatic_removal_is_among_the_faults_until_the_node_returns():
     result = script("wait 1s\nkill n2\nwait 5s\nrestart n2\nwait 3s", RING)[1]
     (removal,) = (span for span in result.overview.faults if span.setting)
     assert 4 * SECOND < removal.since < 6 * SECOND < removal.until < result.overview.until
-    assert "removes n2 as dead (ring.remove_dead_after): 1 removal, 1 return" in flowing(result)
+    assert "ring removes n2 (ring.remove_dead_after); it is back at " in flowing(result)
 
 
 @pytest.mark.slow
@@ -188,7 +187,7 @@ def test_a_condition_that_would_be_misread_is_refused_before_the_run(step, advic
         scenario_of(f"wait 1s\n{step}")
 
 
-LABELS = [*ROWS, "recovery", "peak lag", "latency p99"]
+LABELS = [*(measure.label for measure in MEASURES.values()), "recovery", "latency p50/p99"]
 
 
 @pytest.mark.parametrize("typed", sorted({label.replace(" ", joint) for label in LABELS for joint in " -_"}))

@@ -11,10 +11,12 @@ from nodes.faults import Kill, Pause, PowerLoss, Restart, Resume, Slow, StopServ
 from nodes.observation import Crashed, Injected
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.figures.experience import Measurement
+from playground.figures.intervals import Interval
 from playground.figures.meter import MOST_ERRORS
 from playground.figures.record import GroupFigures, Outage, ServiceFigures
 from playground.figures.requests import End, Kind, Request
 from playground.status.backlog import Unread
+from playground.status.state import WHOLE
 
 OK = Ok(None)
 FAILED = Failed("no leader")
@@ -40,7 +42,7 @@ def asked(meter, command, result=None, began=0, ended=1):
 
 def test_nothing_is_measured_while_nobody_asks():
     nothing = dict.fromkeys(("availability", "longest_outage", "latency_p50", "latency_p99"))
-    assert fed().figures(SECOND) == ServiceFigures(requests=0, served=0, **nothing)
+    assert fed().figures(SECOND) == ServiceFigures(requests=0, served=0, title="raft", **nothing)
 
 
 @pytest.mark.parametrize(
@@ -59,7 +61,9 @@ def test_nothing_is_measured_while_nobody_asks():
 )
 def test_how_a_command_ends_and_whether_it_is_a_request(command, result, end, kind, error):
     meter = fed()
-    assert asked(meter, command, result, began=3, ended=5) == [Request("c1", 3 * MS, 5 * MS, end, kind, error)]
+    assert asked(meter, command, result, began=3, ended=5) == [
+        Request("c1", 3 * MS, 5 * MS, end, kind, error, is_read=type(command) is Get)
+    ]
     is_uncounted = kind is Kind.UNCOUNTED
     assert (meter.figures(SECOND).requests, meter.uncounted) == (not is_uncounted, is_uncounted)
 
@@ -138,7 +142,7 @@ def test_only_so_many_different_errors_are_counted_and_an_empty_one_is_none(othe
 def test_a_client_that_stops_has_waited_until_then_and_only_its_slow_requests_count(stop):
     meter = fed(("c1", 0, None, OK), ("c1", 0, None, OK, BLOCKING), ("c1", 1, None, OK), ("c2", 2, None, OK))
     asked(meter, UNRECORDED, began=3)
-    assert meter.observe(stop) == [Request("c1", 0, 100 * MS, End.WAITING)]
+    assert meter.observe(stop) == [Request("c1", 0, 100 * MS, End.WAITING, is_read=True)]
     assert meter.uncounted == 3
     assert meter.overdue(SECOND) == [Request("c2", 2 * MS, SECOND, End.WAITING)]
     assert meter.observe(turn(1_000, "c1", Answer(0, OK))) == []
@@ -173,10 +177,8 @@ def test_the_write_of_a_paused_client_still_replaces_a_value_when_it_is_acknowle
 # ---------------------------------------------------------------- looks at the servers
 
 
-@pytest.mark.parametrize(
-    ("turns", "is_seen"), [((25, 75), True), ((25, 74), False), ((20, 30), True), ((20, 29), False)]
-)
-def test_the_servers_are_looked_at_every_50_ms_in_trouble_and_trouble_is_looked_for_every_10(turns, is_seen):
+@pytest.mark.parametrize(("turns", "is_seen"), [((25, 50), True), ((25, 49), False), ((90, 100), True)])
+def test_the_servers_are_looked_at_every_50_ms(turns, is_seen):
     service = MadeUp(is_sharded=True)
     meter = service.meter()
     feed(meter, [("c1", 0, None, OK, Put("a", 1))])
@@ -184,15 +186,17 @@ def test_the_servers_are_looked_at_every_50_ms_in_trouble_and_trouble_is_looked_
     service.down_writes = {"a": "no leader"}
     meter.observe(turn(turns[1], "c1"))
     found = meter.figures(200 * MS)
-    assert found.outage == (Outage(0, 200 * MS, True, ("a",), 5, cause="no leader") if is_seen else None)
+    assert (found.longest_outage, found.outage and found.outage.cause) == (
+        (200 * MS, "no leader") if is_seen else (0, None)
+    )
     assert found.shard_noun == "shard"
 
 
-def test_a_fault_that_makes_requests_slow_is_named():
+def test_a_slow_request_is_not_put_down_to_a_fault_that_is_in_force():
     meter = MadeUp(Slow("n1", "n2", MS)).meter()
-    feed(meter, [("c1", 0, 150, OK)])
+    feed(meter, [("c1", 0, 150, OK), ("c1", 200, 350, OK)])
     found = meter.figures(SECOND)
-    assert found.hindrance == "the link between n1 and n2 is slow"
+    assert (found.hindrance, found.why_slow) == ("", "")
     assert (found.longest_outage, found.longest_full_outage) == (0, 150 * MS)
 
 
@@ -247,7 +251,11 @@ OUTAGES = {"longest_outage", "longest_full_outage", "total_outage"}
     ],
 )
 def test_a_figure_is_a_lower_bound_if_what_it_measures_has_not_ended(requests, longest_wait, at_least):
-    found = fed(*requests).figures(SECOND)
+    service = MadeUp()
+    service.down_reads = service.down_writes = {WHOLE: "no leader"}  # So each long wait is an outage.
+    meter = service.meter()
+    feed(meter, requests)
+    found = meter.figures(SECOND)
     assert (found.longest_wait, set(found.at_least)) == (longest_wait * MS, at_least)
 
 
@@ -314,7 +322,7 @@ def test_an_experience_has_the_requests_that_count_by_their_beginnings_and_ends_
     found = measurement.experience(SECOND)
     assert found.requests[0] == Request("c1", 0, 500 * MS, End.WAITING)
     assert [each.began // MS for each in found.requests[1:]] == [5, *range(10, 500, 50)]
-    assert (found.outages, found.client_outages) == ([], {"c1": [Outage(0, 500 * MS, is_open=True)]})
+    assert (found.outages, found.client_outages) == ([], {"c1": [Interval(WHOLE, True, 0, 500 * MS, is_open=True)]})
 
 
 def harm(requests, lost=0, checkers=(), checks=()):

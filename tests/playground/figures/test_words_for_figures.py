@@ -5,9 +5,11 @@ from helpers.measured import MS, SECOND
 from msgspec.structs import replace
 
 from playground.figures.measures import DETAILS, MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
-from playground.figures.record import GroupFigures, Outage, ServiceFigures
-from playground.figures.wording import extent_of, sentences_of, what_is_down
+from playground.figures.outage_words import extent_of, of_period, what_is_down
+from playground.figures.record import CausePhase, GroupFigures, Outage, Period, ServiceFigures
+from playground.figures.wording import sentences_of
 from playground.status.backlog import Unread
+from playground.status.causes import Cause, Reason
 from playground.status.phases import Phase
 
 CALM = ServiceFigures(
@@ -102,7 +104,7 @@ def test_the_numbers_are_the_measures_that_were_taken_and_the_work_of_recovery()
         ("", "", "", "down"),
         ("ab", "", "2 of 6 ranges", "2 of 6 ranges down"),
         ("", "writes", "writes only", "writes down"),
-        ("a", "reads", "reads to 1 of 6 ranges", "reads to 1 of 6 ranges down"),
+        ("a", "reads", "reads from 1 of 6 ranges", "reads from 1 of 6 ranges down"),
     ],
 )
 def test_the_extent_of_an_outage(shards, only, extent, down):
@@ -119,35 +121,47 @@ def test_the_overlap_of_an_outage_is_never_negative(since, until, shared):
 # ---------------------------------------------------------------- sentences
 
 
+PERIOD = Period(SECOND, 3 * SECOND, shortest=2 * SECOND, longest=2 * SECOND)
+
+
+def phase(text, since=1, until=3):
+    return CausePhase(Cause(Reason.STATED, subject=text), round(since * SECOND), round(until * SECOND))
+
+
 @pytest.mark.parametrize(
-    ("outage", "error", "told"),
+    ("phases", "why"),
     [
-        ({}, "", "down from 1.0 s for 2 s."),
-        ({"is_open": True}, "", "down from 1.0 s on."),
-        ({}, "no\nleader", 'down from 1.0 s for 2 s: clients get "no\\x0aleader".'),
-        ({}, "x" * 101, f'down from 1.0 s for 2 s: clients get "{"x" * 97}...".'),
-        ({"cause": "A\n"}, "timeout", "down from 1.0 s for 2 s: A\\x0a."),
-        ({"cause": "A", "first_cause": "A"}, "", "down from 1.0 s for 2 s: A."),
-        ({"cause": "B", "phases": A_THEN_B}, "", "down from 1.0 s for 2 s: until 2.0 s, A; then B."),
+        ((), "; the servers show no cause."),
+        ((phase("A\n"),), ": A\\x0a."),
+        ((phase("A", 1, 2), phase("B", 2, 3)), ": until 2.0 s, A; then, B."),
+        ((phase("A", 2, 3),), ": from 2.0 s, A."),
+        ((phase("A", 1, 1.5),), ": until 1.5 s, A; after 1.5 s, the servers show no cause."),
     ],
 )
-def test_an_outage_is_told_with_its_time_and_the_servers_cause_or_else_the_clients_error(outage, error, told):
-    assert sentences(outage=replace(OUTAGE, **outage), error=error, failed=3) == [told]
+def test_each_cause_is_told_for_its_own_time(phases, why):
+    assert sentences(periods=[replace(PERIOD, phases=phases)]) == [f"down from 1.0 s for 2 s{why}"]
 
 
-def test_two_outages_are_told_in_the_order_of_time():
-    longest = Outage(5 * SECOND, 9 * SECOND, shards=("a",), shard_count=6)
-    assert sentences(outage=longest, wider_outage=replace(OUTAGE, cause="A")) == [
-        "down from 1.0 s for 2 s: A.",
-        "1 of 6 ranges down from 5.0 s for 4 s.",
-    ]
+@pytest.mark.parametrize(
+    ("fields", "told"),
+    [
+        ({}, "down for 2 s"),
+        ({"is_open": True, "lasts": True}, "down from 1.0 s to the end"),
+        ({"is_open": True, "shortest": 1_975 * MS}, "down for at least 1.9 s"),
+        ({"shards": ("a", "b"), "shard_count": 6, "shortest": SECOND}, "2 of 6 ranges are down for 1.0 to 2.0 s"),
+        ({"shards": ("a",), "shard_count": 6, "only": "writes"}, "writes to 1 of 6 ranges are down for 2 s"),
+        ({"client": "c1"}, "c1's requests are not served for 2 s"),
+        ({"is_earlier": True}, "still down, until 3.0 s"),
+    ],
+)
+def test_under_its_step_an_outage_is_told_with_its_extent_and_its_length(fields, told):
+    period = replace(PERIOD, phases=(phase("A"),), **fields)
+    assert of_period(period, "range", range(SECOND, 9 * SECOND)) == f"{told}: A."
 
 
-def test_two_outages_with_one_cause_share_a_sentence():
-    longest = Outage(0, 9 * SECOND, shards=("a",), shard_count=6, cause="A")
-    assert sentences(outage=longest, wider_outage=replace(OUTAGE, cause="A")) == [
-        "1 of 6 ranges down from 0.0 s for 9 s, and all from 1.0 s for 2 s: A."
-    ]
+def test_an_outage_that_goes_on_repeats_no_cause():
+    period = replace(PERIOD, phases=(phase("A"),), is_earlier=True, lasts=True)
+    assert of_period(period, "", range(SECOND, 3 * SECOND), known=[phase("A").cause]) == "still down, to the end."
 
 
 @pytest.mark.parametrize(
@@ -155,23 +169,14 @@ def test_two_outages_with_one_cause_share_a_sentence():
     [
         ({}, None),
         ({"slow": 2}, None),
-        ({"hindrance": "n1 is slow"}, None),
-        ({"slow": 2, "hindrance": "n1 is slow"}, "2 requests were slow: n1 is slow."),
-        ({"failed": 1, "error": "no"}, '1 request failed: clients get "no".'),
-        ({"waiting": 1}, "1 request was not answered."),
-        ({"waiting": 1, "slow": 2, "failed": 4}, "3 requests were slow and 4 failed."),
+        ({"slow": 2, "longest_wait": SECOND}, "2 of 10 requests are slow (up to 1 s)."),
+        ({"failed": 1, "error": "no\nleader"}, '1 of 10 requests fails ("no\\x0aleader").'),
+        ({"failed": 1, "error": "x" * 101}, f'1 of 10 requests fails ("{"x" * 97}...").'),
+        ({"waiting": 1, "slow": 2, "failed": 4}, "4 of 10 requests fail, 1 gets no answer and 2 are slow."),
     ],
 )
-def test_trouble_without_an_outage_is_told_unless_requests_were_only_slow_for_no_known_reason(figures, told):
+def test_requests_without_an_outage_are_counted_unless_a_few_were_a_little_slow(figures, told):
     assert sentences(**figures) == ([f"no outage, but {told}"] if told else [])
-
-
-def test_a_client_that_was_cut_off_explains_the_failures():
-    cut_off = {"c1": replace(OUTAGE, cause="A"), "c2": replace(OUTAGE, only="writes")}
-    assert sentences(cut_off=cut_off, failed=3) == [
-        "c1 unserved from 1.0 s for 2 s: A.",
-        "c2 unserved (writes only) from 1.0 s for 2 s.",
-    ]
 
 
 def lagging(longest, behind=None, **figures):
@@ -184,7 +189,7 @@ def lagging(longest, behind=None, **figures):
     [(3_000, None, True), (2_999, None, False), (4_000, OUTAGE, True), (3_999, OUTAGE, False)],
 )
 def test_a_backlog_is_told_if_a_second_of_it_lies_outside_the_outage(until, outage, is_told):
-    assert len(lagging(Unread("g", "a", 2 * SECOND, until * MS, False), outage=outage)) == bool(outage) + is_told
+    assert len(lagging(Unread("g", "a", 2 * SECOND, until * MS, False), outage=outage)) == is_told
 
 
 def test_a_backlog_is_told_for_all_the_time_in_which_the_group_was_behind():
@@ -196,10 +201,9 @@ def test_a_backlog_is_told_for_all_the_time_in_which_the_group_was_behind():
     ]
 
 
-def test_a_brief_account_gives_the_cause_that_it_has_left_out_with_an_ended_outage():
-    ended = Outage(4 * SECOND, 5 * SECOND, cause="B")
-    lasting = Outage(6 * SECOND, 7 * SECOND, is_open=True, cause="B")
-    figures = replace(CALM, outage=replace(OUTAGE, cause="A"), further_outages=(ended, lasting))
+def test_a_brief_account_has_the_longest_outage_and_those_that_last():
+    ended = Period(4 * SECOND, 5 * SECOND, SECOND, SECOND)
+    lasting = Period(6 * SECOND, 7 * SECOND, SECOND, SECOND, is_open=True, lasts=True)
+    figures = replace(CALM, periods=(PERIOD, ended, lasting))
     first, _, last = sentences_of("db", figures)
-    assert last == "db: also down from 6.0 s on, for the same reason."
-    assert list(sentences_of("db", figures, is_brief=True)) == [first, "db: also down from 6.0 s on: B."]
+    assert list(sentences_of("db", figures, is_brief=True)) == [first, last]

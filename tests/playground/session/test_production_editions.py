@@ -135,6 +135,7 @@ def test_the_history_of_a_sweep_names_its_edition_even_if_its_release_did_not():
     playground("sweep", written(ETCD + "wait 1s"), "--seeds", 1, "--jobs", 1, *store)
     (run,) = json.loads(playground("history", "show", *store, "--json").out)["runs"]
     assert f"--set production_edition={editions.LATEST_PRODUCTION} " in run["repeat"]
+    assert run["scenario"] == "test.chaos"
     with closing(sqlite3.connect("sweeps.sqlite")) as database, database:
         database.execute("UPDATE sweeps SET version = '0.9.0+bd98536e'")
         database.execute("UPDATE runs SET scenario = 'test.chaos'")

@@ -10,7 +10,6 @@ from algorithms.units import MS, SECOND
 from playground.debug.causes.absence import stalled_by
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_message
-from playground.figures.diagnosis import BACKING_OFF
 from playground.runs.commands.untested import untested
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import script_scenario
@@ -21,6 +20,7 @@ from playground.session.recording import Intervention
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.session.variation import varied
+from playground.status.causes import Reason
 
 
 def etcd(*settings):
@@ -51,8 +51,8 @@ def test_a_late_message_is_blamed_on_the_cut_even_if_that_took_only_acknowledgem
 
 def test_a_report_says_why_an_outage_outlasts_the_cut():
     source = 'use production\nset services=["raft"]\nset nodes=3\nisolate app1 app2 for 4s\nwait 4s'
-    outage = Run(script_scenario(source, "test", "test")).play().result().figures["raft"].outage
-    assert [phase.cause for phase in outage.phases] == [outage.cause, BACKING_OFF]
+    (period,) = Run(script_scenario(source, "test", "test")).play().result().figures["raft"].periods
+    assert [phase.cause.reason for phase in period.phases] == [Reason.CLIENT_CUT_OFF, Reason.TCP_BACKOFF]
 
 
 def test_the_end_of_a_connection_is_caused_by_the_kill():

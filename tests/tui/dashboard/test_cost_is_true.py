@@ -113,7 +113,8 @@ class Audit:
     def _check_down(self, service, tile, requests, since, until):
         """A history does not name the shards of failed requests, so it only bounds the time. The report has it."""
         down = float(figures_of(tile)["down"].split()[0]) * 1e6
-        times = self._checked.measurements[service].meter.outages.times(self._board.run.now)
+        now = self._board.run.now
+        times = self._checked.measurements[service].meter.log(now).times(0, now)
         reported = sum(max(0, time.stop - max(time.start, since)) for time in times)
         self._claim("down as reported", abs(down - reported) <= ROUNDING, service, down, reported)
         successes = sorted(end for _, end, outcome in requests if outcome in ("ok", "refused") and end > since)

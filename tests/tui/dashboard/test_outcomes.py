@@ -211,7 +211,7 @@ def test_a_request_that_outlasts_the_outage_is_not_called_served():
         for _ in range(30):
             board.do(then=60 * MS)
             overdue = service.meter.overdue(board.run.now)
-            outlasted += bool(overdue) and service.meter.outages.present(board.run.now) is None
+            outlasted += bool(overdue) and service.meter.present_outage(board.run.now) is None
             assert bool(re.search(rf"{len(overdue)} requests? still wait", said(board, "broker"))) == bool(overdue)
         assert outlasted
 

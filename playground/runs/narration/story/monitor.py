@@ -21,10 +21,10 @@ from playground.checks.harm import Harm
 from playground.figures.cost import Cost
 from playground.figures.history import HistoryRecorder
 from playground.figures.meter import ServiceMeter
+from playground.figures.outage_words import what_is_down
 from playground.figures.recent import RecentRequests
 from playground.figures.record import Outage
 from playground.figures.trend import Trend
-from playground.figures.wording import what_is_down
 from playground.runs.commands.no_effect import ends_partition, is_void, worth_telling
 from playground.runs.narration.story.actions import action_line, continues, fired
 from playground.runs.narration.story.episode import Episode
@@ -90,7 +90,7 @@ class Monitor:
             self._world.remove_observer(observer)
         self._world.add_observer(Watch(self._notice, nodes=(), after_faults=self._end_command))
         for name, service in self.services.items():
-            self._world.add_observer(Watch(service.observe, name, after_faults=service.look))
+            self._world.add_observer(Watch(service.observe, name, after_faults=service.after_faults))
 
     def status(self, service: str) -> Status:
         """How the service is doing at this instant."""
@@ -119,9 +119,7 @@ class Monitor:
 
     def title(self, service: str) -> str:
         """What sentences call the service: "Raft", "the ring", or the name that the user gave it."""
-        watched = self.services[service]
-        title = watched.timeline.kind.title_with(watched.timeline.spec.settings)
-        return (title if service == watched.system.name else "") or service
+        return self.services[service].meter.title
 
     def episode_of(self, packet: Arrival, with_details: bool = True) -> str:
         """What a message under way is part of, such as "election"; empty for routine, or if it will be lost."""
@@ -252,6 +250,8 @@ class ServiceMonitor:
         succeeded = self.requests.succeeded
         if seen.node in self._clients:
             self._measure(seen)
+        else:
+            self.meter.observe(seen)
         if self.losses.has_news:  # The header shows it at once. At the next look, a later command might get the blame.
             self.losses.tell(seen.at)
         for effect in seen.effects:
@@ -297,6 +297,11 @@ class ServiceMonitor:
                 self.requests.forget(node)
             case Injected(_, StopService(node, self._name)):
                 self.requests.forget(node)
+
+    def after_faults(self) -> None:
+        """All faults of a command have been carried out."""
+        self.meter.after_faults()
+        self.look()
 
     def look(self, turn: Turn | None = None) -> None:
         """Bring the story and the lane up to date. `turn` is the cue, if there is one."""
@@ -349,7 +354,7 @@ class ServiceMonitor:
     def told(self) -> Status:
         """The `status` for people, with the extent of a partial outage."""
         status = self.status()
-        if outage := self.meter.outages.present(self._world.now):
+        if outage := self.meter.present_outage(self._world.now):
             status = _with_outage(status, outage, self.meter.shard_noun)
         return status
 

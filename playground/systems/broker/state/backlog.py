@@ -17,7 +17,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer
 from nodes.observation import Turn
 from playground.status.backlog import LONG_UNREAD, Unread
-from playground.status.faults import absences, hindrances, so, together
+from playground.status.faults import absences, so, together
 from playground.status.patience import LONG
 from playground.status.phases import Phases
 from playground.status.state import WHOLE, Past
@@ -229,7 +229,7 @@ class GroupBacklog:
             return cause
         if known.cannot_rebalance:
             mechanism = "the group's own log lacks the in-sync replicas for a rebalance"
-            return so(absences(servers, state.gone) or hindrances(servers, servers.names), mechanism)
+            return so(absences(servers, state.gone), mechanism)
         if known.group.is_writing and (faults := absences(servers, state.unfenced)):
             cause = so(faults, "the group waits until its new assignment is replicated")
             return self._timeline.decided_by(cause, "broker_session_timeout")
@@ -266,7 +266,7 @@ class GroupBacklog:
                 cause = f"{state.servers.gap(asked, leader)}, and {cause}"
             return self._until_redirected(state, cause, name, asked)
         if not client.consumer.is_busy:
-            return self._why_unfetched(state, name, leader)
+            return self._why_unfetched(name)
         settings = client.session.settings
         if settings.process_time * settings.max_poll_records > settings.max_poll_interval:
             return "a full poll takes longer than max_poll_interval, which ends the membership"
@@ -286,16 +286,15 @@ class GroupBacklog:
         cause += " until it happens to ask another broker for metadata"
         return self._timeline.decided_by(cause, "client.metadata_max_age", name)
 
-    def _why_unfetched(self, state: BrokerState, name: str, leader: str) -> str:
+    def _why_unfetched(self, name: str) -> str:
         settings = self._timeline.spec.client_settings(name)
         decided_by = partial(self._timeline.decided_by, client=name)
         if settings.request_timeout <= settings.fetch_max_wait:
             gives_up = decided_by(f"{name} gives up a fetch", "client.request_timeout")
             return decided_by(f"{gives_up} before an idle broker answers it", "client.fetch_max_wait")
-        faults = hindrances(state.servers, [leader, name])
-        if settings.fetch_min_bytes > 1 and not faults:
+        if settings.fetch_min_bytes > 1:
             return decided_by(f"{name}'s fetch waits for fetch.min.bytes", "client.fetch_max_wait")
-        return so(faults, f"{name} waits for its fetch")
+        return f"{name} waits for its fetch"
 
 
 def _pace_of_rebalance(member: BrokerClient) -> str:

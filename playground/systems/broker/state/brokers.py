@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from algorithms.broker.machine import BrokerMachine
+from playground.status.causes import NO_SPACE
 from playground.status.servers import CUT_OFF, Servers
-
-NO_SPACE = "out of disk space"
 
 
 class Brokers(Servers):

@@ -1,171 +1,111 @@
-"""Why partitions are down: the faults of the brokers that they need, and the rule of Kafka that then stops them."""
+"""Why a partition is down: the brokers that it misses, and the rule of Kafka that then stops it."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from collections.abc import Iterable
+
+from msgspec.structs import replace
 
 from algorithms.broker.errors import Error
 from algorithms.broker.metadata import PartitionRecord
-from algorithms.broker.topics import INTERNAL
-from playground.status.faults import absences, hindrances, overloads, so, together
+from playground.status.causes import FENCED, OUT_OF_SYNC, RESTARTED, Cause, Missing, Reason, missing_among
 from playground.status.state import WHOLE
-from playground.status.words import they
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.state.partitions import PartitionState
 
-UNSTEADY = 5
-"""Several elections within so many session timeouts are no single fail-over."""
 
-
-class Need(NamedTuple):
-    """Brokers that would have to work with `partner`, which is their leader or the controller."""
-
-    brokers: Sequence[str]
-    partner: str
-
-
-class Shortage(NamedTuple):
-    """What some partitions lack for as long as a fault lasts."""
-
-    records: Sequence[PartitionRecord]
-    needs: Sequence[Need]
-    alone: str
-    """The mechanism, if no other partition is down."""
-    having: str
-    """What follows `orders/3 has`, if others are down for another reason, or if the topic is an internal one."""
-
-
-def down_partitions(state: PartitionState, is_read: bool) -> dict[str, str]:
-    """The partitions that serve no reads, or no writes. They share one reason, since they make one outage."""
+def down_partitions(state: PartitionState, is_read: bool) -> dict[str, Cause]:
+    """The partitions that serve no reads, or no writes, each with its own cause."""
     if cause := why_no_broker(state):
         return {WHOLE: cause}
     needs_all = not is_read and state.timeline.spec.client.acks == "all"
-    stuck = state.blocked() if needs_all else state.leaderless()
-    known = {record.partition for record in stuck}
-    thin = [record for record in state.too_few() if record.partition not in known] if needs_all else []
-    if not stuck and not thin:
-        return {}
-    partitions = sorted(record.partition for record in (*stuck, *thin))
-    return dict.fromkeys(map(write_partition, partitions), why_down(state, stuck, thin))
+    stuck = state.stuck if needs_all else {record.partition for record in state.leaderless()}
+    return {write_partition(key): why_down(state, state.image.partitions[key]) for key in sorted(stuck)}
 
 
-def why_no_broker(state: PartitionState) -> str:
-    """The cause if not a single broker works; otherwise empty."""
-    if any(map(state.servers.runs, state.states)):
-        return ""
-    return "no broker can write to its disk" if state.servers.full(state.states) else "no broker runs"
-
-
-def why_down(state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequence[PartitionRecord]) -> str:
-    """The gravest cause for these partitions. What lasts only until a timeout is told if there is nothing worse."""
-    if stuck and not state.can_fail_over:
-        missing = {*state.servers.missing(state.voters), *state.unfenced}
-        faults = absences(state.servers, [name for name in state.world.names if name in missing])
-        if state.is_controller_unheard:
-            return so([*faults, f"the controller {state.leader} reaches no broker"], "lost brokers are not replaced")
-        return so(faults, "no controller has the majority to replace lost brokers")
-    lacks = [lack for lack in _lacks(state, stuck, thin) if lack.records]
-    if not lacks:
-        return _why_waiting(state, stuck)
-    faults = _faults(state, [need for lack in lacks for need in lack.needs])
-    if len(lacks) == 1 and lacks[0].records[0].partition.topic not in INTERNAL:
-        return so(faults, lacks[0].alone)
-    clauses = []
-    for lack in lacks:
-        names = [write_partition(record.partition) for record in lack.records]
-        clauses.append(f"{they(names, 'has', 'have', 3)} {lack.having}")
-    return so(faults, together(clauses))
-
-
-def _lacks(
-    state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequence[PartitionRecord]
-) -> Iterator[Shortage]:
-    offline = [record for record in stuck if not record.leader]
-    dead = [record for record in offline if not any(map(state.servers.runs, record.replicas))]
-    needs = [Need(record.replicas, state.leader) for record in dead]
-    yield Shortage(dead, needs, alone="no replica is left to lead", having="no replica left to lead")
-
-    # Only a replica that has every committed record may lead, so the faults of the others do not matter.
-    behind = [record for record in offline if record not in dead]
-    needs = [Need((*each.in_sync_replicas, *each.eligible_leader_replicas), state.leader) for each in behind]
-    yield Shortage(behind, needs, alone="no in-sync replica is left to lead", having="no in-sync replica left to lead")
-
-    too_few = f"fewer than {max(map(state.needed, thin), default=0)} replicas"
-    error = f" ({Error.NOT_ENOUGH_REPLICAS.name})" if state.timeline.spec.client.acks == "all" else ""
-    needs = [Need(state.out_of_sync([record]), record.leader) for record in thin]
-    yield Shortage(thin, needs, alone=f"{too_few} are in sync{error}", having=f"{too_few} in sync{error}")
-
-
-def _faults(state: PartitionState, needs: Sequence[Need]) -> list[str]:
-    """What is wrong with the brokers that are needed, or between them and their partners."""
+def why_no_broker(state: PartitionState) -> Cause | None:
+    """The cause if not a single broker works."""
     servers = state.servers
-    gone: set[str] = set()
-    in_touch: set[str] = set()
-    gaps = []
-    for brokers, partner in needs:
-        for name in brokers:
-            if name in state.gone or not servers.runs(name):
-                gone.add(name)
-            elif partner in state.gone:
-                gone.add(partner)
-            elif partner and not servers.talk(partner, name):
-                gaps.append(servers.gap(partner, name))
-            else:
-                in_touch.update((name, partner))
-    involved = [name for name in servers.names if name in in_touch]
-    found = absences(servers, [name for name in state.world.names if name in gone])
-    found += gaps[:1]
-    found += hindrances(servers, involved)
-    return found + overloads(servers, involved, state.timeline.patience)
+    if any(map(servers.runs, state.states)):
+        return None
+    reason = Reason.NO_ROOM if any(map(servers.is_out_of_space, state.states)) else Reason.NO_SERVER
+    return Cause(reason, missing_among(servers, servers.names), subject="broker")
 
 
-def _why_waiting(state: PartitionState, stuck: Sequence[PartitionRecord]) -> str:
-    """The timeouts after which these partitions go on. A missing broker matters more than a cut between two others."""
+def why_down(state: PartitionState, record: PartitionRecord) -> Cause:
+    """The gravest cause of a partition that is stuck. A timeout is named only if nothing else is lacking."""
     servers = state.servers
-    cut = [record for record in stuck if _waits_for_shrinking(state, record)]
-    gap = servers.gap(cut[0].leader, *state.awaited(cut[0])) if cut else ""
-    others = [record for record in stuck if record not in cut]
-    if not others:
-        return state.timeline.decided_by(f"{gap}, and the in-sync replicas have not shrunk yet", "replica_lag_time_max")
-    cause = _why_not_replaced(state, others)
-    # Without the missing broker's fault, a cut between two others would still hold up partitions.
-    is_apart = bool(cut) and not {*state.awaited(cut[0])} & {*state.gone}
-    return f"{cause}; also, {gap}" if is_apart else cause
+    running = list(filter(servers.runs, record.replicas))
+    if not running:
+        missing = missing_among(servers, record.replicas)
+        return Cause(Reason.NO_REPLICA, missing, total=len(record.replicas), lacks_controller=not state.can_fail_over)
+    is_led = servers.runs(record.leader) and record.leader not in state.restarting
+    if is_led and not state.awaited(record):
+        return _too_few(state, record, _unusable(state, state.outside_isr([record]), record.leader, OUT_OF_SYNC))
+    if len(running) < state.needed(record) and state.timeline.spec.client.acks == "all":
+        stopped = missing_among(servers, (name for name in record.replicas if name not in running))
+        return replace(_too_few(state, record, stopped), lacks_controller=not state.can_fail_over)
+    if not state.can_fail_over:
+        return _no_controller(state, record)
+    if not record.leader:
+        # Only a replica that has every committed record may lead, so the others do not count.
+        eligible = (*record.in_sync_replicas, *record.eligible_leader_replicas)
+        return Cause(Reason.NO_REPLICA_IN_SYNC, _unusable(state, eligible or record.replicas, state.leader, FENCED))
+    return _fail_over(state, record)
 
 
-def _waits_for_shrinking(state: PartitionState, record: PartitionRecord) -> bool:
-    """Whether its leader cannot reach a follower that the controller can, so that no fencing will end the wait."""
+def _too_few(state: PartitionState, record: PartitionRecord, missing: tuple[Missing, ...]) -> Cause:
+    # Without a controller the in-sync replicas cannot shrink, so requests time out instead.
+    is_refused = state.timeline.spec.client.acks == "all" and state.can_fail_over
+    error = Error.NOT_ENOUGH_REPLICAS.name if is_refused else ""
+    return Cause(Reason.TOO_FEW_IN_SYNC, missing, needed=state.needed(record), subject=error)
+
+
+def _unusable(state: PartitionState, brokers: Iterable[str], partner: str, if_in_reach: str) -> tuple[Missing, ...]:
+    """What is wrong with brokers that would have to work with `partner`, which is their leader or the controller."""
+    servers = state.servers
+    found: list[Missing] = []
+    for name in brokers:
+        if name in state.gone or not servers.runs(name):
+            found += _gone(state, [name])
+        elif partner and not servers.talk(partner, name):
+            found += missing_among(servers, [name], [partner])
+        else:
+            found.append(Missing(name, if_in_reach))
+    return tuple(found)
+
+
+def _gone(state: PartitionState, brokers: Iterable[str]) -> tuple[Missing, ...]:
+    """Brokers that the controller cannot talk to. Most of those that run are cut off from the others too."""
+    servers = state.servers
+    rest = [name for name in servers.names if name not in state.gone and servers.runs(name)]
+    return missing_among(servers, brokers, rest)
+
+
+def _no_controller(state: PartitionState, record: PartitionRecord) -> Cause:
+    servers = state.servers
+    stopped = [name for name in record.in_sync_replicas if not servers.runs(name)]
+    if state.is_controller_unheard:
+        missing = _unusable(state, stopped or record.replicas, state.leader, FENCED)
+        return Cause(Reason.CONTROLLER_UNHEARD, missing, subject=state.leader)
+    voters = state.voters
+    absent = servers.missing(voters)
+    present = [name for name in voters if name not in absent]
+    missing = missing_among(servers, sorted({*absent, *stopped}), present)
+    return Cause(Reason.NO_CONTROLLER, missing, present=len(present), total=len(voters), needed=len(voters) // 2 + 1)
+
+
+def _fail_over(state: PartitionState, record: PartitionRecord) -> Cause:
+    """The timeout after which the partition goes on."""
     leader = record.leader
-    is_led = state.servers.runs(leader) and leader not in state.gone and leader not in state.restarting
-    return is_led and not {*state.awaited(record)} <= {*state.gone}
-
-
-def _why_not_replaced(state: PartitionState, stuck: Sequence[PartitionRecord]) -> str:
-    servers = state.servers
-    record = next((each for each in state.leaderless() if each in stuck), stuck[0])
-    if record.leader in state.restarting:
-        cause = f"{record.leader} has restarted, and no new leader is named yet"
-        return state.timeline.decided_by(cause, "broker_session_timeout")
-    awaited = state.awaited(record) if servers.runs(record.leader) else [record.leader]
-    missing = state.unfenced or awaited
-    cause = f"{together(absences(servers, missing))}, and not yet fenced by the controller"
-    if late := _late_controller(state, missing):
-        return f"{cause}, because {together(late)}"
-    return state.timeline.decided_by(cause, "broker_session_timeout")
-
-
-def _late_controller(state: PartitionState, missing: Sequence[str]) -> list[str]:
-    """The faults that delay a fencing, if its timeout no longer explains the wait.
-
-    A new controller begins every session anew, so one that is replaced again and again never fences anybody.
-    """
-    timeout = state.settings.broker_session_timeout
-    now = state.world.now
-    is_unsteady = sum(now - each.since < UNSTEADY * timeout for each in state.timeline.elected[1:]) > 1
-    if state.leader and not is_unsteady:
-        own = state.states[state.leader]
-        silences = (own.now - own.active.contact.get(name, own.now) for name in missing)
-        if max(silences, default=0) <= timeout + state.timeline.patience:
-            return []
-    return hindrances(state.servers, state.voters)
+    session = state.timeline.timeout("broker_session_timeout")
+    if leader in state.restarting:
+        return Cause(Reason.NOT_REPLACED, (Missing(leader, RESTARTED),), timeout=session)
+    if leader in state.gone or not state.servers.runs(leader):
+        return Cause(Reason.NOT_FENCED, _gone(state, [leader]), timeout=session)
+    awaited = state.awaited(record)
+    if {*awaited} <= {*state.gone}:
+        return Cause(Reason.NOT_FENCED, _gone(state, awaited), timeout=session)
+    # The controller reaches a follower that the leader cannot, so no fencing will end the wait.
+    missing = missing_among(state.servers, awaited, [leader])
+    return Cause(Reason.STILL_IN_SYNC, missing, timeout=state.timeline.timeout("replica_lag_time_max"))

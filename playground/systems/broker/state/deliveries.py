@@ -22,11 +22,9 @@ from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Unkn
 from nodes.observation import Observation, Turn, Watch
 from playground.io.amounts import write_bytes
 from playground.status.backlog import NEVER_READ, READ_TWICE, Misread
-from playground.status.faults import absences, hindrances, so
 from playground.status.words import lasting
 from playground.systems.broker.lookup import brokers, client_of, leading_replica
 from playground.systems.broker.report import AcknowledgedRecord, BrokerLedger
-from playground.systems.broker.state.service import BrokerState
 
 if TYPE_CHECKING:
     from playground.session.session import Session
@@ -187,11 +185,7 @@ class GroupDeliveries:
         if not isinstance(result, Failed | Unknown):
             self._why_uncommitted.pop(name, None)
             return
-        state = BrokerState(self._timeline)
-        servers = state.servers
-        faults = [*absences(servers, state.gone), *hindrances(servers, servers.names, [name])]
-        if faults or name not in self._why_uncommitted:
-            self._why_uncommitted[name] = so(faults, "commits failed")
+        self._why_uncommitted.setdefault(name, "commits failed")
 
     def _follow_positions(self, turn: Turn, client: BrokerClient) -> None:
         reading = client.consumer.reading()

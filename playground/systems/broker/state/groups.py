@@ -11,7 +11,7 @@ from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import counted
 from playground.status.state import Past
-from playground.status.values import Health, Status
+from playground.status.values import DETECTING, Health, Status
 from playground.status.words import listed
 from playground.systems.broker.language.consumers import subscribed_topics
 from playground.systems.broker.lookup import client_of
@@ -121,7 +121,7 @@ class GroupState:
             first = min(expiring, key=lambda each: each.deadline)
             session = first.client, first.deadline, first.session_timeout
             sentence, due = servers.wait("Coordinator", self.coordinator, *session)
-            episode = "rebalance" if self.group.state in REBALANCING else "failure detection"
+            episode = "rebalance" if self.group.state in REBALANCING else DETECTING
             return Status(Health.DEGRADED, servers.short_absence(absent), sentence, episode, due=due)
         if self.group.state in REBALANCING:
             sentence = _phase(self.group, self.called)

@@ -11,7 +11,7 @@ from collections import Counter, deque
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from playground.status.backlog import LONG_UNREAD, Unread
-from playground.status.faults import absences, hindrances, so
+from playground.status.faults import absences, so
 from playground.status.state import Past
 from playground.status.stoppage import Work
 from playground.systems.broker.language.verbs import write_partition
@@ -132,8 +132,7 @@ class HeldBack:
             if write_partition(partition) in stoppage.shards or (unfinished and stoppage.work is Work.TRANSACTIONS):
                 return stoppage.cause
         if not unfinished:
-            faults = hindrances(state.servers, state.image.partitions[partition].in_sync_replicas)
-            return so(faults, "the high watermark waits for the in-sync replicas")
+            return "the high watermark waits for the in-sync replicas"
         name = self._producers.get(unfinished[0].producer_id)
         if name is None:
             return "read_committed stops at an open transaction"

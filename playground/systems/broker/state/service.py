@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
+from typing import Any
 
+from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.discovery import GROUP, partition_of
+from algorithms.broker.machine import BrokerMachine
 from algorithms.machine import Record, counted
+from playground.status.causes import Cause
 from playground.status.state import WHOLE, Past
 from playground.status.stoppage import Stoppage
 from playground.status.values import Health, Status
@@ -31,8 +35,23 @@ class BrokerState(PartitionState):
     def shards(self) -> Collection[str]:
         return [write_partition(each.partition) for each in self.partitions]
 
-    def down_shards(self, is_read: bool) -> Mapping[str, str]:
+    def why_down(self, is_read: bool) -> Mapping[str, Cause]:
         return down_partitions(self, is_read)
+
+    @classmethod
+    def inputs(cls, machine: Any) -> object:
+        """Leaders and in-sync replicas change with the metadata. Commits are down only for a group that has members."""
+        if isinstance(machine, BrokerMachine):
+            state = machine.state
+            return state.active.epoch, state.image.offset, state.incarnation, state.is_shut_down
+        client = getattr(machine, "client", machine)  # A workload wraps its client.
+        if isinstance(client, BrokerClient):
+            return client.consumer.group, bool(client.consumer.state_word)
+        return None
+
+    @property
+    def contacts(self) -> Mapping[str, str]:
+        return {write_partition(each.partition): each.leader for each in self.partitions if each.leader}
 
     def stoppages(self) -> list[Stoppage]:
         return AllPartitions(self.timeline).stoppages()
@@ -82,7 +101,7 @@ class BrokerState(PartitionState):
         if self.leader and not self.unfenced and len(self.leaderless()) == len(self.stuck):
             why = "leaderless"
         running = list(filter(self.servers.runs, self.servers.names))
-        if why == "held up" and len(self.stuck) < len(self.partitions) and self.servers.are_hindered(running):
+        if self.blocked() and len(self.stuck) < len(self.partitions) and self.servers.are_hindered(running):
             return "some writes held up"  # A slow link or disk may hold up more than those that can be counted.
         return f"{len(self.stuck)} of {len(self.partitions)} {why}"
 

@@ -12,6 +12,8 @@ from algorithms.broker.discovery import GROUP, TRANSACTION, partition_of
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import counted
+from playground.status.cause_words import in_words
+from playground.status.causes import Reason, common_cause
 from playground.status.stoppage import Lack, Stoppage, Work
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of
@@ -40,7 +42,9 @@ class AllPartitions(PartitionState):
     def stoppages(self) -> list[Stoppage]:
         shards = tuple(write_partition(key) for key in sorted(self.image.partitions) if key.topic not in INTERNAL)
         if cause := why_no_broker(self):
-            return [Stoppage(Work.WRITES, Lack.LEADER, cause, shards=shards, shard_count=len(shards))]
+            return [
+                Stoppage(Work.WRITES, Lack.LEADER, in_words(cause), shards=shards, shard_count=len(shards), why=cause)
+            ]
         alike: dict[Stoppage, list[PartitionRecord]] = {}
         for key in sorted(self.stuck):
             record = self.image.partitions[key]
@@ -91,14 +95,19 @@ class AllPartitions(PartitionState):
         return Stoppage(work, lack, "", group=group, replicas=len(record.replicas), needed=self.needed(record))
 
     def _filled_in(self, outline: Stoppage, records: Sequence[PartitionRecord], shard_count: int) -> Stoppage:
-        stuck = list(filter(self._is_blocked, records))
-        cause = why_down(self, stuck, thin=() if stuck else records)
+        cause = common_cause(why_down(self, record) for record in records)
         design = _design(outline) if outline.lack else ""
-        stoppage = replace(outline, cause=f"{cause}; {design}" if design else cause, design=design)
+        is_said = cause.reason is Reason.NO_CONTROLLER or (
+            cause.reason is Reason.NO_REPLICA and outline.work not in FACTORS
+        )
+        words = f"{in_words(cause)}; {design}" if design and not is_said else in_words(cause)
+        stoppage = replace(outline, cause=words, design=design, why=cause)
         if outline.work in FACTORS:
             return stoppage
         shards = tuple(write_partition(record.partition) for record in records)
-        return replace(stoppage, shards=shards, shard_count=shard_count)
+        leaderless = [record.partition for record in records if not record.leader]
+        is_served = bool(leaderless) and not PartitionState(self.timeline).zombies.keys().isdisjoint(leaderless)
+        return replace(stoppage, shards=shards, shard_count=shard_count, has_fenced_leader=is_served)
 
 
 def _design(stoppage: Stoppage) -> str:

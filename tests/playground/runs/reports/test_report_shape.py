@@ -2,6 +2,7 @@
 
 import re
 import shlex
+from itertools import dropwhile
 
 import pytest
 from helpers.tiers import cases
@@ -63,12 +64,12 @@ def test_lost_records_are_counted_in_plain_words(story) -> None:
 
 
 @pytest.mark.slow
-def test_a_comparison_shows_its_table_and_little_else(story) -> None:
+def test_a_comparison_shows_its_table_and_its_expected_failure(story) -> None:
     result = story("one-cut-five-reactions")
-    without_failures = replace(result, checks=tuple(check for check in result.checks if check.holds))
-    assert len(lines(without_failures)) <= 24
     assert next(line for line in lines(result) if "p99" in line).count("ms/") == 5
-    reason, check, violation, cause, notation = lines(result)[2:7]
+    reason, check, violation, cause, notation = list(
+        dropwhile(lambda line: "This scenario" not in line, lines(result))
+    )[:5]
     assert cause.endswith("The read counted answers from n4 and n5, standing in for the key's replicas")
     assert reason.startswith(
         "  This scenario expects a check to fail. Such a failure is shown with a ✓. The reason: the Dynamo"

@@ -1,0 +1,11 @@
+"""The import paths of release 0.9.0 that have moved. `moved` explains the entries."""
+
+OF_0_9_0 = {
+    "playground.figures.diagnosis:NEARLY_ALL": "playground.figures.intervals",
+    "playground.figures.downtimes": "playground.figures.down_shards",
+    "playground.figures.downtimes:Downtimes": "playground.figures.down_shards:DownShards",
+    "playground.figures.meter:LOOK": "playground.figures.server_watch",
+    "playground.figures.outages": "playground.figures.witness playground.figures.summary",
+    "playground.figures.wording": "playground.figures.measures playground.figures.outage_words",
+    "playground.status.faults:queue_time": "playground.figures.diagnosis",
+}

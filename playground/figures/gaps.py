@@ -1,0 +1,138 @@
+"""Decides which times without any success are outages. `full_outages` finds these gaps.
+
+A gap in which the servers could serve nobody is an outage. Any other can be chance, or the first delay behind a slow
+link, so it must be longer to count. Where a request is slow from 100 ms on, the least lengths are these:
+
+- If answers were late in the second before or after it too, or the servers' queues were long, a second. Such a service
+  is slow, and not down.
+- If no server or leader has just changed, 500 ms, unless several requests waited and the next few were served promptly.
+- In a sharded service, 300 ms, or a second if there was only one request.
+- If clients ask all servers in turn, as those of etcd and Cassandra do, a bad server fails only its share. The gap must
+  then last a second. If a server is missing, it must also cover ten requests or last as long as the clients' timeout.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass
+
+from playground.figures.intervals import Interval, Part
+from playground.figures.requests import OpenRequest
+from playground.figures.witness import MANY, SEVERAL, Witness
+from playground.status.patience import LONG, PAUSE, SILENCE, VERY_LONG
+from playground.status.state import WHOLE
+
+
+@dataclass
+class Gap:
+    """A time without any success, in which so many requests were `asked`."""
+
+    time: range
+    asked: int
+    parts: Collection[Part]
+    """What it shows to be down."""
+    shortest: int
+    """How long it must be to count, as far as the servers decide that (us)."""
+    is_certain: bool
+    """Whether the servers were down or the clients cut off, so that other answers do not matter."""
+    follows_change: bool
+    drained_at: int
+    """When the last of its own requests has ended. Later ones may queue behind those."""
+    is_among_late: bool = False
+    lateness: int = 0
+    """Of the requests between its end and `drained_at`: how many more were late than prompt."""
+    prompt_answers: int = 0
+    """How many requests after it were served at once."""
+
+
+class Gaps:
+    """The gaps that later answers can still decide. Those that are decided go to `ended`."""
+
+    def __init__(self, witness: Witness) -> None:
+        self._witness = witness
+        self._patience = witness.patience
+        self._recent: list[Gap] = []
+        self._late_at: int | None = None
+        """When the latest answer came that was late although the servers were up."""
+        self.ended: list[Interval] = []
+
+    def gap(self, time: range, asked: int, clients: Collection[str], waits: dict[Part, int]) -> Gap:
+        """`waits` has the parts that were asked in this time, each with the beginning of its own wait."""
+        witness = self._witness
+        everything = [(WHOLE, False), (WHOLE, True)]
+        is_down = witness.time_down(everything, time, lambda: clients) > 0
+        is_certain = is_down or witness.were_cut_off(clients, time) or witness.were_disconnected(clients, time)
+        # While some shards are down, all requests may happen to need those. That says nothing about the others.
+        others = [part for part, since in waits.items() if not witness.was_down(part, time.stop, since)]
+        if is_certain or not witness.is_sharded:
+            parts = everything
+        elif len(others) < min(SEVERAL, len(waits)):
+            parts = []
+        else:
+            parts = everything if asked >= MANY else others
+        was_slow = self._late_at is not None and time.start - self._late_at < SILENCE
+        return Gap(
+            time=time,
+            asked=asked,
+            parts=parts,
+            shortest=self._patience if is_down else self._shortest(time, asked, clients),
+            is_certain=is_certain,
+            follows_change=witness.have_changed(time),
+            drained_at=time.stop,
+            is_among_late=was_slow or witness.were_overloaded(time),
+        )
+
+    def _shortest(self, time: range, asked: int, clients: Collection[str]) -> int:
+        very_long = VERY_LONG * self._patience
+        if self._witness.fails_a_share(time, clients) and not self._witness.were_disconnected(clients, time):
+            # A few requests prove an outage only if their clients were stuck until they timed out.
+            return very_long if asked >= MANY else max(very_long, self._witness.timeout_of(clients).length)
+        if not self._witness.is_sharded:
+            return self._patience
+        return LONG * self._patience if asked > 1 else very_long
+
+    def add(self, gap: Gap) -> None:
+        self._recent.append(gap)
+
+    def serve(self, request: OpenRequest, at: int) -> None:
+        """Take an answer, after the gap that it has ended."""
+        is_late = at - request.began >= self._patience
+        if not (is_late or self._recent):
+            return
+        shows_slowness = is_late and not self._has_met_outage(request, at)
+        if shows_slowness:
+            self._late_at = at
+        for gap in self._recent:
+            if request.began < gap.time.stop:
+                gap.drained_at = at
+            elif request.began < gap.drained_at:
+                gap.lateness += 1 if is_late else -1
+            else:
+                gap.is_among_late |= shows_slowness
+                gap.prompt_answers += not is_late
+        while self._recent and request.began - self._recent[0].drained_at > SILENCE:
+            self.ended += self.outages_in(self._recent.pop(0), is_open=False)
+
+    def _has_met_outage(self, request: OpenRequest, at: int) -> bool:
+        if any(self._witness.was_down(part, at, request.began) for part in request.parts):
+            return True
+        plain = (gap for gap in self._recent if gap.is_certain or gap.asked >= MANY)
+        return any(request.began < gap.drained_at for gap in plain)
+
+    def undecided(self) -> Iterator[Interval]:
+        """The recent gaps that count by what is known so far."""
+        for gap in self._recent:
+            yield from self.outages_in(gap, is_open=False)
+
+    def outages_in(self, gap: Gap, is_open: bool) -> Iterator[Interval]:
+        if len(gap.time) >= max(gap.shortest, self._least_by_answers(gap) * self._patience):
+            yield from (Interval(*part, gap.time.start, gap.time.stop, is_open) for part in gap.parts)
+
+    def _least_by_answers(self, gap: Gap) -> int:
+        """In units of the patience."""
+        if gap.is_certain:
+            return 1
+        if gap.is_among_late or self._witness.clients_take_turns:
+            return VERY_LONG
+        is_over_at_once = gap.lateness <= 0 and gap.prompt_answers >= SEVERAL
+        return 1 if gap.follows_change or (gap.asked >= SEVERAL and is_over_at_once) else PAUSE

@@ -1,0 +1,133 @@
+"""Outages in words: what was down, for how long, and why. Sentences are in the present tense, as in a timeline."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import islice
+
+from algorithms.machine import counted
+from algorithms.units import SECOND
+from playground.figures.explanation import LEAST_SHARE
+from playground.figures.record import CausePhase, Outage, Period
+from playground.io.escaping import visible
+from playground.status.cause_words import in_words
+from playground.status.causes import Cause
+from playground.status.patience import PATIENCE
+from playground.status.words import at_least, in_tenths, lasting, listed
+
+NO_CAUSE = "the servers show no cause"
+MOST_CAUSES = 3
+NOTICEABLE = 300_000
+"""Two instants that are closer than this are told as one (us)."""
+
+
+def instant(at: int) -> str:
+    return f"{at / SECOND:,.1f} s"
+
+
+def extent_of(outage: Outage, noun: str) -> str:
+    """What was down, as in `4 of 6 partitions` or `writes only`; empty if all was. `noun` is that of a shard."""
+    shards = _share(outage, noun)
+    if not outage.only:
+        return shards
+    return _requests_to(outage.only, shards) if shards else f"{outage.only} only"
+
+
+def what_is_down(outage: Outage, noun: str) -> str:
+    """`4 of 6 partitions down`, `writes down`, or just `down`."""
+    what = extent_of(outage, noun) if _share(outage, noun) else outage.only
+    return f"{what} down" if what else "down"
+
+
+def _share(outage: Outage, noun: str) -> str:
+    shards = f"{outage.width:,} of {counted(outage.shard_count, noun)}"
+    if outage.varies:
+        return f"up to {shards}" if outage.shards else f"up to all {counted(outage.shard_count, noun)}"
+    return shards if outage.shards else ""
+
+
+def _requests_to(only: str, shards: str) -> str:
+    return f"{only} {'from' if only == 'reads' else 'to'} {shards}"
+
+
+def of_period(period: Period, noun: str, window: range | None = None, known: Sequence[Cause] = ()) -> str:
+    """The period as a sentence that begins in lower case.
+
+    In the `window` of a step, a beginning with that step goes without saying, and so do the causes that are `known`.
+    """
+    what = _subject(period, noun)
+    with_start = window is None or not -PATIENCE < period.since - window.start < NOTICEABLE
+    unasked = "" if period.is_asked else ", though no client asks"
+    window = window or range(period.since, period.until)
+    time = range(max(window.start, period.since), min(window.stop, period.until))
+    return f"{what}{_time(period, with_start)}{unasked}{_why(period, time, known)}"
+
+
+def _subject(period: Period, noun: str) -> str:
+    still = "still " if period.is_earlier else ""
+    shards = f"{len(period.shards):,} of {counted(period.shard_count, noun)}" if period.shards else ""
+    if shards and not period.is_asked and noun == "partition":  # The name of a ring's range tells a reader nothing.
+        shards += f" ({visible(listed(period.shards))})"
+    requests = _requests_to(period.only or "requests", shards) if shards else period.only or "requests"
+    if period.client:
+        return f"{period.client}'s {requests} are {still}not served"
+    if period.only:
+        return f"{requests} are {still}down"
+    if shards:
+        return f"{shards} {'is' if len(period.shards) == 1 else 'are'} {still}down"
+    return f"all {counted(period.shard_count, noun)} are {still}down" if period.shard_count > 1 else f"{still}down"
+
+
+def _time(period: Period, with_start: bool) -> str:
+    if period.is_earlier:
+        last = " the last" if period.shard_count > 1 and len(period.shards) != 1 and not period.client else ""
+        return ", to the end" if period.lasts else f",{last} until {instant(period.until)}"
+    since = f" from {instant(period.since)}" if with_start or period.lasts else ""
+    if period.lasts:
+        return f"{since} to the end"
+    if period.is_open:
+        return f"{since} for at least {at_least(period.shortest)}"
+    if in_tenths(period.shortest) == in_tenths(period.longest):
+        return f"{since} for {lasting(period.longest)}"
+    return f"{since} for {period.shortest / SECOND:,.1f} to {in_tenths(period.longest)}"
+
+
+def main_phases(period: Period) -> list[CausePhase]:
+    """The few causes that have held for long, in order. The first stays too if it names the nodes that began it."""
+    total = sum(phase.length for phase in period.phases)
+    named = (phase for phase in period.phases if phase.cause.missing and phase.length >= PATIENCE)
+    trigger = [] if period.is_earlier else list(islice(named, 1))
+    longest_first = sorted(period.phases, key=lambda phase: -phase.length)
+    long = [phase for phase in longest_first if phase.length >= min(LEAST_SHARE * total, SECOND)]
+    kept = list(dict.fromkeys([*trigger, *(long or longest_first[:1])]))[:MOST_CAUSES]
+    found: list[CausePhase] = []
+    for phase in sorted(kept, key=lambda phase: phase.since):
+        is_resumed = bool(found) and found[-1].cause.is_like(phase.cause) and phase.since - found[-1].until < NOTICEABLE
+        found.append(CausePhase(phase.cause, found.pop().since, phase.until) if is_resumed else phase)
+    return found
+
+
+def _why(period: Period, time: range, known: Sequence[Cause]) -> str:
+    """The end of the sentence: each cause with its own time, unless one has held nearly throughout."""
+    phases = main_phases(period)
+    if period.is_earlier:
+        phases = [phase for phase in phases if phase.length >= NOTICEABLE and not any(map(phase.cause.is_like, known))]
+    if not phases:
+        return "." if period.is_earlier else f"; {NO_CAUSE}."
+    clauses: list[str] = []
+    reached = time.start
+    for phase in phases:
+        when = ["then"] if clauses else []
+        if phase.since - reached >= NOTICEABLE:
+            when = [f"from {instant(phase.since)}"]
+        if phase != phases[-1] or time.stop - phase.until >= NOTICEABLE:
+            when.append(f"until {instant(phase.until)}")
+        elif not when and phase.cause.timeout and not period.is_earlier and period.until - time.stop >= SECOND:
+            when = ["at first"]  # A later step has what keeps it down after that timeout.
+        clause = visible(in_words(phase.cause))
+        clauses.append(f"{' '.join(when)}, {clause}" if when else clause)
+        reached = phase.until
+    last = period.phases[-1].until
+    if time.stop - last >= max(NOTICEABLE, len(time) // 2):
+        clauses.append(f"after {instant(last)}, {NO_CAUSE}")
+    return f": {'; '.join(clauses)}."

@@ -1,0 +1,80 @@
+"""Decides when the servers of a service are diagnosed, and keeps what follows from that. Times are microseconds."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from playground.figures.diagnosis import ClientTimeout, Diagnoses, Diagnosis, DiagnosisCache
+from playground.figures.down_shards import DownShards
+from playground.figures.stoppages import Stoppages
+from playground.figures.witness import Witness
+from playground.status.timeline import Timeline
+
+LOOK = 50_000
+"""The time between two routine looks at the servers."""
+
+
+class ServerWatch:
+    """Looks at the servers at fixed instants, and after each command that changes what they can do.
+
+    `on_change` gets the previous diagnosis and the time.
+    """
+
+    def __init__(self, timeline: Timeline, on_change: Callable[[Diagnosis, int], None]) -> None:
+        self._cache = DiagnosisCache(timeline)
+        self._on_change = on_change
+        state = timeline.state()
+        timeouts = {
+            client: ClientTimeout(state.timeout_of(client), timeline.timeout(state.client_timeout, client))
+            for client in timeline.servers.clients
+        }
+        self.witness = Witness(
+            patience=timeline.patience,
+            is_sharded=bool(state.shard_noun),
+            diagnoses=Diagnoses(),
+            clients_take_turns=state.clients_take_turns,
+            timeouts=timeouts,
+        )
+        self.down = DownShards(timeline.patience)
+        self.stoppages = Stoppages(timeline)
+        self.next_look = 0
+        self.has_started = False
+        """A cluster that is only starting has not gone down, so `down` and `stoppages` are empty until then."""
+        self._before_faults: tuple[int, Diagnosis] | None = None
+
+    def end_start(self, now: int) -> None:
+        self._take(self._cache.diagnosis(), now)
+        self.has_started = True
+        self._follow(now)
+
+    def look(self, now: int) -> None:
+        self.next_look = now - now % LOOK + LOOK
+        self._take(self._cache.diagnosis(), now)
+
+    def disturb(self, now: int, is_fault: bool) -> None:
+        """A fault is about to strike, or a node has crashed or booted."""
+        if is_fault and (self._before_faults is None or self._before_faults[0] != now):
+            self._before_faults = now, self._cache.diagnosis()
+        self._cache.forget()
+
+    def after_faults(self, now: int) -> None:
+        """A command that changes nothing must not make us notice any sooner what had changed before it."""
+        if self._before_faults is None:
+            return
+        _, before = self._before_faults
+        self._before_faults = None
+        self._cache.forget()
+        if (after := self._cache.diagnosis()) != before:
+            self._take(after, now)
+
+    def _take(self, diagnosis: Diagnosis, now: int) -> None:
+        before = self.witness.diagnoses.latest
+        if self.witness.diagnoses.add(diagnosis, now):
+            self._on_change(before, now)
+            if self.has_started:
+                self._follow(now)
+
+    def _follow(self, now: int) -> None:
+        latest = self.witness.diagnoses.latest
+        self.down.follow(latest, now)
+        self.stoppages.follow(latest.stoppages, now)

@@ -1,0 +1,187 @@
+"""Sums up any window of time in one `ServiceFigures`: a whole run, an episode on the screen, or a step of a report.
+
+It only counts. `explanation` adds the causes. Times are microseconds of true time.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Mapping, Sequence
+from typing import NamedTuple
+
+from playground.figures.intervals import NEARLY_ALL, Interval, extents, joined, times_of, within
+from playground.figures.record import Outage, ServiceFigures
+from playground.figures.requests import End
+from playground.figures.witness import Witness
+from playground.status.patience import LONG, VERY_LONG
+
+MOST_FURTHER = 2
+
+
+class OutageLog(NamedTuple):
+    """All intervals of one service up to the instant `until`."""
+
+    until: int
+    outages: Sequence[Interval]
+    unasked: Sequence[Interval]
+    """What was down although no request met it. It counts towards no figure of outages."""
+    of_clients: Mapping[str, Sequence[Interval]]
+    """By client: its outages that were none of the service, if it had any."""
+    clients: Collection[str]
+    """The clients that use the service."""
+    sent: Collection[bool]
+    """Whether they have sent reads (True) and writes (False). The intervals are of these kinds."""
+    witness: Witness
+    shard_noun: str = ""
+    ready_at: int = 0
+    """When an undisturbed start has ended."""
+    forgotten: Sequence[range] = ()
+    """The times of short outages for which there was no room."""
+
+    @property
+    def kinds(self) -> int:
+        return len(self.sent)
+
+    def times(self, since: int, until: int) -> list[range]:
+        """When anything was down. As people count them, outages that overlap or nearly touch are one."""
+        times = joined((*self.forgotten, *times_of(self.outages)), self.witness.patience)
+        return list(filter(None, (range(max(time.start, since), min(time.stop, until)) for time in times)))
+
+    def wholly_down(self, since: int, until: int) -> list[range]:
+        """When all shards were down, for every kind of request."""
+        whole = (each for each in extents(within(self.outages, since, until), self.kinds) if each.is_whole)
+        return joined((range(each.since, each.until) for each in whole), pause=1)
+
+
+def summary(log: OutageLog, since: int, until: int, ends: Counter[End], slow: int) -> ServiceFigures:
+    """The figures of a window whose requests have had these `ends`. So many of those that were served were `slow`."""
+    served = ends[End.OK] + ends[End.REFUSED]
+    requests = ends.total()
+    intervals = within(log.outages, since, until)
+    outage = longest_of(intervals, log)
+    longest = outage.length if outage else 0
+    times = log.times(max(since, log.ready_at), until)
+    apart = {client: longest_of(within(own, since, until), log) for client, own in log.of_clients.items()}
+    return ServiceFigures(
+        requests=requests,
+        served=served,
+        availability=100 * served / requests if requests else None,
+        longest_outage=longest if requests else None,
+        latency_p50=None,
+        latency_p99=None,
+        failed=ends[End.FAILED] + ends[End.UNKNOWN],
+        unknown=ends[End.UNKNOWN],
+        waiting=ends[End.WAITING],
+        slow=slow,
+        outage=outage,
+        peak=peak_of(within(intervals, outage.since, outage.until), log) if outage else None,
+        shard_noun=log.shard_noun,
+        cut_off={client: own for client, own in apart.items() if own},
+        outage_count=len(times) if requests else None,
+        total_outage=sum(map(len, times)) if requests else None,
+    )
+
+
+def longest_of(intervals: Sequence[Interval], log: OutageLog) -> Outage | None:
+    """The longest interval, with the shards that were down all that time."""
+    worst = max(intervals, key=lambda each: each.length, default=None)
+    return _throughout(worst, intervals, log) if worst else None
+
+
+def _throughout(worst: Interval, intervals: Sequence[Interval], log: OutageLog) -> Outage:
+    """Shards that fail together get their first requests at different times, so their beginnings differ a little."""
+    begun = (each for each in intervals if each.since - worst.since < log.witness.patience)
+    parts = {each.part for each in begun if each.until >= worst.until or (each.is_open and worst.is_open)}
+    shards = sorted(shard for shard, is_read in parts if is_read == worst.is_read)
+    is_one_kind = log.kinds > 1 and any((shard, not worst.is_read) not in parts for shard in shards)
+    return Outage(
+        since=worst.since,
+        until=worst.until,
+        is_open=worst.is_open,
+        shards=named(shards, worst.shard_count),
+        shard_count=worst.shard_count,
+        only=kind_of(worst.is_read) if is_one_kind else "",
+    )
+
+
+def peak_of(intervals: Sequence[Interval], log: OutageLog) -> Outage | None:
+    """The whole time of these intervals, with the most shards that were down at once."""
+    if not (found := list(extents(intervals, log.kinds))):
+        return None
+    widest = max(found, key=lambda extent: extent.shards)
+    down = [each for each in intervals if each.since <= widest.since < each.until]
+    narrower = sum(extent.until - extent.since for extent in found if extent.shards < widest.shards)
+    shard_count = max(each.shard_count for each in down)
+    return Outage(
+        since=found[0].since,
+        until=found[-1].until,
+        is_open=max(intervals, key=lambda each: (each.length, not each.is_open)).is_open,
+        shards=named(sorted({each.shard for each in down}), shard_count),
+        shard_count=shard_count,
+        only=_main_kind(intervals) if log.kinds > 1 else "",
+        varies=narrower > 2 * log.witness.patience,
+    )
+
+
+def _main_kind(intervals: Sequence[Interval]) -> str:
+    """`reads` or `writes`, if the other kind was down for much less time."""
+    lengths = Counter({False: 0, True: 0})
+    for each in intervals:
+        lengths[each.is_read] += each.length
+    (is_read, longer), (_, shorter) = lengths.most_common()
+    return kind_of(is_read) if shorter < (1 - NEARLY_ALL) * longer else ""
+
+
+def present_outage(intervals: Sequence[Interval], kinds_sent: int) -> Outage | None:
+    """What is still down, and since when all of that has been."""
+    down = [each for each in intervals if each.is_open]
+    if not down:
+        return None
+    first_by_shard = {each.shard: each.since for each in reversed(down)}
+    shard_count = max(each.shard_count for each in down)
+    kinds = {each.is_read for each in down}
+    return Outage(
+        since=max(first_by_shard.values()),
+        until=max(each.until for each in down),
+        is_open=True,
+        shards=named(sorted(first_by_shard), shard_count),
+        shard_count=shard_count,
+        only=kind_of(*kinds) if len(kinds) < kinds_sent else "",
+    )
+
+
+def wider_than(longest: Outage | None, log: OutageLog) -> Outage | None:
+    """The very long outage that took down most shards, if they are more than those of the longest.
+
+    One that begins with the longest is left out. It is the fail-over of the shards that could be saved.
+    """
+    if longest is None or not longest.shards:
+        return None
+    very_long = VERY_LONG * log.witness.patience
+    long = [each for each in log.outages if each.length >= very_long]
+    apart = {(each.since, each.until): each for each in long if abs(each.since - longest.since) >= very_long}
+    others = (_throughout(each, long, log) for each in apart.values())
+    widest = max(others, key=lambda outage: (outage.width, outage.length), default=None)
+    return widest if widest and widest.width > longest.width else None
+
+
+def further_than(known: Sequence[Outage], log: OutageLog) -> tuple[Outage, ...]:
+    """The longest few of the long outages that overlap neither each other nor the `known` ones, in order of time."""
+    patience = log.witness.patience
+    left = [
+        each for each in log.outages if each.since >= max(log.ready_at, patience) and each.length >= LONG * patience
+    ]
+    further: list[Outage] = []
+    for _ in range(MOST_FURTHER):
+        left = [each for each in left if not any(one.overlap(each.since, each.until) for one in (*known, *further))]
+        further += filter(None, [longest_of(left, log)])
+    return tuple(sorted(further, key=lambda outage: outage.since))
+
+
+def named(shards: Sequence[str], shard_count: int) -> tuple[str, ...]:
+    """An outage names no shards if all are down."""
+    return tuple(shards) if len(shards) < shard_count else ()
+
+
+def kind_of(is_read: bool) -> str:
+    return "reads" if is_read else "writes"

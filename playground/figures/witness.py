@@ -1,0 +1,81 @@
+"""The servers as the second witness of an outage: what they could do while requests went unserved."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from typing import NamedTuple
+
+from playground.figures.diagnosis import ClientTimeout, Diagnoses, Diagnosis
+from playground.figures.intervals import Part
+from playground.status.patience import PAUSE
+from playground.status.state import WHOLE
+
+SEVERAL = 3
+"""So many bad requests in a row are no accident of a lossy link."""
+MANY = 10
+"""So many requests in a row do not go to a minority of the servers by chance."""
+
+
+class Witness(NamedTuple):
+    """What is known of a service besides its requests. A request that takes `patience` (us) is slow."""
+
+    patience: int
+    is_sharded: bool
+    diagnoses: Diagnoses
+    clients_take_turns: bool = False
+    timeouts: Mapping[str, ClientTimeout] = {}
+    """By client."""
+
+    def is_down(self, part: Part) -> bool:
+        """Whether the servers cannot serve the part now."""
+        return self.diagnoses.latest.of_servers(*part) is not None
+
+    def was_down(self, part: Part, until: int, since: int | None = None) -> bool:
+        """Whether they could not at some time from `since` on, or else just before the instant `until`."""
+        seen = self.diagnoses.between(until - 1 if since is None else since, until)
+        return any(diagnosis.of_servers(*part) for _, diagnosis in seen)
+
+    def time_down(self, parts: Sequence[Part], time: range, clients: Callable[[], Collection[str]]) -> int:
+        """How long they could serve none of these parts, less the time for which the waiting `clients` were cut off.
+
+        A brief fault of the servers does not confirm a client's long isolation. In a long outage the open requests pile
+        up, so their clients are listed only if they matter.
+        """
+        balance = 0
+        for own, diagnosis in self.diagnoses.between(time.start, time.stop):
+            if all(diagnosis.of_servers(*part) for part in parts):
+                balance += len(own)
+            elif diagnosis.unreached and diagnosis.of_clients(clients(), parts[0][0]):
+                balance -= len(own)
+        return balance
+
+    def were_cut_off(self, clients: Collection[str], time: range, shard: str = WHOLE) -> bool:
+        """Whether none of these clients reached the service, or this shard, for a good part of the time."""
+        seen = self.diagnoses.between(time.start, time.stop)
+        return SEVERAL * sum(len(own) for own, diagnosis in seen if diagnosis.of_clients(clients, shard)) > len(time)
+
+    def were_disconnected(self, clients: Collection[str], time: range) -> bool:
+        """Whether at some time none of these clients had a connection to a server that could serve it."""
+        return any({*clients} <= {*each.isolated, *each.disconnected} for each in self._during(time))
+
+    def were_overloaded(self, time: range) -> bool:
+        return any(each.overloaded for each in self._during(time))
+
+    def have_changed(self, time: range) -> bool:
+        """Whether a server went missing, came back or took the lead, in this time or just before it."""
+        first, *later = self._during(range(time.start - PAUSE * self.patience, time.stop))
+        return any((it.present, it.contacts) != (first.present, first.contacts) for it in later)
+
+    def fails_a_share(self, time: range, clients: Collection[str]) -> bool:
+        """Whether the clients ask all servers in turn, and only some of those were of no use to them."""
+        seen = self._during(time) if self.clients_take_turns else []
+        if any({*clients} <= {*each.isolated} for each in seen):
+            return False
+        return any(each.missing or not each.unreached.keys().isdisjoint(clients) for each in seen)
+
+    def _during(self, time: range) -> list[Diagnosis]:
+        return [diagnosis for _, diagnosis in self.diagnoses.between(time.start, time.stop)]
+
+    def timeout_of(self, clients: Collection[str]) -> ClientTimeout:
+        """The wait of several clients ends with that of the least patient."""
+        return min((self.timeouts[name] for name in clients if name in self.timeouts), default=ClientTimeout(0, ""))

@@ -1,0 +1,123 @@
+"""Why a shard cannot serve, as a record that is read from the servers. `cause_words` puts it into a clause.
+
+A cause counts what is missing: a majority, a leader or a replica. It names a node only if that node is part of the
+count. So it never names a slow or lossy link, which may or may not matter; `playground blame` can test that.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from enum import StrEnum
+
+from msgspec.structs import replace
+
+from algorithms.machine import Record
+from playground.status.servers import CUT_OFF, Servers
+
+
+class Reason(StrEnum):
+    """The rule that stops the requests."""
+
+    STATED = "stated"
+    """A plug-in has given its own clause, as the `subject`."""
+    NO_SERVER = "no-server"
+    NO_ROOM = "no-room"
+    """Too few servers can write to their disks."""
+    NO_MAJORITY = "no-majority"
+    MEMBERS_DIFFER = "members-differ"
+    """Enough servers run, but they disagree on who votes."""
+    ELECTION = "election"
+    LEADER_LOST = "leader-lost"
+    """An election, while the last leader is missing."""
+    NO_QUORUM = "no-quorum"
+    """Of one key's replicas."""
+    TOO_FEW_NODES = "too-few-nodes"
+    NO_COORDINATOR = "no-coordinator"
+    NO_CONTROLLER = "no-controller"
+    CONTROLLER_UNHEARD = "controller-unheard"
+    NO_REPLICA = "no-replica"
+    NO_REPLICA_IN_SYNC = "no-replica-in-sync"
+    TOO_FEW_IN_SYNC = "too-few-in-sync"
+    NOT_FENCED = "not-fenced"
+    NOT_REPLACED = "not-replaced"
+    """A leader has restarted, and the metadata still name it."""
+    STILL_IN_SYNC = "still-in-sync"
+    """A leader waits for a follower that only the controller can reach."""
+    OVERLOAD = "overload"
+    RETRY_OVERLOAD = "retry-overload"
+    CLIENT_CUT_OFF = "client-cut-off"
+    LEADER_OUT_OF_REACH = "leader-out-of-reach"
+    CLIENT_TIMEOUT = "client-timeout"
+    """The servers have replaced a leader that is silent, and the clients' timeout has not run out."""
+    NOT_RECONNECTED = "not-reconnected"
+    TCP_BACKOFF = "tcp-backoff"
+
+
+NO_SPACE = "out of disk space"
+OUT_OF_SYNC = "out of sync"
+FENCED = "fenced"
+RESTARTED = "back from a restart"
+CLOSED = "not open to clients"
+TAKEN_FOR_DEAD = "still taken for dead"
+DISCONNECTED = "not reconnected to the clients yet"
+OVERLOADED = "overloaded"
+
+
+class Missing(Record, frozen=True, order=True):
+    """A node that does not count. Its `state` is one of `Servers.trouble`, or of the constants above."""
+
+    node: str
+    state: str
+    peers: tuple[str, ...] = ()
+    """If it is cut off, but not from all: the nodes that it would have to reach."""
+
+
+class Cause(Record, frozen=True):
+    """What one shard lacks. Each `reason` uses only some of the other fields."""
+
+    reason: Reason
+    missing: tuple[Missing, ...] = ()
+    present: int = 0
+    total: int = 0
+    needed: int = 0
+    subject: str = ""
+    """What is counted, such as `voters`, or the node or the error that the reason is about."""
+    timeout: str = ""
+    """The timeout that runs, by its real name and with its value."""
+    lacks_controller: bool = False
+    """Whether the controllers lack their majority too, although one would not help."""
+
+    def is_like(self, other: Cause) -> bool:
+        """Whether both have one reason, and miss the same nodes in the same way."""
+        own, others = ({(each.node, each.state) for each in cause.missing} for cause in (self, other))
+        return (self.reason, self.subject) == (other.reason, other.subject) and own == others
+
+
+def missing_among(servers: Servers, names: Iterable[str], peers: Sequence[str] = ()) -> tuple[Missing, ...]:
+    """These servers, each with its state. One that runs cannot talk to the `peers`."""
+    carries = servers.world.network.carries
+    found = []
+    for name in names:
+        state = servers.trouble(name)
+        unreached = [peer for peer in peers if not servers.talk(name, peer)] if state == CUT_OFF else []
+        others = (other for other in servers if other != name)
+        is_alone = not unreached or not any(carries(name, other) and carries(other, name) for other in others)
+        found.append(Missing(name, state, () if is_alone else tuple(unreached)))
+    return tuple(found)
+
+
+def common_cause(causes: Iterable[Cause]) -> Cause:
+    """The cause of most of these shards, with all the nodes that they miss. There must be at least one."""
+    counts = Counter(causes)
+    rules: Counter[Cause] = Counter()
+    for cause, count in counts.items():
+        rules[replace(cause, missing=())] += count
+    rule = max(rules, key=rules.__getitem__)
+    peers: dict[tuple[str, str], set[str]] = {}
+    for cause in counts:
+        if replace(cause, missing=()) == rule:
+            for each in cause.missing:
+                peers.setdefault((each.node, each.state), set()).update(each.peers)
+    missing = (Missing(node, state, tuple(sorted(own))) for (node, state), own in peers.items())
+    return replace(rule, missing=tuple(sorted(missing)))

@@ -1,0 +1,52 @@
+"""Chaos scripts that a seed draws, with one to four of all our faults."""
+
+from random import Random
+
+LASTING = (
+    *["kill {a}"] * 4, "kill {a} {b}", "kill {a} {b} {c}", "shut down {a}", "power-loss {a}", "pause {a}",
+    "pause {a} {b}", "stop {service} on {a}", "slow-node {a} 30ms", "drift {a} +300000ppm", "disk {a} slow 300ms",
+    "disk {a} lie", "disk {a} full", "disk {a} {b} {c} full", "disk {a} unreadable", "partition {a} {b} | rest",
+    "partition {a} {client} | *", "isolate {a}", "isolate {client}", "mute {a}", "deafen {a}", "cut {a} {b}",
+    "cut {a} -> {b}", "cut {client} -- {a}", "hold {a} -> *", "slow {a} -- * 200ms", "slow {client} -- * 80ms",
+    "delay * -- * 20ms..60ms", "lose {a} -- * 50%", "lose * -- * 15%", "lose {client} -- * 30%",
+    "duplicate * -- * 20%", "reorder * -- * 30% within 30ms", "limit {a} -> * 2kB/s", "pause {client}", "load 3",
+)  # fmt: skip
+"""The faults that `for` can end."""
+INSTANT = ("restart {a}", "skew {a} +2s", "disk {a} fail", "disk {a} corrupt")
+SETTINGS = {
+    "ring": ("ring.sloppy_quorum=false", "ring.w=3"),
+    "raft": ("raft.check_quorum=false", "raft.reads=local"),
+    "broker": ("broker.client.acks=1", "broker.default_replication_factor=2"),
+}
+IDLE = ("lose app1 -> app2 50%", "slow app2 -> app1 300ms", "lose c3 -- * 30%", "slow c3 -- * 200ms")
+"""Clients never talk to each other, and c3 has no work."""
+
+
+def drawn_script(seed, is_production=False):
+    """The default cluster with all three systems, or three nodes of one real system with faults that last longer."""
+    chance = Random(f"script {seed}")
+    service = chance.choice(list(SETTINGS))
+    scale = 5 if is_production else 1
+    servers = [f"n{number}" for number in range(1, 4 if is_production else 6)]
+    lines = [f"seed {seed}"]
+    if is_production:
+        lines += ["use production", f'set services=["{service}"]', "set nodes=3", "set workload.rate=4"]
+    elif chance.random() < 0.5:
+        lines.append(f"set {chance.choice(SETTINGS[service])}")
+    at = 1_000
+    for _ in range(chance.randint(1, 4)):
+        a, b, c = chance.sample(servers, 3)
+        form = chance.choice((*LASTING, *INSTANT))
+        fault = form.format(a=a, b=b, c=c, service=service, client=chance.choice(("app1", "app2")))
+        if form in LASTING and chance.random() < 0.6:
+            fault += f" for {scale * chance.choice((500, 1_000, 2_000))}ms"
+        lines.append(f"at {at}ms {fault}")
+        at += scale * chance.choice((300, 700, 1_500))
+    return "\n".join((*lines, f"wait {scale * 2}s\n"))
+
+
+def with_idle_fault(script, seed):
+    """The script with a further fault that touches no packet. It comes first, so that it replaces no other."""
+    chance = Random(f"idle {seed}")
+    fault = f"at {chance.randrange(1_000)}ms {chance.choice(IDLE)}"
+    return script.replace("\nat ", f"\n{fault}\nat ", 1)

@@ -1,0 +1,133 @@
+"""Holds a run's report against the run. Each function yields what it finds untrue."""
+
+import re
+
+from algorithms.units import SECOND
+from nodes.observation import Turn, Watch
+from playground.figures.diagnosis import DiagnosisCache, diagnose
+from playground.figures.intervals import covered
+from playground.figures.outage_words import main_phases
+from playground.figures.requests import Kind
+from playground.runs.commands.fault_spans import span_of
+from playground.runs.playing.leaving_out import played_without
+from playground.runs.reports.strips import OUTAGE, PARTLY_DOWN, Strips, names_of_strips
+from playground.runs.reports.timeline import timeline_of
+from playground.session.language import faults_of, parse
+from playground.status.state import WHOLE
+
+WIDTH = 78
+SAYS_DOWN = re.compile(
+    r"\b[Dd]own (for|from)|[Ss]till down|not served|more outages|cannot commit|^No (reads|writes|trans)"
+)
+
+
+def served_while_down(result):
+    """The requests that a shard has served during an interval in which it is said to be down for them."""
+    for experience in result.overview.experiences.values():
+        log = experience.log
+        served = [each for each in experience.requests if each.is_served and each.kind is Kind.PLAIN]
+        for client, intervals in (("", [*log.outages, *log.unasked]), *log.of_clients.items()):
+            for interval in intervals:
+                for request in served:
+                    is_same = interval.shard in (WHOLE, *request.shards) and interval.is_read == request.is_read
+                    if is_same and client in ("", request.client) and interval.since < request.ended < interval.until:
+                        yield interval, request
+
+
+def untold_outages(result):
+    """The cells of strips that show an outage, under a step that has no sentence on one. It reads both as text."""
+    overview = result.overview
+    names = names_of_strips(overview)
+    lines = [line.plain for line in Strips(overview, WIDTH).lines()][-len(names) - 1 : -1]
+    entries = timeline_of(overview, verbose=False).entries
+    starts = [float(entry.time.split()[0]) * SECOND for entry in entries]
+    steps = list(zip(starts, [*starts[1:], overview.until], entries, strict=True))
+    service = ""
+    for name, line in zip(names, lines, strict=True):
+        service = service if name.startswith(" ") else name
+        strip = line.split()[-1]
+        cell = overview.until / len(strip)
+        told = [time for since, until, entry in steps for time in _times_told(entry, service, since, until, overview)]
+        for place, sign in enumerate(strip):
+            is_told = any(since - cell - SECOND / 10 <= place * cell <= until + cell for since, until in told)
+            if sign in (OUTAGE, PARTLY_DOWN) and not is_told:
+                yield name, round(place * cell)
+
+
+def _times_told(entry, service, since, until, overview):
+    subject = ""
+    for name, sentence in entry.lines:
+        subject = name or subject
+        if subject == service and SAYS_DOWN.search(sentence):
+            start = re.search(r"(down|served|between) (from )?([\d.]+) s", sentence, re.IGNORECASE)
+            yield min(since, float(start[3]) * SECOND) if start else since, until + SECOND / 10
+            if own := re.search(r"from ([\d.]+) s (for ([\d.]+) s|to the end)", sentence):
+                yield since, (float(own[1]) + float(own[3]) + 0.1) * SECOND if own[3] else overview.until
+
+
+def wrongly_blamed(run):
+    """The causes without whose faults more than half of their outage stays, although no other fault takes their place.
+
+    Another has taken it if what stays has a cause that misses other nodes, or in another way, or has no cause at all.
+    It must then go once the other faults are left out too.
+    """
+    end = run.recording_before_settling.until
+    faults = {span_of(given, end): _nodes_of(given) for given in run.given_commands() if given.is_fault}
+    runs = {}
+
+    def stays(without, service, period, phase):
+        if without not in runs:
+            runs[without] = played_without(run, without)
+        return _time_down(runs[without], service, period, phase) > _time_down(run, service, period, phase) / 2
+
+    for service, figures in run.figures().items():
+        for period in figures.periods:
+            for phase in main_phases(period):
+                nodes = {name for each in phase.cause.missing for name in (each.node, *each.peers)}
+                # A cause names nodes. A second fault of the same nodes may keep it true after the first has ended.
+                named = tuple(span for span, own in faults.items() if span.since < phase.until and own & nodes)
+                if not named or not stays(named, service, period, phase):
+                    continue
+                if _has_same_cause(runs[named], service, phase) or stays(tuple(faults), service, period, phase):
+                    yield service, phase
+
+
+def _has_same_cause(run, service, phase):
+    periods = run.experiences(service)[service].summary(phase.since, phase.until).periods
+    alike = (each for period in periods for each in period.phases if each.cause.is_like(phase.cause))
+    return any(each.length > phase.length / 2 for each in alike)
+
+
+def _nodes_of(given):
+    """The nodes that a command is aimed at. A fault of all the links of a node is aimed at that node."""
+    found = faults_of(parse(given.recorded.text))
+    links = [{fault.source, fault.target} for fault in found if hasattr(fault, "source")]
+    if links:
+        return set.intersection(*links) or set.union(*links)
+    groups = (getattr(fault, "groups", None) or [[getattr(fault, "node", "")]] for fault in found)
+    return {name for own in groups for group in own for name in group}
+
+
+def _time_down(run, service, period, phase):
+    """Of the period's shards during the phase, added up."""
+    log = run.experiences(service)[service].log
+    intervals = [*log.outages, *log.unasked, *log.of_clients.get(period.client, ())]
+    shards = period.shards or {each.shard for each in intervals}
+    return sum(covered(phase.since, phase.until, (it for it in intervals if it.shard == shard)) for shard in shards)
+
+
+def watch_for_stale_diagnoses(run, found):
+    """Add to `found` each time at which a diagnosis that was kept differs from a new one."""
+    for service, timeline in run.session.timelines.items():
+        cache = DiagnosisCache(timeline)
+        looks = [0]
+
+        def observe(seen, cache=cache, timeline=timeline, looks=looks):
+            if type(seen) is not Turn:
+                cache.forget()
+            elif seen.at >= looks[-1] + SECOND / 10:
+                looks.append(seen.at)
+                kept, new = cache.diagnosis(), diagnose(timeline.state())
+                found.extend((seen.at, seen.service, a, b) for a, b in zip(kept, new, strict=True) if a != b)
+
+        run.session.world.add_observer(Watch(observe, service, after_faults=cache.forget))

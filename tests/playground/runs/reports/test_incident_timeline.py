@@ -1,0 +1,204 @@
+"""A report tells the run in order, agrees with itself, and guesses nothing."""
+
+import json
+import re
+
+import pytest
+from helpers.drawn_scripts import drawn_script, with_idle_fault
+from helpers.measured import MS, SECOND, flowing, report, scenario_of, script
+from helpers.tiers import cases
+from helpers.true_reports import served_while_down, untold_outages, watch_for_stale_diagnoses, wrongly_blamed
+
+from playground.debug.reports.page import chapter
+from playground.figures.shard_outages import ShardOutages
+from playground.runs.playing.run import Run
+from playground.runs.reports import timeline
+from playground.runs.reports.headline import headline
+from playground.runs.reports.json_report import as_json
+from playground.runs.reports.timeline import timeline_of
+from playground.status.causes import Cause, Missing, Reason
+from playground.status.elections import ElectionState
+from playground.systems.raft.state import RaftState
+
+pytestmark = pytest.mark.slow
+
+RAFT = 'services=["raft"]'
+BROKER = 'services=["broker"]'
+TWO_FAULTS = "wait 1s\nkill leader\nwait 2s\npartition n1 n2 | n3 n4 n5\nwait 2s\n"
+SEEDS = cases(slow=[1, 2, 3, 7], long=range(8, 40))
+
+
+def drawn(seed):
+    return drawn_script(seed, is_production=seed % 7 == 0)
+
+
+def entries(result):
+    return timeline_of(result.overview, verbose=False).entries
+
+
+# ---------------------------------------------------------------- drawn scripts
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_every_outage_is_told_and_nothing_is_served_during_one(seed):
+    _, result = script(drawn(seed), seed=seed)
+    assert list(untold_outages(result)) == []
+    assert list(served_while_down(result)) == []
+    assert max(len(line) for line in report(result).splitlines() if "playground " not in line) <= 80
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_fault_that_touches_no_packet_changes_no_figure_and_no_kept_diagnosis_is_stale(seed):
+    run = Run(scenario_of(with_idle_fault(drawn(seed), seed)), seed)
+    stale = []
+    watch_for_stale_diagnoses(run, stale)
+    assert run.play().result().figures == script(drawn(seed), seed=seed)[1].figures
+    assert stale == []
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_without_the_faults_that_a_cause_names_half_of_its_outage_goes(seed):
+    assert list(wrongly_blamed(script(drawn(seed), seed=seed)[0])) == []
+
+
+# ---------------------------------------------------------------- those properties catch planted bugs
+
+
+def test_an_outage_without_a_sentence_is_caught(monkeypatch):
+    monkeypatch.setattr(timeline, "of_period", lambda *_: "all is well.")
+    assert {name for name, _ in untold_outages(script(TWO_FAULTS)[1])} == {"raft", "broker"}
+
+
+def test_an_outage_that_no_success_ends_is_caught(monkeypatch):
+    monkeypatch.setattr(ShardOutages, "serve", lambda *_: None)
+    assert list(served_while_down(Run(scenario_of("kill n1\nwait 2s", BROKER)).play().result()))
+
+
+def test_a_diagnosis_that_outlives_an_election_is_caught(monkeypatch):
+    monkeypatch.setattr(RaftState, "inputs", lambda machine: None)
+    run = Run(scenario_of("kill leader\nwait 1s", RAFT))
+    stale = []
+    watch_for_stale_diagnoses(run, stale)
+    run.play()
+    assert stale
+
+
+def test_a_cause_that_names_a_bystander_is_caught(monkeypatch):
+    true = ElectionState.why_down
+    bystander = Cause(Reason.NO_MAJORITY, (Missing("n5", "slow"),))
+    monkeypatch.setattr(ElectionState, "why_down", lambda *given: dict.fromkeys(true(*given), bystander))
+    assert list(wrongly_blamed(Run(scenario_of("slow-node n5 1ms\nkill n1 n2 n3\nwait 1s", RAFT)).play()))
+
+
+# ---------------------------------------------------------------- measuring
+
+
+@pytest.mark.parametrize("idle", ["", "lose n4 -> n5 0.1%\n"])
+@pytest.mark.parametrize("length", [300, 700])
+def test_requests_that_are_all_lost_make_an_outage_whatever_else_is_configured(idle, length):
+    _, result = script(f"wait 1s\n{idle}lose * -- * 100% of ClientRequest for {length}ms\nwait 2s", RAFT)
+    outage = result.figures["raft"].outage
+    assert (outage.length, outage.cause) == (pytest.approx(length * MS, abs=100 * MS), "")
+
+
+def test_the_extent_counts_only_the_partitions_that_were_down_at_once():
+    run, result = script("wait 1s\npause n5\nwait 2s\nkill n4\nwait 2s", BROKER)
+    meter = run.measurements["broker"].meter
+    extent = meter.cost(meter.mark(0), result.overview.until).extent
+    intervals = json.loads(as_json(result, 1.0))["intervals"]["broker"]["outages"]
+    at_once = max(sum(each["since"] <= one["since"] < each["until"] for each in intervals) for one in intervals)
+    assert (extent.width, extent.varies) == (at_once, True)
+    assert at_once < len({each["shard"] for each in intervals})
+
+
+def test_the_wait_of_a_client_that_is_cut_off_does_not_begin_an_outage_of_the_service():
+    _, result = script("at 1s cut app1 -- *\nat 2s kill n1 n2\nwait 1s", BROKER)
+    assert min(each.since for each in result.overview.experiences["broker"].outages) > 1_900 * MS
+
+
+def test_the_windows_of_a_run_add_up_to_its_figures():
+    _, result = script(TWO_FAULTS)
+    for name, experience in result.overview.experiences.items():
+        windows = [experience.summary(at * SECOND, (at + 2) * SECOND) for at in (0, 2, 4)]
+        for figure in ("requests", "served", "slow", "failed", "waiting", "total_outage"):
+            assert sum(getattr(each, figure) for each in windows) == getattr(result.figures[name], figure)
+
+
+# ---------------------------------------------------------------- explaining
+
+
+def test_a_fault_is_a_cause_only_while_it_lasts():
+    _, result = script("at 1s deafen n2 for 500ms\nwait 3s", BROKER, seed=92)
+    phases = [phase for period in result.figures["broker"].periods for phase in period.phases]
+    assert max(phase.until for phase in phases if Missing("n2", "cut off") in phase.cause.missing) == 1_500 * MS
+    assert result.figures["broker"].outage.until > 1_500 * MS
+
+
+def test_a_partition_with_one_replica_lacks_that_replica_even_if_no_controller_works():
+    _, result = script("kill n2\nwait 2s", BROKER, "nodes=2", "default.replication.factor=1")
+    assert result.figures["broker"].outage.cause.startswith("n2 is down, so no replica is left to lead")
+
+
+def test_a_cause_names_the_servers_to_which_the_clients_have_yet_to_reconnect():
+    steps = "use production\nwait 1s\nkill n3 for 12s\nwait 3s\npower-loss n1 for 7s\nwait 3s\npause n2 for 7s"
+    _, result = script(steps, 'services=["ring"]', "nodes=3", "workload.rate=4")
+    assert result.figures["ring"].outage.cause == "n1 and n3 are not reconnected to the clients yet, and n2 is paused"
+
+
+def test_slow_requests_stand_under_their_step_and_get_no_cause():
+    _, result = script("lose app1 -- * 30%\nwait 1s\nmute follower\nwait 1s", RAFT)
+    for entry in entries(result):
+        ((_, sentence),) = entry.lines
+        assert "slow" in sentence
+        assert not re.search("app1|link|cut off", sentence)
+
+
+# ---------------------------------------------------------------- wording
+
+
+def test_each_fault_is_told_in_order_with_what_each_system_did():
+    _, result = script(TWO_FAULTS)
+    kill, partition = entries(result)
+    assert (kill.time, partition.time) == ("1.0 s", "3.0 s")
+    assert partition.heading == f"partition n1 n2 | n3 n4 n5 (still in force: {kill.heading})"
+    assert [name for name, _ in kill.lines if name] == ["ring", "raft", "broker"]
+    assert dict(kill.lines)["raft"].startswith("Down for ")
+    assert "only 2 of 5 voters can work together" in dict(partition.lines)["raft"]
+    assert f"{result.figures['ring'].stale_reads} reads are stale" in dict(partition.lines)["ring"]
+
+
+def test_a_short_outage_of_reads_is_not_told_as_part_of_a_long_one_of_writes():
+    _, result = script("disk n1 n2 n3 full\nwait 2s\nisolate app1 app2 for 500ms\nwait 1s", RAFT)
+    sentences = [sentence for _, sentence in entries(result)[-1].lines]
+    assert any(sentence.startswith("Reads are ") for sentence in sentences)
+    assert not any(sentence.startswith("Still down") for sentence in sentences)
+
+
+def test_blame_is_offered_only_if_faults_overlap():
+    assert "playground blame" in report(script(TWO_FAULTS)[1])
+    assert "playground blame" not in report(script("kill n1 for 1s\nkill leader\nwait 1s", RAFT)[1])
+
+
+def test_lost_data_comes_first():
+    _, result = script("kill all\ndisk all wipe\nrestart all\nwait 1s")
+    assert headline(result).startswith(f"Data is lost: {result.figures['ring'].lost_writes} acknowledged writes")
+
+
+def test_of_many_faults_the_worst_are_told_and_the_others_counted():
+    _, result = script("skew n1 +1ms\nwait 200ms\n" * 11 + "kill leader\nwait 1s", RAFT)
+    assert len(entries(result)) == 5
+    assert entries(result)[-1].heading.startswith("kill ")
+    assert "the other 7 faults" in flowing(result)
+    assert len(timeline_of(result.overview, verbose=True).entries) == 12
+
+
+def test_a_node_that_fails_to_start_three_times_is_one_node():
+    _, result = script("disk n2 unreadable\n" + "restart n2\nwait 200ms\n" * 3, RAFT)
+    assert "n2 crashed on its own, 3 times in all" in report(result, verbose=True)
+
+
+def test_the_page_has_the_same_timeline():
+    run, result = script(TWO_FAULTS)
+    html = chapter(run, result).html
+    places = [html.index(dict(entry.lines)["raft"]) for entry in entries(result)]
+    assert html.index("are still down") < places[0] < places[1] < html.index("longest outage")
