@@ -69,7 +69,9 @@ class Diagnosis(NamedTuple):
         if not clients or not all(client in self.unreached for client in clients):
             return None
         if all(client in self.isolated for client in clients):
-            return Cause(Reason.CLIENT_CUT_OFF, tuple(Missing(client, CUT_OFF) for client in clients))
+            # If few servers run, one broken link isolates a client, and the sentence must say which.
+            peers = self.present if len(self.present) < len(self.missing) else ()
+            return Cause(Reason.CLIENT_CUT_OFF, tuple(Missing(client, CUT_OFF, peers) for client in clients))
         needs = ((Reason.CLIENT_CUT_OFF, self.present), (Reason.LEADER_OUT_OF_REACH, (self.contacts.get(shard, ""),)))
         for reason, needed in needs:
             if all({*needed} <= {*self.unreached[client]} for client in clients):

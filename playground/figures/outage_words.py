@@ -59,7 +59,7 @@ def of_period(period: Period, noun: str, window: range | None = None, known: Seq
     with_start = window is None or not -PATIENCE < period.since - window.start < NOTICEABLE
     unasked = "" if period.is_asked else ", though no client asks"
     window = window or range(period.since, period.until)
-    time = range(max(window.start, period.since), min(window.stop, period.until))
+    time = range(window.start if period.is_earlier else period.since, min(window.stop, period.until))
     return f"{what}{_time(period, with_start)}{unasked}{_why(period, time, known)}"
 
 

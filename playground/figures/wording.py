@@ -105,6 +105,8 @@ def stoppage_words(stoppage: Stoppage, figures: ServiceFigures, known: Sequence[
     until = "to the end" if stoppage in figures.stayed_down else f"for {lasting(stoppage.length)}"
     is_known = stoppage.why is not None and any(map(stoppage.why.is_like, known))
     why = ", for the same reason" if is_known else f": {visible(stoppage.cause)}"
+    if not is_known and stoppage.cause_since - stoppage.since >= NOTICEABLE:
+        why = f": from {instant(stoppage.cause_since)}, {visible(stoppage.cause)}"
     return f"{what} from {instant(stoppage.since)} {until}{why}."
 
 

@@ -56,6 +56,8 @@ class Stoppage(Record, frozen=True):
     """The record from which the `cause` was worded."""
     has_fenced_leader: bool = False
     """Whether a leader that cannot be replaced still serves the clients that know it."""
+    cause_since: int = 0
+    """When it was first seen to have this `cause`. It may have stopped earlier, for another."""
 
     @property
     def length(self) -> int:

@@ -8,14 +8,19 @@ from helpers.drawn_scripts import drawn_script, with_idle_fault
 from helpers.measured import MS, SECOND, flowing, report, scenario_of, script
 from helpers.tiers import cases
 from helpers.true_reports import served_while_down, untold_outages, watch_for_stale_diagnoses, wrongly_blamed
+from msgspec.structs import replace
 
 from playground.debug.reports.page import chapter
+from playground.figures.diagnosis import Diagnosis
+from playground.figures.outage_words import of_period
 from playground.figures.shard_outages import ShardOutages
+from playground.figures.wording import stoppage_words
 from playground.runs.playing.run import Run
 from playground.runs.reports import timeline
 from playground.runs.reports.headline import headline
 from playground.runs.reports.json_report import as_json
 from playground.runs.reports.timeline import timeline_of
+from playground.status.cause_words import in_words
 from playground.status.causes import Cause, Missing, Reason
 from playground.status.elections import ElectionState
 from playground.systems.raft.state import RaftState
@@ -172,6 +177,26 @@ def test_a_short_outage_of_reads_is_not_told_as_part_of_a_long_one_of_writes():
     sentences = [sentence for _, sentence in entries(result)[-1].lines]
     assert any(sentence.startswith("Reads are ") for sentence in sentences)
     assert not any(sentence.startswith("Still down") for sentence in sentences)
+
+
+def test_a_cause_that_came_later_than_the_stoppage_has_its_own_time():
+    _, result = script("at 1s kill n1 n2 n3\nat 3s kill n4\nwait 1s", RAFT)
+    (writes,) = result.figures["raft"].stayed_down
+    assert (writes.since, writes.cause_since) == (SECOND, 3 * SECOND)
+    assert "from 1.0 s to the end: from 3.0 s, " in stoppage_words(writes, result.figures["raft"])
+
+
+def test_a_cause_that_came_later_than_the_outage_has_its_own_time():
+    _, result = script("at 1s kill n1 n2 n3\nwait 2s", RAFT)
+    (period,) = result.figures["raft"].periods
+    begun_before = replace(period, since=SECOND // 2)
+    assert "from 0.5 s to the end: from 1.0 s, " in of_period(begun_before, "", range(SECOND, 3 * SECOND))
+
+
+def test_a_client_that_misses_the_last_server_is_said_to_be_cut_off_from_that_one():
+    dead = (Missing("n1", "down"), Missing("n2", "down"))
+    diagnosis = Diagnosis(present=("n3",), missing=dead, unreached={"app1": ("n3",)}, isolated=("app1",))
+    assert in_words(diagnosis.of_clients(["app1"], "")) == "app1 is cut off from n3"
 
 
 def test_blame_is_offered_only_if_faults_overlap():
