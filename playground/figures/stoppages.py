@@ -33,7 +33,7 @@ class Stoppages:
         """By their parts: the stoppages that no timeout ends."""
         self._lengths: dict[Hashable, Counter[Stoppage]] = {}
         """For each of those: how long it has had each of its causes."""
-        self._first_seen: dict[Stoppage, int] = {}
+        self._first_seen: dict[Hashable, int] = {}
         """For each of these causes, and for all the present ones."""
         self.ended: deque[Stoppage] = deque(maxlen=MOST_KEPT)
         """The latest of those that are over, unless they were passing states."""
@@ -52,7 +52,7 @@ class Stoppages:
         self._lacking = lacking
         self._lengths = {key: self._lengths.get(key, Counter()) for key in lacking}
         earlier = (each for lengths in self._lengths.values() for each in lengths)
-        self._first_seen = {each: self._first_seen.get(each, now) for each in (*earlier, *seen)}
+        self._first_seen = {cause: self._first_seen.get(cause, now) for cause in map(_cause, (*earlier, *seen))}
         self._followed_at = now
 
     def present(self, now: int) -> tuple[tuple[Stoppage, ...], int]:
@@ -71,7 +71,13 @@ class Stoppages:
     def _dated(self, stoppage: Stoppage, now: int) -> Stoppage:
         since = max(self._since(part, now) for part in _parts(stoppage))
         shards = stoppage.shards if len(stoppage.shards) < stoppage.shard_count else ()
-        return replace(stoppage, shards=shards, since=since, until=now, cause_since=self._first_seen.get(stoppage, now))
+        cause_since = max(since, self._first_seen.get(_cause(stoppage), now))
+        return replace(stoppage, shards=shards, since=since, until=now, cause_since=cause_since)
+
+
+def _cause(stoppage: Stoppage) -> Hashable:
+    """A plug-in may give only the clause."""
+    return stoppage.why or stoppage.cause
 
 
 def _parts(stoppage: Stoppage) -> list[_Part]:
