@@ -115,7 +115,9 @@ def test_every_transcript_is_true(name: str, warm: bool, tmp_path: Path) -> None
         if command == "echo $?":
             assert shown == [str(codes[-1])]
             continue
-        ran = run(command, tmp_path, warm, **ONLY_OUR_PLUGIN)
+        # Hypothesis parses every loaded module in its first draw, and a warm process has far more than a user's.
+        has_property = any("hypothesis" in page["files"].get(word, "") for word in command.split())
+        ran = run(command, tmp_path, warm and not has_property, **ONLY_OUR_PLUGIN)
         codes.append(ran.returncode)
         assert "Traceback" not in ran.stderr, ran.stderr
         assert shown or ran.returncode == 0, ran.stdout + ran.stderr
