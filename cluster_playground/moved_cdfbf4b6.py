@@ -8,4 +8,7 @@ OF_0_9_0 = {
     "playground.figures.outages": "playground.figures.witness playground.figures.summary",
     "playground.figures.wording": "playground.figures.measures playground.figures.outage_words",
     "playground.status.faults:queue_time": "playground.figures.diagnosis",
+    "tui.dialogs.menu:KEYS": "tui.dialogs.window",
+    "tui.screens.palette": "tui.screens.help",
+    "tui.screens.palette:Palette": "tui.screens.help:Help",
 }

@@ -77,7 +77,7 @@ class PlaygroundApp(App[int]):
     TITLE = "cluster playground"
     ENABLE_COMMAND_PALETTE = False  # The playground has its own palette.
     CSS = """
-    .plain #console, .plain #tutor, .plain #menu, .plain #finder { border: ascii $primary; }
+    .plain #console, .plain #tutor, .plain #waiting, .plain #finder { border: ascii $primary; }
     .plain OptionList, .plain VerticalScroll { scrollbar-size: 0 0; }
     """
 

@@ -21,7 +21,6 @@ from tui.dialogs.menu import Menu
 from tui.dialogs.modal import Lines
 from tui.live.pace import LADDER
 from tui.screens.help import Help
-from tui.screens.palette import Palette
 
 SECOND = 1_000_000
 
@@ -168,7 +167,7 @@ async def test_a_click_on_a_line_that_a_letter_has_taken_away_picks_nothing() ->
         gone = Style(meta={"option": lines.option_count})
         lines.post_message(Click(lines, 1, 1, 0, 0, 1, False, False, False, style=gone))
         await pilot.pause()
-        assert isinstance(app.screen, Palette)
+        assert isinstance(app.screen, Help)
         assert texts(app) == []
 
 

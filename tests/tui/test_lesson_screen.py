@@ -23,7 +23,6 @@ from playground.teaching.lessons.sheet import Passage, sheet, what_runs
 from tui.live.lesson import LessonRun, Taught
 from tui.live.pace import Pace
 from tui.screens.lesson_keys import LessonControl
-from tui.screens.palette import Palette
 
 pytestmark = pytest.mark.slow
 
@@ -405,9 +404,10 @@ async def test_the_console_and_the_palette_offer_only_what_a_lesson_does() -> No
     async with reading(Sitting(Course(None, "en"), "first-look")) as reader:
         for line in ("go", "go start", "mark here", "switch main"):
             assert "only by pages" in answer(reader.pilot.app, line)
-        lines = [each.line.plain.strip() for each in Palette(reader.screen.controls).entries("")]
-        named = {line.split("  ")[1]: line.split("  ")[0] for line in lines if "  (" in line}
-        assert [named.get(f"({key})") for key in ("n", "b", "X", "<", "enter")] == [
+        await reader.pilot.press("ctrl+p")
+        lines = [each.line.plain.strip() for each in reader.pilot.app.screen.entries(" ") if each.action]
+        named = dict(line.split("  ")[:2] for line in lines if "  " in line)
+        assert [named.get(key) for key in ("n", "b", "X", "<", "enter")] == [
             "Go on", "Back", "Commands", None, None,
         ]  # fmt: skip
-        assert not any(line.startswith("Command go ") for line in lines)
+        assert not any("Command go " in line for line in lines)

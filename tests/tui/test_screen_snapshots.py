@@ -123,7 +123,7 @@ SCREENS: dict[str, tuple[Callable[[], PlaygroundApp], tuple[str, ...]]] = {
     "why": (paused, ("tab", "tab", "w")),
     "diagram": (paused, ("d",)),
     "comparison": (paused, ("<", "x", "V")),
-    "palette": (paused, ("ctrl+p",)),
+    "palette": (paused, ("ctrl+p", *"kill")),
     "console": (paused, (":",)),
     "violation": (with_a_violation, ("!", "d")),
     "serving": (serving, ()),

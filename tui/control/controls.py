@@ -29,6 +29,7 @@ from tui.control.touring import Touring
 from tui.control.travel import Travel
 from tui.control.view import Mounts, View
 from tui.control.voice import StatusLine, Voice
+from tui.drawing.glyphs import SETS
 from tui.input.keys import rebound
 from tui.input.transcript import Transcript
 from tui.live.live import LiveRun
@@ -48,7 +49,7 @@ class Controls:
         self.key_names = {key.action: key.shown for key in self.keys}
         self.status = StatusLine(lambda: self.view.show_message())
         transcript = Transcript()
-        self.mounts, self.menus = Mounts(screen), Menus(screen)
+        self.mounts, self.menus = Mounts(screen), Menus(screen, SETS[config.glyphs])
         self.voice = voice = Voice(self.status, transcript, paint)
         self.playback = playback = Playback(run, config, voice, self.key_names)
         self.selection = selection = Selection(playback, voice)

@@ -189,20 +189,13 @@ def draw_sides(canvas: Canvas, sides: Sides) -> None:
     hints = f"A digit or a click moves a node to the {which} side.", "A digit moves a node."
     x = canvas.fitted(2, 6, hints[canvas.width < len(hints[0]) + len("t: three sides") + 5], colors.text) + 1
     end = canvas.text(canvas.text(x, 6, THIRD_SIDE, colors.gold, bold=True), 6, f": {count} sides", colors.text)
-    canvas.target(x, 6, end - x, "choice", THIRD_SIDE)
+    canvas.target(x, 6, end - x, "key", THIRD_SIDE)
     if sides.is_changed:
         words = "Enter: cut the network here." if sides.is_partition else "Enter: heal the network."
         canvas.text(2, 7, words, colors.gold, bold=True)
-        canvas.target(2, 7, len(words), "choice", "enter")
+        canvas.target(2, 7, len(words), "key", "enter")
     canvas.fitted(2, 8, sides.warning, colors.vermilion)
     _apart(canvas.part(2, 5, canvas.width - 4, 1), sides)
-    for y, choice in enumerate(sides.choices, ABOVE):
-        is_marked = y - ABOVE == sides.marked and not sides.is_changed
-        canvas.text(1, y, canvas.look.glyphs.pointer if is_marked else " ", colors.bright)
-        x = canvas.text(2, y, f"{choice.key}  ", colors.gold, bold=True)
-        canvas.part(0, 0, canvas.width - 1, canvas.height).fitted(x, y, choice.label, colors.text, is_marked)
-        canvas.target(1, y, canvas.width - 2, "choice", choice.key)
-    canvas.part(0, 0, canvas.width - 2, canvas.height).right(canvas.height - 1, " Esc: close ")
 
 
 def _edges(parts: list[Side], width: int) -> list[int]:

@@ -1,4 +1,4 @@
-"""Draws the questions "what if", and the answer to one: a sentence, and the requests of both runs."""
+"""Draws the answer to a question "what if": a sentence, and the requests of both runs."""
 
 from __future__ import annotations
 
@@ -20,8 +20,6 @@ from tui.systems.questions import LastFault, Question
 
 WIDTH = 78
 MARGIN = 3
-MORE = "m"
-"""The key that leads from the questions to the form."""
 MOST_ROWS = 4
 """For a question or a sentence."""
 
@@ -29,44 +27,6 @@ RUNS = ("as it is", "what if")
 BEFORE = 8
 """The strips begin before the fault, by this part of the time that they show after it."""
 MEANINGS = {Quality.SERVED: "served", Quality.TROUBLED: "some wait", Quality.OUTAGE: "all wait"}
-
-
-# ---------------------------------------------------------------- the questions
-
-
-def draw_questions(canvas: Canvas, fault: LastFault, questions: Sequence[Question], selected: int) -> int:
-    """The last place, after the questions, is that of the form. Returns how many rows the window needs."""
-    colors = canvas.colors
-    draw_box(canvas, "what if", colors.sky, is_selected=True)
-    inner = _inside(canvas)
-    opening = f"{_capitalised(fault.words)}. " if fault.words else ""
-    y = _paragraph(inner, 2, f"{opening}What if ...", colors.bright) + 1
-    choices = [(str(number), f"{question.words}?") for number, question in enumerate(questions, 1)]
-    for place, (key, words) in enumerate((*choices, (MORE, "More: change any setting"))):
-        lines = wrapped(words, inner.width - 3, MOST_ROWS)
-        row = canvas.part(1, y, canvas.width - 2, len(lines))
-        _draw_choice(row, key, lines, place == selected)
-        y += len(lines) + 1
-    draw_hint(canvas, canvas.height - 1, "Enter: ask", "Esc: close")
-    return y + 1
-
-
-def _draw_choice(rows: Canvas, key: str, lines: Sequence[str], is_selected: bool) -> None:
-    colors = rows.colors
-    color = colors.dim if key == MORE else colors.text
-    if is_selected:
-        rows.ground = rows.look.tint(rows.ground, colors.sky, 0.22)
-        color = colors.bright
-    for y, line in enumerate(lines):
-        rows.text(0, y, " " * rows.width)
-        rows.text(MARGIN + 2, y, line, color, bold=is_selected)
-        rows.target(0, y, rows.width, "key", key)
-    if is_selected:
-        rows.text(0, 0, rows.look.glyphs.pointer, colors.bright)
-    rows.text(MARGIN - 1, 0, key, colors.gold, bold=True)
-
-
-# ---------------------------------------------------------------- the answer
 
 
 def draw_answer(canvas: Canvas, answer: Answer) -> int:
@@ -167,9 +127,3 @@ def _paragraph(canvas: Canvas, y: int, text: str, color: str, bold: bool = True)
     for row, line in enumerate(lines, y):
         canvas.text(0, row, line, color, bold)
     return y + len(lines)
-
-
-def _capitalised(clause: str) -> str:
-    """A node's name keeps its case."""
-    first = clause.partition(" ")[0]
-    return clause[0].upper() + clause[1:] if first in ("the", "several") else clause

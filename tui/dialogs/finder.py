@@ -33,7 +33,7 @@ class Entry:
 
 
 class Finder(Modal[None]):
-    """The base of help and palette. `below` is the screen on which entries act."""
+    """The base of help. `below` is the screen on which entries act."""
 
     CSS_PATH = Path(__file__).with_suffix(".tcss")  # A relative one would be looked for beside each subclass.
     BINDINGS: ClassVar[list[BindingType]] = [

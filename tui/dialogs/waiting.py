@@ -17,7 +17,7 @@ from tui.dialogs.progress import INTERVAL, Progress
 class Waiting(Modal[None]):
     """Closes and calls `then` when the job has ended. If it is closed in any other way, it cancels the job."""
 
-    CSS_PATH = "menu.tcss"
+    CSS_PATH = "waiting.tcss"
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q,ctrl+c", "dismiss", show=False, priority=True)]
 
     after = 0.15
@@ -27,7 +27,7 @@ class Waiting(Modal[None]):
         super().__init__()
         self.job = job
         self._then, self._progress = then, Progress(doing, job)
-        self._box = Static(self._progress.update(), id="menu", markup=False)
+        self._box = Static(self._progress.update(), id="waiting", markup=False)
         self._box.border_subtitle = "Esc cancels"
 
     def compose(self) -> ComposeResult:

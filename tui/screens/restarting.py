@@ -71,7 +71,6 @@ class Restarting:
 
     def _offer_questions(self) -> None:
         """The form opens at once if there is no question to offer."""
-        from tui.dialogs.what_if import QuestionsWindow
         from tui.live.last_fault import last_fault
         from tui.live.what_if import suggestions
 
@@ -88,11 +87,18 @@ class Restarting:
         if not questions or not run.can_go_back:
             self._open_form()
             return
+        by_key = {str(number): question for number, question in enumerate(questions, 1)}
 
-        def ask(question: Question) -> None:
-            self._ask(present.with_further(question.settings), question)
+        def ask(choice: Choice) -> None:
+            if question := by_key.get(choice.key):
+                self._ask(present.with_further(question.settings), question)
+            else:
+                self._open_form()
 
-        self._controls.screen.app.push_screen(QuestionsWindow(fault, questions, self._glyphs, ask, self._open_form))
+        choices = [Choice(key, f"{question.words}?", "") for key, question in by_key.items()]
+        more = Choice("m", "More: change any setting", "")
+        opening = f"{_capitalised(fault.words)}. What if ..." if fault.words else "What if ..."
+        self._controls.menus.open("what if", (*choices, more), ask, opening=opening)
 
     def _open_form(self) -> None:
         from tui.dashboard.form import Form
@@ -197,3 +203,9 @@ class Restarting:
                 )
 
         self._controls.menus.open("go to", (Choice("d", "The default dashboard", ""), *choices), go)
+
+
+def _capitalised(clause: str) -> str:
+    """A node's name keeps its case."""
+    first = clause.partition(" ")[0]
+    return clause[0].upper() + clause[1:] if first in ("the", "several") else clause

@@ -89,9 +89,7 @@ class Tools:
         return Help(self._controls)
 
     def action_palette(self) -> None:
-        from tui.screens.palette import Palette
-
-        self._screen.app.push_screen(Palette(self._controls))
+        self.action_help()
 
     def action_theme(self) -> None:
         """Switch to the next of the playground's own themes."""

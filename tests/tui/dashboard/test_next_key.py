@@ -28,7 +28,7 @@ async def test_the_menu_of_a_node_lists_what_is_possible_now_and_takes_those_key
         await pilot.click(offset=(shown(app).splitlines()[2].index("n1"), 2), button=3)
         await press(pilot, "f2")
         assert "e  Elect n1 as the leader of Raft" in shown(app)
-        assert app.screen.query_one("#menu").region.offset == (shown(app).splitlines()[2].index("n1"), 3)
+        assert app.screen.query_one("Part").region.offset == (shown(app).splitlines()[2].index("n1"), 3)
         await press(pilot, "J", "*", "enter", "*")
         assert [text.partition(" on ")[0] for text in texts(app)] == ["raft: members n2 n3 n4 n5", "kill n1"]
         assert ("x  Restart n1" in shown(app), "Pause node" in shown(app)) == (True, False)
