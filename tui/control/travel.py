@@ -68,6 +68,9 @@ class Travel:
             return said
         self._refuse_in_a_lesson()
         self._playback.continue_with(moment(self._run, at, branch))
+        if self._run.is_at_the_end:
+            self._voice.say("")
+            return f"now at the end, {self._run.now / 1e6:.2f} s"
         branches = self._run.branches
         instant = f"{at / 1e6:.2f} s" + f" of the branch {branches.current.name}" * (len(branches.all) > 1)
         if at < self._run.end or action is not None:
@@ -203,7 +206,11 @@ class Travel:
             return self.go_to_moment(0 if place == "start" else run.end if place == "end" else commands[-1] - 1)
         if place[0].isalpha():
             raise BadInput(no_such("bookmark", place, (*PLACES, *bookmarks), (*PLACES, *bookmarks)))
-        return self.go_to_moment(max(0, read_duration(place) + (run.now if place[0] in "+-" else 0)))
+        at = max(0, read_duration(place) + (run.now if place[0] in "+-" else 0))
+        finale = run.finale
+        if finale is not None and finale.branch is run.branches.current and run.now < finale.at and at > run.end:
+            at = finale.at  # As the first time, when the end was not known yet.
+        return self.go_to_moment(at)
 
     def _mark(self, name: str) -> str:
         self._run.branches.bookmarks[_name(name)] = self._run.branches.current, self._run.now

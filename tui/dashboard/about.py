@@ -28,6 +28,9 @@ from tui.drawing.wrapping import wrap
 INDENT = 5
 """Columns before the text of a step."""
 
+BOXED = 5
+"""In fewer rows, the steps have no border."""
+
 MOST_OUTCOMES = 3
 """The most outcomes of one service under one step, if there is room."""
 
@@ -66,7 +69,7 @@ def rows_of_description(description: str, width: int) -> int:
 
 
 def draw_description(canvas: Canvas, picture: Picture) -> None:
-    """Help has all of a description that does not fit."""
+    """Draw the description in its box."""
     keys = picture.view.keys
     draw_box(canvas, "scenario", canvas.colors.gold)
     inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 2)
@@ -74,21 +77,25 @@ def draw_description(canvas: Canvas, picture: Picture) -> None:
     for y, text in enumerate(rows):
         inner.text(0, y, text, canvas.colors.bright)
     if keys:
-        more = [f"{keys['help']}: read the rest"] if len(rows) > inner.height else []
-        draw_hint(canvas, 0, f"{keys['pause']}: start", *more)
+        draw_hint(canvas, 0, f"{keys['pause']}: start")
 
 
 def draw_about(canvas: Canvas, picture: Picture) -> None:
     """The steps around the next one. With a single row, only the next one."""
-    if canvas.height < 3:
+    if canvas.height < 2:
         canvas.part(1, 0, canvas.width - 2, 1).fitted(0, 0, _next_step(picture), canvas.colors.gold, bold=True)
         return
-    draw_box(canvas, "steps")
-    inner, colors = canvas.part(2, 1, canvas.width - 4, canvas.height - 2), canvas.colors
+    colors = canvas.colors
+    border = int(canvas.height >= BOXED)
+    if border:
+        draw_box(canvas, "steps")
+    inner = canvas.part(2, border, canvas.width - 4, canvas.height - 2 * border)
     for outcomes in (MOST_OUTCOMES, 1, 0):
         entries = _entries(picture, outcomes)
         if sum(len(_rows(each, inner.width)) for each in entries) <= inner.height:
             break
+    if not border:  # The plan would take all the rows.
+        entries = [each for each in entries if each.number or each.is_next or each is entries[-1]]
     first, last = _window(entries, inner.width, inner.height)
     y = 0
     for entry in entries[first:last]:
@@ -104,7 +111,8 @@ def draw_about(canvas: Canvas, picture: Picture) -> None:
             y += 1
     hidden = {"earlier step": entries[:first], "more step": entries[last:]}
     counts = {noun: sum(1 for each in some if each.number) for noun, some in hidden.items()}
-    draw_hint(canvas, canvas.height - 1, *(counted(count, noun) for noun, count in counts.items() if count))
+    if border:
+        draw_hint(canvas, canvas.height - 1, *(counted(count, noun) for noun, count in counts.items() if count))
     color_names(canvas.page, picture.servers, canvas.look)
 
 
@@ -160,6 +168,8 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
                 own = [each for each in caused if each.service == service]
                 worst = sorted(own, key=lambda each: each.health is Health.DOWN)[-most_outcomes:]
                 entries += [_outcome(picture, each) for each in own if each in worst]
+    if way_back := _way_to_result(picture):
+        entries.append(_Entry(0, way_back, True))
     return entries or [_Entry(0, "The scenario has no more steps. The cluster is yours.", True)]
 
 
@@ -228,10 +238,18 @@ def _background(scenario: Scenario) -> list[str]:
     return found
 
 
+def _way_to_result(picture: Picture) -> str:
+    """Empty unless the run has gone on after the scenario's end."""
+    finale = picture.run.finale
+    if finale is None or finale.branch is not picture.run.branches.current or picture.run.now <= finale.at:
+        return ""
+    return f'The scenario has ended. In the console, "go {finale.at / 1e6:.6f}s" shows its result.'
+
+
 def _next_step(picture: Picture) -> str:
-    step, finale = picture.run.next_step(), picture.run.finale
-    if finale is not None and finale.branch is picture.run.branches.current and picture.run.now > finale.at:
-        return f'The scenario has ended. In the console, "go {finale.at / 1e6:.6f}s" shows its result.'
+    if way_back := _way_to_result(picture):
+        return way_back
+    step = picture.run.next_step()
     if step is None:
         return "The scenario has no more steps. The cluster is yours."
     if step.due is None:

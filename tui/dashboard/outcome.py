@@ -35,6 +35,8 @@ def rows_of_outcome(width: int, height: int, is_lesson: bool) -> int:
     """The rows that a tile keeps for the outcome. They depend on its size alone, so that the picture stands still."""
     if height < 6:
         return 1
+    if TABLE_WIDTH <= width - TABLE_WIDTH - GAP < WIDE and height >= 10 and not is_lesson:
+        return 3  # Beside the table, the sentence takes two rows.
     if width >= WIDE or height < 10:
         return 2
     if is_lesson and height < 24:  # Its picture has details that need the rows.
@@ -71,7 +73,7 @@ def _room_for_table(tile: Canvas, rows: int, is_lesson: bool) -> tuple[Canvas | 
     if rows == WITH_TABLE:
         return tile.part(0, top, tile.width, TABLE_ROWS), tile.part(0, 0, tile.width, top)
     left = tile.width - TABLE_WIDTH - GAP
-    if left >= WIDE and rows >= TABLE_ROWS and not is_lesson:
+    if left >= TABLE_WIDTH and rows >= TABLE_ROWS and not is_lesson:
         return tile.part(left + GAP, top, TABLE_WIDTH, TABLE_ROWS), tile.part(0, 0, left, tile.height)
     return None, tile
 

@@ -150,6 +150,8 @@ class Viewpoint(Struct):
     hides_plans: bool = False
     """Whether the planned steps of a followed request are left out, because they would answer a lesson's question."""
     staging: Staging | None = None
+    rows_read: int = 0
+    """Rows by which a scenario's description or result is scrolled."""
 
     @property
     def shows_several(self) -> bool:

@@ -7,23 +7,19 @@ from functools import lru_cache
 
 from textual.geometry import Region, Size
 
-from tui.dashboard.about import rows_of_description
 from tui.dashboard.board import paint_part
 from tui.dashboard.layout import (
     ABOUT,
-    COMFORTABLE,
     EVENTS,
     HEADER,
     LOW,
     MACHINES,
     NARROWEST,
     NODE,
-    OPENING,
     RESULT,
     STORY,
     TABS,
     TILE,
-    TWO_ROWS,
     telling_width,
     tile_id,
 )
@@ -34,10 +30,21 @@ from tui.drawing.paper import Paper
 from tui.drawing.style import Look
 
 SHORTEST_TILE = 6
-"""A tile that would get fewer rows gives them to a description or a result."""
+"""A tile that would get fewer rows gives them to what is told below it."""
 
-SHORTEST_STEPS = 4
-"""The fewest rows for a scenario's steps below its description."""
+ABOVE_TILES = {HEADER: 1, MACHINES: 4}
+"""The rows of each part."""
+
+FULL_TILE = 21
+"""The rows in which a narrow tile has its table of figures."""
+
+SHORTEST_TELLING = 6
+"""The rows in which a result shows its whole sentence, with the border."""
+
+SHORTEST_STEPS = 2
+"""A row for the step that a scenario took last, and one for the next."""
+
+TALLEST_TELLING = 18
 
 ONE_ROW_OF_TABS = 64
 """With fewer columns, the services and the machines have a row each."""
@@ -57,27 +64,27 @@ def paint_board(picture: Picture, size: Size, look: Look) -> Paper:
 
 
 def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
-    """The region of each part that the user wants to see."""
-    is_scene = view.telling in (OPENING, RESULT) and not view.is_full
-    has_about, rows = bool(view.description) and not is_scene, view.telling_rows
+    """The region of each part that the user wants to see. No part moves between a scenario's start and its result."""
+    has_about = bool(view.description)
+    rows = view.telling_rows
+    if not rows and (has_about or view.telling == RESULT):  # A saved run has a result, and no steps.
+        rows = _rows_of_scenario(height, view)
     if view.zoom or view.is_upright:
         part = tile_id(view.tiles.index(view.service)) if view.zoom in (TILE, "") else view.zoom
-        found = enlarge(width, height, part, has_about, view.focus == NODE, view.is_full, rows)
-    else:
-        found = arrange(width, height, len(view.tiles), has_about, rows)
-    room = telling_width(width, height)
-    if not is_scene or STORY not in found or not view.description:  # A saved run has no steps to show.
-        return found
-    if room == width:
-        needed = rows_of_description(view.description, width)
-        if view.telling == RESULT or found[STORY].height - needed < SHORTEST_STEPS:
-            return found
-        told, steps = found[STORY].split_horizontal(needed)
-    elif view.telling == OPENING:
-        told, steps = found[STORY].split_vertical(room)
-    else:
-        steps, told = found[STORY].split_vertical(width - room)
-    return found | {STORY: told, ABOUT: steps}
+        return enlarge(width, height, part, has_about, view.focus == NODE, view.is_full, rows)
+    return arrange(width, height, len(view.tiles), has_about, rows)
+
+
+def _rows_of_scenario(height: int, view: Viewpoint) -> int:
+    """The rows below a scenario's tiles. They depend on no text: one that is too long for them is scrolled."""
+    if view.zoom:
+        return max(SHORTEST_TELLING, height // 6)
+    least = SHORTEST_STEPS + SHORTEST_TELLING
+    rows = max(least, min(TALLEST_TELLING, height // 3))
+    below_full_tiles = height - sum(ABOVE_TILES.values()) - FULL_TILE
+    if view.shows_several and below_full_tiles >= least:
+        return min(rows, below_full_tiles)
+    return rows
 
 
 @lru_cache(maxsize=16)
@@ -88,8 +95,8 @@ def enlarge(
     rows = {
         HEADER: 1,
         TABS: 1 if width >= ONE_ROW_OF_TABS else 2,
-        ABOUT: 1 if has_about and not is_full else 0,
         part: 0,
+        ABOUT: 1 if has_about and not is_full else 0,
     }
     rows[STORY] = 1 if is_full else _story_rows(height, telling, sum(rows.values()))
     found = _stacked(width, height, rows, part)
@@ -105,18 +112,25 @@ def enlarge(
 
 @lru_cache(maxsize=16)
 def arrange(width: int, height: int, tiles: int, has_about: bool = False, telling: int = 0) -> dict[str, Region]:
-    """The region of each part. With `has_about`, a scenario's steps have one. `telling` are the story's rows, if it
-    wants other than the usual ones.
+    """The region of each part. `telling` are the rows below the tiles, if other than the usual ones are wanted.
+
+    With `has_about`, a scenario's steps share those with the story. A low screen then has its machines in one row.
     """
-    beside = has_about and width // (tiles + 1) >= COMFORTABLE and not (height >= TWO_ROWS and tiles > 2)
-    rows = {HEADER: 1, ABOUT: 1 if has_about and not beside else 0, MACHINES: 4, "tiles": 0}
-    rows[STORY] = _story_rows(height, telling, sum(rows.values()))
+    above = {HEADER: 1, TABS: 1} if has_about and height < LOW else ABOVE_TILES
+    rows = above | {"tiles": 0, STORY: _story_rows(height, telling, sum(above.values()))}
     found = _stacked(width, height, rows, "tiles")
     room = found.pop("tiles")
-    if beside:
-        found[ABOUT], room = room.split_vertical(min(50, width // max(3, tiles + 1)))
+    if has_about:
+        found[ABOUT], found[STORY] = _share(found[STORY], telling_width(width, height))
     found |= {tile_id(place): region for place, region in enumerate(grid(room, tiles))}
     return _visible(found, width, height)
+
+
+def _share(room: Region, columns: int) -> tuple[Region, Region]:
+    """The regions of the steps and of the story, which needs so many columns."""
+    if columns < room.width:
+        return room.split_vertical(room.width - columns)
+    return room.split_horizontal(room.height // 3)
 
 
 def with_events(found: dict[str, Region]) -> dict[str, Region]:

@@ -5,11 +5,14 @@ It is the story, except while a request is followed, and at a scenario's beginni
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
+from algorithms.machine import counted
 from tui.dashboard import layout
 from tui.dashboard.about import draw_description, rows_of_description
 from tui.dashboard.followed import draw_followed
 from tui.dashboard.layout import OPENING, REQUEST, RESULT
-from tui.dashboard.picture import Picture, Viewpoint
+from tui.dashboard.picture import Picture, Viewpoint, draw_hint
 from tui.dashboard.result import draw_result, rows_of_result
 from tui.dashboard.story import draw_message, draw_story
 from tui.drawing.canvas import Canvas
@@ -18,13 +21,11 @@ from tui.live.live import LiveRun
 
 STEPS_ROWS = 9
 """The rows for a followed request, with the border."""
-FEWEST_ROWS = 12
-"""For a scenario's beginning and end, so that its steps have room beside them, or below the description."""
 
 
 def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> None:
     """Set `view.telling` and `view.telling_rows`. A user who selects lines of the story gets the story."""
-    finale, room = run.finale, layout.telling_width(width, height)
+    finale = run.finale
     view.telling, view.telling_rows = "", 0
     if view.focus == layout.STORY:
         return
@@ -33,15 +34,9 @@ def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> No
     elif (
         finale is not None and run.now == finale.opening.at and run.paused and view.description and not _is_script(run)
     ):
-        rows = rows_of_description(view.description, room)
-        view.telling, view.telling_rows = OPENING, max(FEWEST_ROWS, rows) if room < width else rows + FEWEST_ROWS
-    elif finale is not None and run.is_at_the_end:
-        room = room if view.description else width
-        rows = rows_of_result(finale, room)
-        rows -= 2 if rows >= height // 2 else 0  # The tiles need its empty rows more.
-        view.telling, view.telling_rows = RESULT, max(FEWEST_ROWS if room < width else 0, rows)
-    if view.telling in (OPENING, RESULT) and len(view.message) > room - 4:
-        view.telling_rows += 1  # The border has room for only one row of it.
+        view.telling = OPENING
+    elif run.is_at_the_end:
+        view.telling = RESULT
 
 
 def _is_script(run: LiveRun) -> bool:
@@ -58,10 +53,27 @@ def draw_telling(canvas: Canvas, picture: Picture) -> None:
     if telling == REQUEST and picture.followed is not None:
         draw_followed(canvas, picture, picture.followed)
     elif telling == OPENING and canvas.height >= 3:
-        draw_description(canvas, picture)
+        rows = rows_of_description(picture.view.description, canvas.width)
+        _draw_in_part(canvas, picture.view, rows, lambda box: draw_description(box, picture))
     elif telling == RESULT and finale is not None and canvas.height > 3:
-        draw_result(canvas, picture, finale)
+        rows = rows_of_result(finale, canvas.width)
+        _draw_in_part(canvas, picture.view, rows, lambda box: draw_result(box, picture, finale))
     else:
         draw_story(canvas, picture)
     draw_message(canvas, picture.view)
     color_names(canvas.page, picture.servers, canvas.look)
+
+
+def _draw_in_part(canvas: Canvas, view: Viewpoint, rows: int, draw: Callable[[Canvas], None]) -> None:
+    """Show a box of so many rows, with its inside scrolled to where the user reads."""
+    whole = Canvas.blank(canvas.width, max(rows, canvas.height), canvas.look, canvas.machines)
+    draw(whole)
+    hidden = whole.height - canvas.height
+    view.rows_read = max(0, min(view.rows_read, hidden))
+    canvas.copy(whole, y=view.rows_read)
+    canvas.part(0, 0, canvas.width, 1).copy(whole)
+    canvas.part(0, canvas.height - 1, canvas.width, 1).copy(whole, y=whole.height - 1)
+    if hidden and view.keys and view.zoom in ("", layout.TILE):  # The charts and the event log take these keys.
+        below = hidden - view.rows_read
+        hint = f"PgDn: {counted(below, 'more row')}" if below else "PgUp: back"
+        draw_hint(canvas, canvas.height - 1, hint, after=len(view.message) + 2)

@@ -388,7 +388,7 @@ class LiveRun:
             self._due = None
             self.story.play()
             if self.finale is not None and self.finale.notice(self.branches, self.now, self.monitor):
-                self._stop()
+                self._stop_at_the_end()
         if self.following is not None:
             self._look_at_request(self.following)
         is_following = self.following is not None and self.following.sets_the_pace  # It has stops of its own.
@@ -407,6 +407,13 @@ class LiveRun:
         """Pause here, unless the run is on its way to a given instant."""
         if not self._is_jumping:
             self.paused, self._goal = True, self.horizon
+
+    def _stop_at_the_end(self) -> None:
+        """The end of a scenario stops a rush too, or else nobody would see its result."""
+        if self.rushing_to is not None:
+            self.rushing_to = None
+            self._is_jumping = False
+        self._stop()
 
     def _look_at_request(self, following: Following) -> None:
         self.session.run_until(self.now)  # A replayed command may have left work in this instant.
@@ -488,12 +495,13 @@ class LiveRun:
             raise self.failure
 
     def rush_to(self, at: int) -> None:
-        """Run to the instant `at` as fast as possible, and pause there.
+        """Run to the instant `at` as fast as possible, and pause there, or where a scenario first ends.
 
         After `patience` the work continues from frame to frame, so that keys are still handled. Raises `failure`.
         """
         self._goal, self._hurrying, self._breaking = max(at, self.horizon), False, False
         self._is_jumping = True
+        self.rushing_to = at
         self.paused = self.work(self.patience)
         self.rushing_to = None if self.paused else at
         if self.failure is not None:

@@ -18,7 +18,7 @@ from tui.control.view import About
 from tui.dashboard import layout
 from tui.dashboard.about import description_of
 from tui.dashboard.board import PAINTERS, Board, paint_part, service_in
-from tui.dashboard.layout import CHARTS, EVENTS, NODE, STORY, TILE
+from tui.dashboard.layout import CHARTS, EVENTS, NODE, OPENING, RESULT, STORY, TILE
 from tui.dashboard.narrative import lines_of
 from tui.dashboard.picture import Picture, Viewpoint, gateways_of
 from tui.dashboard.regions import regions
@@ -207,7 +207,10 @@ class DashboardView:
         view, size = self.viewpoint, size if size.area else self._controls.screen.app.size
         view.tiles, view.service = self._tiles(size), self._selection.service
         view.is_upright = size.width < layout.UPRIGHT
+        told = view.telling
         choose_telling(view, self.past or self._controls.run, size.width, size.height)
+        if view.telling != told:
+            view.rows_read = 0
         self._placed = self.place(size.width, size.height, view)
         return self._placed
 
@@ -349,14 +352,19 @@ class DashboardView:
         if view.focus == EVENTS:
             self.events.move(key)
         elif view.focus == CHARTS and key not in ("up", "down"):
-            page = max(1, self.parts[view.focus].size.height - 3)
-            view.scrolled += {"pageup": -page, "pagedown": page, "home": -FAR, "end": FAR}[key]
+            view.scrolled += self._rows_moved(CHARTS, key)
+        elif view.telling in (OPENING, RESULT) and key not in ("up", "down"):
+            view.rows_read += self._rows_moved(STORY, key)
         elif view.focus == TILES and view.zoom == TILE and key in ("up", "down"):
             return self._next_item(view.service, -1 if key == "up" else 1)
         else:
             return False
         self._voice.paint()
         return True
+
+    def _rows_moved(self, part: str, key: str) -> int:
+        page = max(1, self.parts[part].size.height - 3)
+        return {"pageup": -page, "pagedown": page, "home": -FAR, "end": FAR}[key]
 
     def action_select_next(self) -> None:
         """In what happened, select the next sentence."""
@@ -484,14 +492,18 @@ class DashboardView:
             self._controls.press(action)
         elif shown.endswith("PgDn"):
             self._move("pagedown")
+        elif shown == "PgUp":
+            self._move("pageup")
 
     def on_part_scrolled(self, event: PartScrolled) -> None:
-        """The wheel scrolls the event log, the charts and the inspector."""
+        """The wheel scrolls the event log, the charts, the inspector, and a scenario's description and result."""
         view = self.viewpoint
         if event.part == EVENTS:
             self.events.scroll_back(-event.rows)
         elif event.part == NODE:
             view.inspector.select(view.inspector.cursor + event.rows)
+        elif event.part == STORY:
+            view.rows_read += event.rows
         elif event.part == CHARTS:
             view.focus, view.line, view.scrolled = event.part, None, view.scrolled + event.rows
         self._voice.paint()

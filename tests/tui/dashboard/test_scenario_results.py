@@ -52,11 +52,17 @@ def play(run):
 
 
 def parts(board):
-    """The text of each part, by its name."""
+    """The text of each part, by its name. That of a description or a result has all that scrolling shows."""
     choose_telling(board.view, board.run, *SIZE)
     picture = Board().take(board.run, board.view)
     placed = regions(*SIZE, board.view)
-    return {name: paint_part(name, picture, region.size, LOOK).page.plain() for name, region in placed.items()}
+    board.view.rows_read = 0
+    texts = {name: paint_part(name, picture, region.size, LOOK).page.plain() for name, region in placed.items()}
+    rows = texts[layout.STORY].splitlines()
+    while "PgDn" in rows[-1]:
+        board.view.rows_read += 1
+        rows[-1:] = board.text(layout.STORY, placed[layout.STORY].size).splitlines()[-2:]
+    return texts | {layout.STORY: "\n".join(rows)}
 
 
 def words(part):
@@ -195,7 +201,7 @@ def test_a_line_that_repeats_itself_does_not_scroll_the_others_away():
         assert [row.strip(" │").split()[-1] for row in rows] == ["27.", "28.", "29.", "Again."]
 
 
-def test_a_description_in_wide_characters_is_whole_and_a_narrow_screen_has_the_steps_below_it():
+def test_a_description_in_wide_characters_is_whole_and_a_narrow_screen_has_the_next_step_too():
     story = "领导者崩溃之后，其余的服务器选出新的领导者。" * 6
     scenario = read_scenario(f'title = "t"\nstory = "{story}"\nsteps = "kill n1"', "t", "t.toml")
     with closing(Watched(run=presented(scenario, 1, Pace(1.0)))) as board:
