@@ -369,7 +369,7 @@ async def test_the_story_tells_the_lessons_requests_from_the_readers() -> None:
         await reader.type("put y 2")
         await reader.press("t")
         story = " ".join(reader.screen.query_one("#board-story").plain.split())
-        assert ("step Ran `put x 1" in story, "you Ran `put y 2" in story) == (True, True)
+        assert ("step c1 writes x = 1" in story, "you c1 writes y = 2" in story) == (True, True)
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from rich.cells import cell_len
 
 from tui.dashboard.followed import SIGNS
 from tui.dashboard.layout import RESULT, ROOMY, TILE, UPRIGHT
-from tui.dashboard.narrative import action_at, actor_of, given_at
+from tui.dashboard.narrative import action_at, actor_of, given_at, is_action
 from tui.dashboard.picture import Picture, Staging, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
@@ -103,7 +103,7 @@ def _spans(picture: Picture) -> list[str]:
     until = "" if episode.until is None else f", until {episode.until / 1e6:.1f} s"
     spans = [f"figures since {since}{until}", f"figures since {since}", f"since {since}"]
     line = action_at(run, given_at(run, episode.since))
-    if line is not None and actor_of(run, line) == "you":
+    if line is not None and is_action(line) and actor_of(run, line) == "you":
         did = line.text[0].lower() + line.text[1:].removesuffix(".")
         spans.insert(0, f"figures since you {did} at {since}{until}")
     return spans

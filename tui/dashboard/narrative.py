@@ -3,17 +3,23 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
+from collections import deque
 from collections.abc import Iterator, Sequence
 from functools import lru_cache, partial
 from heapq import merge
-from itertools import islice, takewhile
+from itertools import groupby, islice, takewhile
 from operator import attrgetter
 
+from msgspec.structs import replace
+
 from nodes.faults import Fault
+from playground.io.errors import BadInput
 from playground.runs.narration.story.actions import action_lines
-from playground.session.language import Ask, parse
+from playground.session.language import Ask, Command, parse
 from playground.session.language.faults import faults_of
+from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.sockets import is_socket_line
+from playground.session.language.values import SetLoad, names_in
 from playground.session.recording import Intervention
 from playground.status.values import Line, LineKind
 from tui.live.live import LiveRun
@@ -26,8 +32,13 @@ SEARCHED = 2_000
 
 def lines_of(run: LiveRun, services: tuple[str, ...]) -> Iterator[Line]:
     """The sentences about these services and about what was done to the cluster, the latest first."""
-    told = ((line, 0) for line in reversed(run.monitor.story) if not line.service or line.service in services)
-    return (line for line, _ in merge(told, _commands(run), key=lambda each: (each[0].at, each[1]), reverse=True))
+    told = (line for line in reversed(run.monitor.story) if not line.service or line.service in services)
+    given = (each for each in reversed(run.session.interventions[-SEARCHED:]) if not is_socket_line(each.text))
+    by_time = attrgetter("at")
+    for _, group in groupby(merge(told, islice(given, RECENT), key=by_time, reverse=True), by_time):
+        instant = list(group)[::-1]
+        commands = [each for each in instant if isinstance(each, Intervention)]
+        yield from reversed(_in_order(run, commands, [each for each in instant if isinstance(each, Line)]))
 
 
 def is_action(line: Line) -> bool:
@@ -55,41 +66,70 @@ def action_at(run: LiveRun, at: int) -> Line | None:
     return max(reversed(lines), key=is_action, default=None)
 
 
-def _commands(run: LiveRun) -> Iterator[tuple[Line, int]]:
-    """Each with -1 if it precedes the faults of its instant, and else with 1. A new machine has its own line."""
-    done = run.session.interventions
-    told = {line.at for line in run.monitor.story if not line.service} if done else set()
-    added = [line for line in run.monitor.story if line.kind is LineKind.MACHINE_ADDED] if told else []
-    typed = list(islice((each for each in reversed(done[-SEARCHED:]) if not is_socket_line(each.text)), RECENT))
-    for place, command in enumerate(typed):
-        is_welcome = any(each.at == command.at and each.nodes[0] in command.text.split() for each in added)
-        if command.at not in told or (command.is_request and not is_welcome):
-            faults = [at for at, each in enumerate(typed) if each.at == command.at and not each.is_request]
-            is_cause = command.at in told and all(each.at != command.at for each in added)  # As of a shutdown.
-            is_later = max(faults) >= place if faults else not is_cause
-            yield _line(run, command), 1 if is_later else -1
+def _in_order(run: LiveRun, commands: Sequence[Intervention], told: Sequence[Line]) -> list[Line]:
+    """The monitor's lines of one instant, and between them those of the other commands, as they were given."""
+    lines: list[Line] = []
+    left = deque(told)
+    has_actions = any(map(is_action, told))
+    for command in commands:
+        if any(_tells_of(line, command) for line in left):
+            while not _tells_of(left[0], command):
+                lines.append(left.popleft())
+            while left and (left[0].service or _tells_of(left[0], command)):
+                lines.append(left.popleft())
+        elif not has_actions or (command.is_request and not any(_tells_of(line, command) for line in told)):
+            lines.append(_line(run, command))
+    return [*lines, *left]
 
 
-def _line(run: LiveRun, done: Intervention) -> Line:
-    """As it was typed, unless it has a scenario's names for machines, which the screen does not show."""
-    typed = done.text if done.names else done.typed or done.text
-    client = _client_of(done.text)
-    line = partial(Line, done.at, "", nodes=(client,) if client else (), actor=_giver_of(run, done))
-    match typed.split(": ")[-1].split():
-        case ["add", "consumer", *_]:
-            return line(f"Added the consumer {client}.")
-        case ["remove", "consumer", *_]:
-            return line(f"Told the consumer {client} to leave its group.")
-        case ["load", factor]:
-            return line(f"Set the load to {factor} times the usual rate.")
+def _tells_of(line: Line, given: Intervention) -> bool:
+    """Whether a line of the monitor stands for a command. That of a new node stands for all that welcome it."""
+    if line.service:
+        return False
+    match _parsed(given.text):
+        case Ask(request):
+            return line.kind is LineKind.MACHINE_ADDED and line.nodes[0] in names_in(nodes_of(request))
+        case SetLoad():
+            return not line.faults and not line.nodes
         case _:
-            return line(f"Ran `{typed}`.", kind=LineKind.REQUEST)
+            return not set(line.faults).isdisjoint(_faults_in(given.text))
+
+
+def _line(run: LiveRun, given: Intervention) -> Line:
+    """The line for a request, or for another command that has changed nothing."""
+    from playground.runs.narration.captions.commands import caption, command_clause
+    from playground.runs.narration.captions.naming import Naming
+
+    command = _parsed(given.text)
+    naming = Naming(tuple(run.monitor.services))
+    line = partial(Line, given.at, "", actor=_giver_of(run, given))
+    if isinstance(command, SetLoad):
+        return line(f"Set the load to {command.factor:g} times the usual rate.")
+    if not isinstance(command, Ask):
+        return line(f"Asked to {command_clause(command, naming)}.", kind=LineKind.REQUEST)
+    nodes = (command.client,) if command.client else ()
+    match _typed_verb(given):
+        case "add consumer":
+            return line(f"Added the consumer {command.client}.", nodes)
+        case "remove consumer":
+            return line(f"Told the consumer {command.client} to leave its group.", nodes)
+        case _:
+            titled = replace(command, service=command.service and run.monitor.title(command.service))
+            return line(caption(titled, naming), nodes, kind=LineKind.REQUEST)
+
+
+def _typed_verb(given: Intervention) -> str:
+    """The verb of a request before it was resolved: `add consumer` is recorded as `consume`."""
+    try:
+        typed = _parsed(given.typed or given.text)
+    except BadInput:  # It can be read only with the names of its cluster.
+        return ""
+    return verb_of(typed.request) if isinstance(typed, Ask) else ""
 
 
 @lru_cache(maxsize=2 * RECENT)
-def _client_of(text: str) -> str:
-    command = parse(text)
-    return (command.client or "") if isinstance(command, Ask) else ""
+def _parsed(text: str) -> Command:
+    return parse(text)
 
 
 def actor_of(run: LiveRun, line: Line) -> str:
@@ -134,7 +174,7 @@ def _faults_in(text: str) -> tuple[Fault, ...]:
     """The faults of a recorded command."""
     if is_socket_line(text):
         return ()
-    command = parse(text)
+    command = _parsed(text)
     return () if isinstance(command, Ask) else tuple(faults_of(command))
 
 

@@ -98,7 +98,7 @@ REQUESTS = {
 """By verb. The numbers stand for the words of the written request, without its flags. Any other request is quoted."""
 FLAGS = {"n": "N={}", "r": "R={}", "w": "W={}", "acks": "acks={}", "partitions": "{} partitions",
          "replicas": "{} replicas", "group": "in the group {}", "offset": "from offset {}", "watch": "with a watch",
-         "min-isr": "min. {} in sync", "force": "forced"}  # fmt: skip
+         "min-isr": "min. {} in sync", "force": "forced", "throttle": "at up to {}"}  # fmt: skip
 
 WORD = re.compile(r'"(?:[^"\\]|\\.)*"|\S+')
 LONGEST_WORD = 30
