@@ -52,6 +52,9 @@ NAMES: dict[Detail, tuple[str, ...]] = {
 }
 """The entries that a lesson hides with each detail."""
 
+LABELS = {"window terms": "recent terms", "window first": "recent from index", "strays": "keys not its own"}
+"""What the screen calls the fields whose names no paper explains."""
+
 
 class Entry(Struct, frozen=True):
     """A named value. Its children are its parts: the fields of a record, the items of a list."""
@@ -65,6 +68,8 @@ class Entry(Struct, frozen=True):
     starts_open: bool = False
     commands: Mapping[str, str] = field(default_factory=dict)
     """What can be done to it: `now`, `later`, `double`, `drop`, `hold`, each as a line of the command language."""
+    main: tuple[str, ...] = ()
+    """The children that come first, and stay in sight while it is closed."""
 
     @property
     def is_changed(self) -> bool:
@@ -85,17 +90,24 @@ class Row(Struct, frozen=True):
 def rows_of(entries: Iterable[Entry], opened: Mapping[Path, bool], above: Path = ()) -> Iterator[Row]:
     """The visible rows. `opened` has the entries that the user has opened or closed.
 
-    Any other entry shows just the children that the last turn changed, unless it starts open.
+    Any other entry shows just its main children and those that the last turn changed, unless it starts open.
     """
     for entry in entries:
         path, parts = (*above, entry.name), _parts(entry.value)
         is_open = opened.get(path, entry.starts_open)
         words = _words(entry.value) if entry.words is None else entry.words
+        if entry.main and not is_open:
+            words = "open it for all fields"
         if entry.is_changed and not parts:
             words += f"  (was {_words(entry.before)})"
         yield Row(path, visible(words), is_open if parts else None, entry.is_changed, entry.commands)
-        if is_open or (entry.is_changed and path not in opened):
-            yield from rows_of((each for each in _children(entry, parts) if is_open or each.is_changed), opened, path)
+        shows_changes = entry.is_changed and path not in opened
+        if is_open or shows_changes or entry.main:
+            children = list(_children(entry, parts))
+            main = [each for name in entry.main for each in children if each.name == name]
+            rest = (each for each in children if each.name not in entry.main)
+            shown = (each for each in rest if is_open or (shows_changes and each.is_changed))
+            yield from rows_of((*main, *shown), opened, path)
 
 
 def without(rows: Iterable[Row], hidden: Collection[Detail]) -> Iterator[Row]:
@@ -168,7 +180,7 @@ def _words(value: object, depth: int = 2) -> str:
         case [*items] if len(items) < 10 and all(isinstance(each, str | int) for each in items):
             return clip(" ".join(map(str, items)), LONGEST)
         case tuple() | list() | Mapping():
-            return f"({len(value):,})"
+            return f"{len(value):,} {'item' if len(value) == 1 else 'items'}"
         case _:
             return clip(str(value)[: 2 * LONGEST], LONGEST) or '""'
 
@@ -185,20 +197,28 @@ def machine_tree(world: World, log: ScreenLog, name: str, service: str, before: 
         is_own = packet.service == service and name in (packet.source, packet.target)
         (own if is_own else others).append(message_entry(log, packet, None if due is None else due - world.now, is_own))
     inspect = log.displays[service].inspect
-    state = Entry("state", view, "", UNSET if before is None else before, starts_open=True)
     return [
         *_condition(world, node),
         *(_summary(inspect(view)) if view is not None and inspect is not Display("").inspect else ()),
+        _state(view, before, log.displays[service]),
         Entry("timers", list(_timers(node, service, world.now))),
         Entry("messages", own),
-        state if view is not None else Entry("state", words="none: the service is not running"),
-        Entry("other messages", others),
         _last_turn(log, name, service, world.now),
         Entry("inbox", list(node.inbox)),
         _disk(node, service),
         _clocks(node, world.now),
         _connections(world, name),
+        Entry("other messages", others),
     ]
+
+
+def _state(view: Record | None, before: Record | None, display: Display) -> Entry:
+    """A view without the system's main fields, such as a client's, starts open."""
+    if view is None:
+        return Entry("state", words="none: the service is not running")
+    is_known = all(hasattr(view, name) for name in display.main_fields)
+    main = tuple(name.replace("_", " ") for name in display.main_fields) if is_known else ()
+    return Entry("state", view, "", UNSET if before is None else before, starts_open=not main, main=main)
 
 
 def _condition(world: World, node: Node) -> Iterator[Entry]:

@@ -125,6 +125,8 @@ class Display:
     """What stands below the name of a server with a special job, from long to short."""
     alias: Callable[[Record], str] = lambda message: ""
     """Another name by which a lesson may speak of the message; empty if it has none."""
+    main_fields: tuple[str, ...] = ()
+    """The fields of a server's view that a learner asks for first. The inspector folds the others, if any are named."""
 
     def kind(self, message: Record) -> Kind:
         """The message's kind, which decides its glyph and colour."""

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from algorithms.broker.machine import BrokerMachine
+from algorithms.broker.view import BrokerView
 from algorithms.machine import Ok, Record
 from tui.systems.broker.questions import questions
 from tui.systems.broker.tile import draw_tile
 from tui.systems.broker.words import MESSAGES, outcome_words, says
-from tui.systems.display import Display
+from tui.systems.display import NOTHING, Display, Inspection
 
 
 def outcome(request: str, outcome: Record) -> tuple[str, bool] | None:
@@ -27,6 +28,15 @@ def caption(machine: object) -> tuple[str, ...]:
     return "standby controller", "standby"
 
 
+def inspect(view: Record) -> Inspection:
+    """The partitions that a broker leads, and those that it follows."""
+    if not isinstance(view, BrokerView) or not view.is_broker:
+        return NOTHING
+    led = [str(each.partition) for each in view.replicas if each.role == "leader"]
+    followed = [str(each.partition) for each in view.replicas if each.role != "leader"]
+    return Inspection((("leads", " ".join(led) or "none"), ("follows", " ".join(followed) or "none")))
+
+
 DISPLAY = Display(
     name="broker",
     help="Producers write to a topic, which is split into logs, its partitions. Each has a leader, followers that copy "
@@ -39,4 +49,6 @@ DISPLAY = Display(
     outcome=outcome,
     questions=questions,
     caption=caption,
+    inspect=inspect,
+    main_fields=("controller", "is_fenced", "replicas", "groups", "transactions"),
 )

@@ -31,4 +31,5 @@ DISPLAY = Display(
     says=says,
     alias=alias,
     unwrap=carried,
+    main_fields=("role", "phase", "leader", "current_epoch", "last_logged", "last_committed", "sessions", "znodes"),
 )

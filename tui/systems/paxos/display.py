@@ -24,4 +24,5 @@ DISPLAY = Display(
     messages=MESSAGES,
     actions={"elect": transfer, "voter": change_voters},
     details={rules.PRE_PREPARE.id: "pre-votes", rules.ANSWER_PRE_PREPARE.id: "pre-votes"},
+    main_fields=("role", "leader", "promised", "ballot", "last_slot", "commit_index", "store"),
 )

@@ -53,4 +53,5 @@ DISPLAY = Display(
     actions={"elect": transfer, "voter": change_voters},
     details={rules.PRE_VOTE.id: "pre-votes", rules.ANSWER_PRE_VOTE.id: "pre-votes"},
     questions=questions,
+    main_fields=("role", "current_term", "leader", "voted_for", "last_index", "commit_index", "peers", "store"),
 )

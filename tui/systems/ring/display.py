@@ -60,4 +60,5 @@ DISPLAY = Display(
     outcome=outcome,
     actions={"grow": add_node, "shrink": remove_node},
     questions=questions,
+    main_fields=("neighbours", "hints", "moving", "reads", "writes", "ring"),
 )
