@@ -43,7 +43,8 @@ async def test_each_key_becomes_a_line_and_the_script_has_the_same_digest():
         app.main.run.run_to(1_500_000)
         app.main.paint()
         await press(pilot, "S")
-        assert app.main.status.plain == "saved: playground run session-2.chaos"
+        script, _, recording = app.main.status.plain.removesuffix(")").partition(" (its recording: ")
+        assert (script, Path(recording).is_file()) == ("saved: playground run session-2.chaos", True)
         answer(app, "save mine.toml")
         run = app.main.run.session.recording()
     steps = Path("session-2.chaos").read_text().partition("\n\n")[2].splitlines()

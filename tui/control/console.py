@@ -51,7 +51,7 @@ class ConsoleControl:
         self._selection, self.transcript, self.keys, self._refocus = selection, transcript, dict(keys), refocus
         self.forms: list[Form] = []
         """Further lines that the `readers` take, for help and hints."""
-        self.readers: list[Reader] = [verbs(help=self._help, status=self._status)]
+        self.readers: list[Reader] = [verbs(help=self._help, status=self._status, wait=self._wait)]
         self.afterword: Callable[[], str] = lambda: ""
         """What follows the answer to each command."""
 
@@ -77,12 +77,14 @@ class ConsoleControl:
 
     def _situation(self) -> Situation:
         from playground.runs.advice.situation import Situation
-        from tui.input.completion import INSTRUMENTS, TIME_TRAVEL, TRAVEL
+        from tui.input.completion import INSTRUMENTS, TIME_TRAVEL, TRAVEL, WAIT
 
         run = self._playback.run
         run.settle()
         machines = [name for name in run.session.world.names if name not in idle_clients(run.session)]
         forms = [each for each in (*TRAVEL, *INSTRUMENTS) if run.can_go_back or each.verb not in TIME_TRAVEL]
+        if run.can_go_back:  # A lesson has a `wait` of its own.
+            forms.append(WAIT)
         return Situation(run.session, self._selection.service, machines, run.watched, forms + self.forms, self.keys)
 
     def _help(self, word: str) -> str:
@@ -94,6 +96,10 @@ class ConsoleControl:
         monitor = self._playback.run.monitor
         lines = (f"{name}: {watched.told().sentence}" for name, watched in monitor.services.items())
         return None if rest else "\n".join(lines)
+
+    def _wait(self, time: str) -> str | None:
+        """As in a script. A wait for a condition is left to the advice."""
+        return self.answer(f"go +{time}") if time[:1].isdigit() else None
 
     def action_console(self, text: str = "") -> None:
         """Open the console, with `text` already typed."""

@@ -46,6 +46,8 @@ TRAVEL = (
 TIME_TRAVEL = ("go", "mark", "setting", "switch", "rename", "prune")
 """The console's verbs that are of no use where a run cannot go back."""
 
+WAIT = Form("wait", "wait TIME", "let that time pass, and pause", "wait 2s")
+
 INSTRUMENTS = (
     Form("break", "break when CONDITION", "pause when it becomes true", "break when not up(n1)"),
     Form("break", "break when QUESTION changes", "pause at each new answer", "break when role(n1) changes"),

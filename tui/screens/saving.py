@@ -37,7 +37,7 @@ class Saving:
         if is_hosted(run.spec) or programs_of(run.spec):  # A user's code cannot run in two threads at once.
             doing = f"saved: {path}; adding its digests and events"
             return jobs.work_out(doing, partial(_with_origin, run), lambda _: saved(path, f"saved: {path}"))
-        words = self._write(partial(_keep_script, run, self._controls.view.viewpoint.tiles), hint(f"saved: {path}", ""))
+        words = self._write(partial(_keep_script, run, self._controls.view.viewpoint.tiles), hint(str(path), ""))
         downloaded = jobs.meanwhile("", Job(partial(_with_origin, run)), lambda _: saved(path, ""))
         return words or downloaded
 
@@ -54,9 +54,14 @@ class Saving:
 
         return self._write(write)
 
-    def _write(self, work: Callable[[], str], otherwise: str = "") -> str:
+    def _write(self, work: Callable[[], str], recording: str = "") -> str:
+        """`recording` is the path of the one that was saved with the script, if the user can open it."""
+
         def tell(path: str) -> str:
-            return saved(path, f"saved: playground run {as_argument(path)}") if path else otherwise
+            if not path:
+                return recording and f"saved: {recording}"
+            also = recording and f" (its recording: {recording})"
+            return saved(path, f"saved: playground run {as_argument(path)}{also}")
 
         self._scripts.append(Job(work))
         return self._controls.jobs.meanwhile("saving ...", self._scripts[-1], tell)
