@@ -11,4 +11,5 @@ OF_0_9_0 = {
     "tui.dialogs.menu:KEYS": "tui.dialogs.window",
     "tui.screens.palette": "tui.screens.help",
     "tui.screens.palette:Palette": "tui.screens.help:Help",
+    "tui.views.inspector:MAX_STEPS": "tui.live.stepping",
 }

@@ -10,6 +10,8 @@ from collections import deque
 from collections.abc import Iterable
 from itertools import islice
 
+from msgspec.structs import replace
+
 from algorithms.machine import Record
 from nodes.faults import Kill, Pause, PowerLoss, StartService, StopService
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
@@ -20,6 +22,7 @@ from playground.session.events.log import EventLog, join
 from playground.session.events.selection import Selection
 from playground.session.events.sentences import is_routine
 from playground.session.spec import ServiceSpec, Spec
+from tui.capture.changes import Changes
 from tui.capture.happenings import Happenings
 from tui.systems.registry import display_of
 
@@ -34,9 +37,12 @@ class ScreenLog(EventLog):
     """The event log, with the marks, losses and last turns that pictures need.
 
     Add it to a world before time 0, with `world.add_observer`. `services` and `clients` are the cluster's.
+    The `busy` services have a workload.
     """
 
-    def __init__(self, services: Iterable[ServiceSpec], clients: tuple[str, ...] = ()) -> None:
+    def __init__(
+        self, services: Iterable[ServiceSpec], clients: tuple[str, ...] = (), busy: tuple[str, ...] = ()
+    ) -> None:
         services = tuple(services)
         super().__init__(services, MAX_LINES)
         self.displays = {each.name: display_of(each.kind) for each in services}
@@ -54,18 +60,17 @@ class ScreenLog(EventLog):
         """By node and service."""
         self.world: World | None = None
         """Set it, so that a fault which changes nothing gets no line and no mark."""
-        self.previous = self._latest = 0
-        """The last instant but one at which anything happened."""
+        self.changes = Changes(self.displays, busy)
+        self._under_load = {name: self.services[name].routine_under_load for name in busy}
         self._shown: Happenings | None = None
 
     @classmethod
     def of(cls, spec: Spec) -> ScreenLog:
         """The log of a whole cluster."""
-        return cls(spec.services, spec.clients)
+        return cls(spec.services, spec.clients, tuple(each.name for each in spec.services if spec.work(each.name)))
 
     def __call__(self, seen: Observation) -> None:
-        if seen.at != self._latest:
-            self.previous, self._latest = self._latest, seen.at
+        self.changes.observe(seen)
         if type(seen) is Turn:
             self.last_turns[seen.node, seen.service] = seen
             self._turn(seen)
@@ -102,6 +107,8 @@ class ScreenLog(EventLog):
     def add(self, line: Happening) -> None:
         """Add a note to a recent line that can hold it, else as a new line."""
         self._shown = None
+        if self._is_workload(line):
+            line = replace(line, sort=Sort.NOTE)  # As a client's line, it would take in a refusal and hide it.
         if join(self.lines, line):
             return
         super().add(line)
@@ -109,6 +116,10 @@ class ScreenLog(EventLog):
             self.faults.append((line.at, line.sort, self._aim))
         if line.loud and (not self.marks or self.marks[-1] != (line.at, line.sort, line.service)):
             self.marks.append((line.at, line.sort, line.service))
+
+    def _is_workload(self, line: Happening) -> bool:
+        """Whether the line only tells that a service under load does its usual work."""
+        return line.words is not None and line.words.rule in self._under_load.get(line.service, ())
 
     # ------------------------------------------------------------ looking
 
@@ -122,11 +133,11 @@ class ScreenLog(EventLog):
         asked = (self.total, filter, service, routine)
         if shown is None or (shown.total, shown.filter, shown.service, shown.routine) != asked:
             lines = (line for line in reversed(self.lines) if not service or line.service in ("", service))
-            if filter:
-                matches = self._selection(filter)
-                lines = (line for line in lines if matches(line) and (routine or not matches.hides(line)))
-            elif not routine:
-                lines = (line for line in lines if not is_routine(line))
+            matches = self._selection(filter) if filter else None
+            if matches is not None:
+                lines = (line for line in lines if matches(line))
+            if not routine and not (matches and matches.others):
+                lines = (line for line in lines if not is_routine(line) and not self._is_workload(line))
             shown = self._shown = Happenings(tuple(islice(lines, SHOWN))[::-1], *asked)
         return shown
 

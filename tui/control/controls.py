@@ -66,6 +66,7 @@ class Controls:
         growth = Growth(playback, selection, voice)
         self.travel = Travel(playback, selection, voice, self.jobs, self.menus)
         console.readers.append(self.travel.read)
+        self.playback.selected_service = lambda: self.selection.service
         breakpoints = BreakpointControl(playback, selection, voice, self.menus, console)
         self.following = FollowControl(playback, selection, voice, self.travel, self.jobs, console)
         self.travel.verbs["follow"] = self.following.follow

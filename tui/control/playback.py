@@ -40,6 +40,7 @@ class Playback:
         self.before_new_pace: list[Callable[[Pace], None]] = []
         """Called with the pace that the user asks for. One that raises CannotNow refuses it."""
         self.after_new_pace: list[Callable[[], None]] = []
+        self.selected_service: Callable[[], str] = lambda: self.run.watched[0]
         self.waits_for_dialogs = True
         """Whether time stands while a window is open. It cannot if real clients use the cluster."""
         self._is_covered = False
@@ -161,19 +162,18 @@ class Playback:
             raise CannotNow("The lesson holds time still. Its last line says what to press.")
 
     def action_step(self) -> None:
-        """Run to the next event, pause, and say what it was: many events change no picture."""
+        """Run to the next change in the selected service, pause, and say what it was."""
         self._voice.attempt(self._step)
 
     def _step(self) -> None:
-        self.refuse_if_held()
-        if not self.run.step():
-            raise CannotNow("nothing more will happen")
-        from tui.capture.tree import turn_words
+        from tui.live.stepping import change_sentence, step_to_next
 
-        run = self.run
-        turn = next((each for each in run.log.last_turns.values() if each.at == run.now), None)
-        what = f"{turn.node} in {turn.service}: {turn_words(run.log, turn)}" if turn else "a message was lost"
-        self._voice.say(f"{run.now / 1e6:.6f} s, {what}")
+        self.refuse_if_held()
+        run, service = self.run, self.selected_service()
+        latest = run.log.changes.latest
+        has_changed = step_to_next(run, lambda: latest.get(service))
+        what = change_sentence(run, latest[service]) if has_changed else "Nothing has changed."
+        self._voice.say(f"{run.now / 1e6:.6f} s, in {run.monitor.title(service)}: {what}")
         self.go_or_stand()
 
     # ------------------------------------------------------------ speed

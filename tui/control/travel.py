@@ -123,8 +123,8 @@ class Travel:
         self.go_back(max((at for at, _ in marks if at < self._run.now), default=0))
 
     def action_step_back(self) -> None:
-        """Go back to the event before the last one."""
-        self._voice.attempt(lambda: self.go_back(self._run.log.previous))
+        """Go back to the last change but one in the selected service."""
+        self._voice.attempt(lambda: self.go_back(self._run.log.changes.previous[self._selection.service]))
 
     def action_jump_back(self) -> None:
         """Go to the moment before the previous fault, or to whatever was jumped by last."""

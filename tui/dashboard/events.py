@@ -110,8 +110,9 @@ def draw_events(canvas: Canvas, picture: Picture) -> None:
     draw_box(canvas, title, "" if place.is_following else canvas.colors.gold, view.focus == "events")
     for y, row in enumerate(visible(place, (canvas.width, canvas.height), has_tags), 1):
         _draw_row(canvas.part(1, y, canvas.width - 3, 1), picture, row, _tag(row.line, has_tags))
-    if shown.filter and not shown.lines:
-        canvas.part(2, 1, canvas.width - 4, 1).fitted(0, 0, "No recent event matches.")
+    if not shown.lines:
+        nothing = "No recent event matches." if shown.filter else "Nothing unusual has happened lately."
+        canvas.part(2, 1, canvas.width - 4, 1).fitted(0, 0, nothing)
     if view.keys and view.focus == "events":
         draw_hint(canvas, canvas.height - 1, *_hints(place, view.keys))
     color_names(

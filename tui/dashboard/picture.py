@@ -21,6 +21,7 @@ from playground.status.response import Stage
 from playground.status.values import Health, Line, Offer, Status
 from tui.capture.happenings import Happenings
 from tui.capture.tree import Path, Row
+from tui.dashboard.layout import TILE
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
@@ -152,6 +153,11 @@ class Viewpoint(Struct):
     staging: Staging | None = None
     rows_read: int = 0
     """Rows by which a scenario's description or result is scrolled."""
+
+    @property
+    def watched(self) -> tuple[str, ...]:
+        """The services that the story tells of: the enlarged one, or else all that have a tile."""
+        return (self.service,) if self.zoom == TILE else self.tiles
 
     @property
     def shows_several(self) -> bool:

@@ -29,7 +29,7 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
         if view.keys and view.line is not None:
             draw_hint(canvas, 0, "Enter: go there", "Esc: leave", after=17)
         inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 1 - max(1, taken))
-    told = lines_of(picture.run, view.tiles)
+    told = lines_of(picture.run, view.watched)
     latest = list(islice(told, inner.height if view.line is None else None))
     lines = _window(view, latest, inner.height)
     who = max(3, *map(len, (*map(picture.called, view.tiles), *(_subject(picture, line) for line in lines))))

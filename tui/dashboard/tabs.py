@@ -83,8 +83,10 @@ def _machines(canvas: Canvas, x: int, picture: Picture, names: Names, is_tight: 
 
 def _services(canvas: Canvas, picture: Picture) -> None:
     monitor, selected, colors = picture.run.monitor, picture.view.service, canvas.colors
+    key = picture.view.keys.get("service") if len(monitor.services) > 1 else None
+    hint = f" {key}: next" if key else ""
     names = list(picture.shown)
-    while len(names) > 1 and sum(len(picture.called(name)) + 4 for name in names) >= canvas.width:
+    while len(names) > 1 and sum(len(picture.called(name)) + 4 for name in names) + len(hint) >= canvas.width:
         names.pop(0 if names[-1] == selected else -1)
     x = 1
     for name in names:
@@ -96,6 +98,9 @@ def _services(canvas: Canvas, picture: Picture) -> None:
         canvas.target(start, 0, x - start, "service", name)
     every = list(monitor.services)
     others = [name for name in (*every[every.index(selected) :], *every) if name not in names]
-    more = f" +{len(set(others))} more"
-    if others and x + len(more) <= canvas.width:
-        canvas.target(x, 0, canvas.text(x, 0, more) - x, "service", others[0])
+    more = f" +{len(set(others))} more "
+    if others and x + len(more + hint) <= canvas.width:
+        canvas.target(x, 0, len(more), "service", others[0])
+        x = canvas.text(x, 0, more)
+    if key and x + len(hint) <= canvas.width:
+        canvas.target(x, 0, canvas.text(x, 0, hint) - x, "key", key)

@@ -101,7 +101,7 @@ class Look:
     def sort(self, sort: Sort) -> str:
         colors = self.palette
         match sort:
-            case Sort.LEADER | Sort.CLIENT | Sort.COMMAND:
+            case Sort.LEADER | Sort.COMMAND:
                 return colors.gold
             case Sort.ELECTION | Sort.MOVE:
                 return colors.pink

@@ -107,7 +107,8 @@ class Causes(Sheet):
         yield f"{point.at / 1e6:.6f} s  {in_all(str(point))}"
         if point.turn and graph.start is None and point.number < MOST_CLOCKED:
             *_, (_, lamport, vector) = clocks(graph.points[: point.number + 1])
-            yield f"Lamport clock {lamport}, vector clock {' '.join(f'{n}:{vector.get(n, 0)}' for n in graph.nodes)}"
+            nodes = [each for each in graph.nodes if each in vector or each in self.diagram.rows]
+            yield f"Lamport clock {lamport}, vector clock {' '.join(f'{n}:{vector.get(n, 0)}' for n in nodes)}"
         if point.received is not None:
             yield str(point.received.message)
         yield from (f"sent {each}" for each in point.sent)

@@ -153,7 +153,7 @@ class DashboardView:
         self._take_message(now)
         if self._regions(self.widget.size) != placed:
             self.widget.rearrange()
-        run.watched = (view.service,) if view.zoom == TILE else view.tiles
+        run.watched = view.watched
         shown = self.past or run
         view.node = selection.node if selection.node in shown.session.world.names else shown.session.spec.nodes[0]
         view.link, view.everything = selection.link, selection.everything
@@ -334,7 +334,7 @@ class DashboardView:
     def _focus(self, focus: str) -> None:
         view = self.viewpoint
         view.focus, view.scrolled = focus, 0
-        view.line = next(lines_of(self._controls.run, view.tiles), None) if focus == STORY else None
+        view.line = next(lines_of(self._controls.run, view.watched), None) if focus == STORY else None
         self.events.follow()
         if focus != NODE:
             self.inspector.release()
@@ -377,7 +377,7 @@ class DashboardView:
     def _move_line(self, back: int) -> None:
         if self.viewpoint.focus != STORY:
             raise SkipAction
-        view, lines = self.viewpoint, list(lines_of(self._controls.run, self.viewpoint.tiles))
+        view, lines = self.viewpoint, list(lines_of(self._controls.run, self.viewpoint.watched))
         if lines:
             place = lines.index(view.line) + back if view.line in lines else 0
             view.line = lines[max(0, min(len(lines) - 1, place))]
@@ -479,7 +479,7 @@ class DashboardView:
             case "event":
                 self.events.select(int(value))
             case "line":
-                lines = lines_of(controls.run, view.tiles)
+                lines = lines_of(controls.run, view.watched)
                 view.focus, view.line = STORY, next((each for each in lines if f"{each.at} {each.text}" == value), None)
             case "instant":
                 at = min(controls.run.end, int(value) * (x - target.x) // target.width)

@@ -13,15 +13,13 @@ from tui.dashboard.picture import Viewpoint
 from tui.input.key_commands import Choice
 from tui.live.last_turn import view_before
 from tui.live.live import LiveRun
+from tui.live.stepping import step_to_next
 
 ACTION_KEYS = {"now": "n", "later": "l", "double": "2", "drop": "d", "hold": "h"}
 """The key for each of `Entry.commands`."""
 
 MOVES = {"down": 1, "j": 1, "up": -1, "k": -1, "pagedown": 10, "pageup": -10, "home": -100_000, "end": 100_000}
 """Rows by which each key moves the cursor."""
-
-MAX_STEPS = 3_000
-"""Events of other machines after which the wait for this one's next turn is given up."""
 
 
 class Inspector:
@@ -114,11 +112,9 @@ class Inspector:
         run, machine = self._controls.run, (self._selection.node, self._selection.service)
         if self._view.focus != NODE or run.is_held:
             raise SkipAction
-        last = run.log.last_turns.get(machine)
-        for _ in range(MAX_STEPS if run.session.world.machine(*machine) else 0):
-            if not run.step() or run.log.last_turns.get(machine) is not last:
-                break
-        self._controls.voice.say(f"{machine[0]} has had no turn." if run.log.last_turns.get(machine) is last else "")
+        is_running = run.session.world.machine(*machine) is not None
+        had_turn = is_running and step_to_next(run, lambda: run.log.last_turns.get(machine))
+        self._controls.voice.say("" if had_turn else f"{machine[0]} has had no turn.")
         self._controls.playback.go_or_stand()
 
     def action_why(self) -> None:

@@ -63,9 +63,7 @@ class Diagram:
     @cached_property
     def rows(self) -> list[str]:
         """The nodes that are drawn: the servers, and the clients that are asked for or take part in this stretch."""
-        active = {each.node for each in self.points}
-        active |= {end for each in self.flights for end in (each.sender.node, each.target)}
-        idle = set(self.graph.recording.spec.clients).difference(active, self._words)
+        idle = self._silent_clients - {each.node for each in self.points}
         return [each for each in self.graph.nodes if f"-{each}" not in self._words and each not in idle]
 
     @cached_property
@@ -90,7 +88,15 @@ class Diagram:
             return thing.sender.service in self.services and is_between and self._fits(thing.kind, thing.message)
         if thing.turn is None:
             return True
+        if thing.at == 0 and thing.node in self._silent_clients:
+            return False
         return thing.service in self.services and thing.node in self._nodes and self._fits(thing, thing.turn.event)
+
+    @cached_property
+    def _silent_clients(self) -> set[str]:
+        """Those that are not asked for, and have no message in this stretch. Starting alone earns them no row."""
+        ends = (end for each in self.flights for end in (each.sender.node, each.target))
+        return set(self.graph.recording.spec.clients).difference(ends, self._words)
 
     @cached_property
     def points(self) -> list[Point]:

@@ -37,6 +37,8 @@ class ServiceNotes:
     """Sentences that replace those of an inner machine's rules, because they mean something else here."""
     routine: ClassVar[tuple[Rule, ...]] = ()
     """Rules whose notes are shown only on request, as those of the sort `COMMIT` are."""
+    routine_under_load: ClassVar[tuple[Rule, ...]] = ()
+    """Sentences that a workload causes in a healthy cluster. The screen takes them for routine if there is one."""
     journal: ClassVar[str] = ""
     """The journal whose records are passed to `appended`."""
 

@@ -31,6 +31,7 @@ class BalancerLog(ServiceNotes):
     """Changes of the pool stand out; single requests do not."""
 
     chapters = (BALANCER,)
+    routine_under_load = (rules.ROUTE,)
     requests: ClassVar = (Request, Job)
     responses: ClassVar = (Response, Finished, Busy)
     notes: ClassVar = {rules.HEALTH: Sort.SUSPICION, rules.FAIL_OVER: Sort.SUSPICION, rules.POOL: Sort.EPOCH}

@@ -57,6 +57,7 @@ KEEPER = Chapter(
 
 class KeeperLog(ServiceNotes):
     chapters = (KEEPER, GATEWAYS)
+    routine_under_load = (rules.WATCH_EVENT, rules.DATA_EVENT, rules.CHILDREN_EVENT, rules.SNAPSHOT)
     notes: ClassVar = {
         rules.ELECTED: Sort.ELECTION, rules.ESTABLISHED: Sort.LEADER, rules.TRUNCATE: Sort.MOVE,
         rules.LEARNER_SILENT: Sort.SUSPICION, rules.SESSION_EXPIRED: Sort.SUSPICION,

@@ -32,6 +32,7 @@ PAXOS = Chapter(
 
 class PaxosLog(ReplicatedLog):
     chapters = (PAXOS, *ReplicatedLog.chapters)
+    routine_under_load = (*ReplicatedLog.routine_under_load, rules.TAKE_SNAPSHOT)
     notes: ClassVar = {
         rules.PRE_PREPARE: Sort.ELECTION, rules.PHASE_1A: Sort.ELECTION, rules.LEAD: Sort.LEADER,
         rules.HOLES: Sort.MOVE, rules.CHOSEN: Sort.COMMIT, rules.LEARN: Sort.COMMIT, rules.CATCH_UP: Sort.COMMIT,

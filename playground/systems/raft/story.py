@@ -21,6 +21,7 @@ class RaftLog(ReplicatedLog):
     """A won election and requests for votes are important."""
 
     chapters = (raft_chapter(rules), *ReplicatedLog.chapters)
+    routine_under_load = (*ReplicatedLog.routine_under_load, rules.TAKE_SNAPSHOT)
     notes: ClassVar = {rules.COMMIT: Sort.COMMIT, rules.LEARN_COMMIT: Sort.COMMIT, rules.TRUNCATE: Sort.MOVE}
 
     def sort_of(self, turn: Turn) -> Sort:

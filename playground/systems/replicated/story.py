@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import ClassVar
 
+from algorithms.machine import Rule
 from algorithms.replicated import rules
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from playground.session.events.chapter import Chapter, rules_in
@@ -29,5 +30,12 @@ class ReplicatedLog(ServiceNotes):
     """The event log of a replicated log: it knows the messages of clients."""
 
     chapters: ClassVar[tuple[Chapter, ...]] = (REPLICATED, GATEWAYS)
+    routine_under_load: ClassVar[tuple[Rule, ...]] = (
+        rules.NEW_SESSION,
+        rules.READ_INDEX,
+        rules.LEASE_READ,
+        rules.LOCAL_READ,
+        rules.FORWARD_REQUEST,
+    )
     requests = (ClientRequest,)
     responses = (ClientResponse,)

@@ -99,6 +99,7 @@ class RingLog(ServiceNotes):
     """A ring store has no leaders."""
 
     chapters = (RING, GATEWAYS)
+    routine_under_load = (rules.READ, rules.WRITE, rules.ANTI_ENTROPY)
     requests = (ReadRequest, WriteRequest, ChangeRequest)
     responses = (RingResponse,)
     notes = dict.fromkeys((rules.SUSPECTED, rules.DEAD, rules.ALIVE), Sort.SUSPICION)

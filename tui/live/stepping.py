@@ -1,0 +1,54 @@
+"""A single step of a paused run, and the sentence that tells what it has changed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from algorithms.machine import Note, Received, Send
+from nodes.observation import Crashed, Injected, Lost, Turn
+from playground.session.events.sentences import fault_sentence, note_clause
+from playground.status.words import listed
+from tui.capture.changes import Change
+from tui.capture.tree import turn_words
+from tui.live.live import LiveRun
+
+MAX_STEPS = 3_000
+"""Other events after which the wait for the wanted one is given up."""
+
+
+def step_to_next(run: LiveRun, latest: Callable[[], object]) -> bool:
+    """Pause, and run until `latest` returns another object. Returns whether it has."""
+    run.settle()
+    before = latest()
+    for _ in range(MAX_STEPS):
+        if not run.step() or latest() is not before:
+            break
+    return latest() is not before
+
+
+def change_sentence(run: LiveRun, change: Change) -> str:
+    """`n1 gets "append(4)" from n3, and sends "ack(4)" to n3.`"""
+    if isinstance(change, Injected):
+        return fault_sentence(change.fault)
+    if isinstance(change, Crashed):
+        return f"{change.node} crashes: {change.reason}."
+    if isinstance(change, Lost):
+        what = run.log.message_words(change.service, change.message)
+        return f'"{what}" from {change.source} to {change.target} is lost.'
+    return _turn_sentence(run, change)
+
+
+def _turn_sentence(run: LiveRun, turn: Turn) -> str:
+    """The machine's own note, or else its messages."""
+    if note := next((each for each in turn.effects if type(each) is Note), None):
+        clause = note_clause(run.session.system(turn.service).name, turn.node, note)
+        return f"{clause}." if turn.node in clause else f"{turn.node}: {clause}."
+    words = run.log.displays[turn.service].words
+    clauses = []
+    if type(turn.event) is Received:
+        clauses.append(f'gets "{words(turn.event.message)}" from {turn.event.source}')
+    if sent := [each for each in turn.effects if type(each) is Send]:
+        what = words(sent[0].message)
+        targets = dict.fromkeys(each.target for each in sent if words(each.message) == what)
+        clauses.append(f'sends "{what}" to {listed(list(targets))}')
+    return f"{turn.node} {', and '.join(clauses)}." if clauses else f"{turn.node}: {turn_words(run.log, turn)}."
