@@ -80,10 +80,11 @@ class Transport:
         """Whether a connection waits for its timer, although its links and both its processes are there."""
         return any(
             socket.has_timed_out
-            for socket in self._in_use.values()
-            if socket.service == service
+            and socket.service == service
             and not (socket.link.loses_packets or socket.other.link.loses_packets)
             and service in self._world.nodes[socket.link.target].machines
+            for socket in self._in_use.values()
+            if socket.recovery is not None or not socket.is_connected  # The meter asks often, and few have lost any.
         )
 
     # ------------------------------------------------------------ sending

@@ -31,6 +31,7 @@ from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import LONG_UNREAD, Unread, time_behind
 from playground.status.patience import PAUSE, SILENCE
+from playground.status.stoppage import Stoppage
 from playground.status.timeline import Leadership, Timeline
 from playground.status.values import Health
 
@@ -346,6 +347,11 @@ class ServiceMeter:
     def troubled(self) -> int:
         """How many requests have ended late, or without a proper answer."""
         return self._slow + self.ends[End.FAILED] + self.ends[End.UNKNOWN] + self.ends[End.WAITING]
+
+    @property
+    def stoppages(self) -> tuple[Stoppage, ...]:
+        """What the servers could not do at the last look."""
+        return self._servers.witness.diagnoses.latest.stoppages
 
     def behind_by(self, now: int) -> int:
         """How long the oldest unread record has waited, if that is longer than a healthy group takes."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec import field
 
 from algorithms.machine import Record
-from playground.status.backlog import Misread, Unread
+from playground.status.backlog import LONG_UNREAD, Misread, Unread
 from playground.status.causes import Cause
 from playground.status.phases import Phase
 from playground.status.stoppage import Stoppage
@@ -104,6 +104,12 @@ class GroupFigures(Record, frozen=True):
     @property
     def unread_for(self) -> int:
         return self.longest.length if self.longest else 0
+
+    @property
+    def is_behind(self) -> bool:
+        """Whether a record that has waited for long is still unread."""
+        waits = filter(None, (self.longest, self.behind, self.held_back))
+        return any(wait.is_open and wait.length >= LONG_UNREAD for wait in waits)
 
 
 class ServiceFigures(Record, frozen=True):

@@ -10,8 +10,11 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from algorithms.machine import counted
-from playground.checks.decision import EXIT_CODES, decide
+from playground.checks.decision import EXIT_CODES, Outcome, decide
+from playground.checks.invariants import INVARIANTS
 from playground.cli.handlers.sweep import INTERRUPTED, follow, hired, read_seeds, without_secret
 from playground.cli.handlers.sweep_files import as_case
 from playground.debug.reports.cases import Suite, annotate, junit
@@ -23,6 +26,7 @@ from playground.io.output_file import Output
 from playground.io.ranges import COMPARED_SEEDS
 from playground.io.terminal import say, say_json, tell
 from playground.runs.playing.run import refuse_unknown_checks
+from playground.runs.playing.shortcuts import needs_invariants
 from playground.runs.reports.terminal import MARKS, width_of_tables
 from playground.runs.scenarios.compared_designs import Design, heading_of
 from playground.runs.scenarios.scenario import Scenario
@@ -71,26 +75,38 @@ class Comparison:
         self._seeds = _seeds(str(self.usual_seeds) if request.seeds is None else request.seeds, seed, scenario.seed)
         self.scenarios = [_under(scenario, settings, design) for design in designs]
         self._results: dict[str, dict[int, SeedResult]] = {each.typed: {} for each in self.scenarios}
+        self._said = 0
+        """How many lines of the report were printed ahead of it."""
 
-    def run(self) -> bool:
-        """Returns False if Ctrl-C has stopped it."""
+    def run(self, prints_json: bool, verbose: bool, is_exact: bool) -> bool:
+        """Returns False if Ctrl-C has stopped it. With `is_exact`, each run is whole and has every check."""
+        if not is_exact:
+            self._take_shortcuts()
         return self._sweep("runs")
 
+    def _take_shortcuts(self) -> None:
+        """All designs have the same checks, so that no cell says "passes" of one that was not made."""
+        if any(self._designs) and not any(map(needs_invariants, self.scenarios)):
+            self.scenarios = [replace(each, is_lean=True) for each in self.scenarios]
+
+    def _distinct(self) -> list[Scenario]:
+        """The scenarios that need runs of their own."""
+        return self.scenarios
+
     def _sweep(self, noun: str) -> bool:
-        progress = SweepProgress(len(self._seeds) * len(self.scenarios), math.inf, noun)
+        scenarios = self._distinct()
+        progress = SweepProgress(len(self._seeds) * len(scenarios), math.inf, noun)
 
         def take(results: list[SeedResult]) -> str:
-            results = list(map(self._checked, results))
-            for result in results:
-                self._results[result.scenario][result.seed] = result
-            progress.count(results)
+            progress.count(list(map(self._keep, results)))
             return ""
 
         with without_secret(), hired(self._request.jobs, self._request.dask, progress.total) as workers:
-            return follow(Sweep(self.scenarios, self._seeds, workers), workers, progress, take) != INTERRUPTED
+            return follow(Sweep(scenarios, self._seeds, workers), workers, progress, take) != INTERRUPTED
 
-    def _checked(self, result: SeedResult) -> SeedResult:
-        """The result as it counts here."""
+    def _keep(self, result: SeedResult) -> SeedResult:
+        """Returns the result as it counts here."""
+        self._results[result.scenario][result.seed] = result
         return result
 
     def _finished(self) -> list[list[SeedResult]]:
@@ -111,7 +127,8 @@ class Comparison:
             return BUG
         results = self._finished()
         if not results[0]:
-            tell(f"playground: no seed has ended{' under all designs' if any(self._designs) else ''}")
+            if not self._said:
+                tell(f"playground: no seed has ended{' under all designs' if any(self._designs) else ''}")
             return EXIT_CODES["undecided"]
         columns = [
             Column(heading_of(design), [run.details.run._replace(repeat=run.repeat) for run in own])
@@ -119,12 +136,12 @@ class Comparison:
         ]
         table = ComparisonTable(columns, verbose, self._has_goal and len(columns) > 1)
         decision = decide("unknown" if outcome == "undecided" else outcome for outcome in table.outcomes)
-        shown = self._presented(table, f"{MARKS[decision.outcome][0]} {self._name}:")
+        shown = self._presented(table, self._opening(decision.outcome))
         content = as_json(table, self._name, decision.outcome, self._designs, **shown.facts)
         if prints_json:
             say_json(content.decode())
         else:
-            say("\n  ".join(shown.lines))
+            self._say(shown.lines)
         for scenario, own in zip(self.scenarios, results, strict=True):
             if failure := next((run for run in own if run.verdict != "pass"), None):
                 annotate(scenario, as_case(failure), tell if prints_json else say)
@@ -136,13 +153,26 @@ class Comparison:
             output.write(shown.page(shown.headline, decision.outcome))
         return decision.exit_code
 
+    def _opening(self, outcome: Outcome) -> str:
+        return f"{MARKS[outcome][0]} {self._name}:"
+
+    def _say(self, lines: Sequence[str]) -> None:
+        """Print those lines of the report that have not been printed yet."""
+        indented = [lines[0], *(f"  {line}" for line in lines[1:])]
+        say("\n".join(indented[self._said :]))
+        self._said = len(lines)
+
+    def _shortcuts(self) -> list[str]:
+        """What the runs have left out, for a verbose report."""
+        return [f"The check {INVARIANTS} was not run; --json and --junit run it."] if self.scenarios[0].is_lean else []
+
     @property
     def _has_goal(self) -> bool:
         return any(isinstance(line.step, Expect | ExpectFor | WaitUntil) for line in self.scenarios[0].lines)
 
     def _presented(self, table: ComparisonTable, opening: str) -> Presentation:
         headline = f"{opening} {_summary(table, self._has_goal)}"
-        notes = self._assumed()
+        notes = [*(self._shortcuts() if table.verbose else ()), *self._assumed()]
         if len(table.seeds) == 1 and not table.has_one_design:
             notes.insert(0, "One seed only; the differences may be chance.")
         lines = [headline, *table.lines(width_of_tables()), *notes]

@@ -13,6 +13,7 @@ from playground.debug.reports.comparison_table import ComparisonTable
 from playground.io.errors import BadInput
 from playground.io.terminal import tell
 from playground.runs.playing.run import is_simulated
+from playground.runs.playing.shortcuts import may_end_early
 from playground.runs.reports.layout import wrapped
 from playground.runs.reports.terminal import width_of_tables
 from playground.runs.scenarios.scenario import Scenario
@@ -29,6 +30,8 @@ from playground.session.production import parts_of
 
 SCREEN = 22
 """The lines that a terminal of 24 has between the command and the next prompt."""
+CURE_LINES = 3
+"""The room that the table leaves for a cure, which is not known yet when it is printed."""
 
 
 class EachFault(Comparison):
@@ -50,22 +53,44 @@ class EachFault(Comparison):
         faults = [NO_FAULT, *single_faults(self._spec)]
         super().__init__(scenario, settings, [(fault.setting,) for fault in faults], request, seed)
         self._faults = {each.typed: fault for each, fault in zip(self.scenarios, faults, strict=True)}
+        self._played = self._faults
+        """By scenario: the fault whose runs stand for it."""
         self._cure: TriedCure | None = None
 
-    def run(self) -> bool:
-        if not self._sweep("runs"):
+    def run(self, prints_json: bool, verbose: bool, is_exact: bool) -> bool:
+        """Prints the answer and its table before it tries a cure, which takes longer than they do."""
+        if not super().run(prints_json, verbose, is_exact):
+            if not prints_json and not self._finished()[0]:
+                self._say_unfinished(verbose)
             return False
         survey = self._survey()
         if self._error() or not survey.harmful:
             return True
-        cure = CureSearch(self._scenario, self._settings, survey.harmful).proposal()
-        return cure is None or self._try(cure)
+        if not prints_json:
+            self._say(self._findings(f"{self._opening('fail')} {survey.answer()}.", survey, verbose))
+        try:
+            cure = CureSearch(self._scenario, self._settings, survey.harmful).proposal()
+            return cure is None or self._try(cure, is_exact)
+        except KeyboardInterrupt:
+            return False
 
-    def _try(self, cure: Cure) -> bool:
+    def _take_shortcuts(self) -> None:
+        super()._take_shortcuts()
+        if self.scenarios[0].is_lean and may_end_early(self.scenarios[0]):
+            self.scenarios = [replace(each, brief_fault=self._faults[each.typed]) for each in self.scenarios]
+        if self.scenarios[0].is_lean:
+            self._played = {typed: fault.simplest(self._spec) for typed, fault in self._faults.items()}
+
+    def _distinct(self) -> list[Scenario]:
+        return [each for each in self.scenarios if self._played[each.typed] == self._faults[each.typed]]
+
+    def _try(self, cure: Cure, is_exact: bool) -> bool:
         """Run every fault again, since a cure for one can expose the cluster to another. Returns False after Ctrl-C."""
         trial = EachFault(self._scenario, (*self._settings, *cure.settings), self._request, self._seed)
         written = trial.scenarios[0].lines
         trial.scenarios = [replace(each, lines=cured_lines(each.lines, cure)) for each in trial.scenarios]
+        if not is_exact:
+            trial._take_shortcuts()
         if not trial._sweep("runs of a cure"):
             return False
         if error := trial._error():
@@ -75,8 +100,13 @@ class EachFault(Comparison):
         self._cure = TriedCure(cure.settings, changed, cure.remark, trial._survey())
         return True
 
-    def _checked(self, result: SeedResult) -> SeedResult:
-        return with_harm_checked(result, self._faults[result.scenario], self._spec)
+    def _keep(self, result: SeedResult) -> SeedResult:
+        fault = self._faults[result.scenario]
+        result = with_harm_checked(result, fault, self._spec)
+        for typed, played in self._played.items():
+            if played == fault:
+                super()._keep(result._replace(scenario=typed))
+        return result
 
     def _survey(self) -> Survey:
         return Survey(dict(zip(self._faults.values(), self._finished(), strict=True)), self._spec)
@@ -97,12 +127,46 @@ class EachFault(Comparison):
         }
         notes = [*report.notes(), f"To watch one: {report.watch}", *self._assumed()]
         headline = f"{opening} {survey.answer()}."
-        lines = self._lines(headline, report)
-        if len(lines) > SCREEN and not table.verbose and not survey.has_several:
-            lines = self._lines(headline, FaultReport(survey, self._cure, Detail.BRIEF))
+        findings = self._findings(headline, survey, table.verbose)
+        lines = [*findings, *self._advice(report, table.verbose)]
+        if not _fits(len(lines), survey, table.verbose):
+            lines = [*findings, *self._advice(FaultReport(survey, self._cure, Detail.BRIEF), verbose=False)]
         return Presentation(headline, lines, partial(grid_as_page, report.grid(), notes=notes), facts)
 
-    def _lines(self, headline: str, report: FaultReport) -> list[str]:
+    def _findings(self, headline: str, survey: Survey, verbose: bool) -> list[str]:
+        """The answer, its table and the causes. They do not depend on the cure."""
         width = width_of_tables()
-        assumed = (line for sentence in self._assumed() for line in wrapped(sentence, width))
-        return [*wrapped(headline, width), *report.lines(width), *assumed]
+        report = FaultReport(survey, None, Detail.FULL if verbose else Detail.USUAL)
+        lines = [*wrapped(headline, width), *report.findings(width)]
+        below = len(self._advice(FaultReport(survey, None, Detail.BRIEF), verbose))
+        if _fits(len(lines) + below + (CURE_LINES if survey.harmful else 0), survey, verbose):
+            return lines
+        return [*wrapped(headline, width), *FaultReport(survey, None, Detail.BRIEF).findings(width)]
+
+    def _advice(self, report: FaultReport, verbose: bool) -> list[str]:
+        width = width_of_tables()
+        sentences = [*(self._shortcuts() if verbose else ()), *self._assumed()]
+        return [*report.advice(width), *(line for sentence in sentences for line in wrapped(sentence, width))]
+
+    def _shortcuts(self) -> list[str]:
+        early = ["A fault was ended early if its effect was steady."] if self.scenarios[0].brief_fault else []
+        return [*early, *super()._shortcuts()]
+
+    def _say_unfinished(self, verbose: bool) -> None:
+        """Print the rows that are known after Ctrl-C. They get no answer, since any other fault may be worse."""
+        results = {
+            fault: [run for run in self._results[typed].values() if run.verdict != "error"][:1]
+            for typed, fault in self._faults.items()
+        }
+        survey = Survey(results, self._spec)
+        if survey.effects:
+            done = sum(bool(results[fault]) for fault in survey.tried)
+            opening = self._opening("fail" if survey.harmful else "undecided")
+            headline = f"{opening} interrupted after {done} of {len(survey.tried)} faults."
+            report = FaultReport(survey, None, Detail.FULL if verbose else Detail.USUAL)
+            self._say([headline, *report.findings(width_of_tables())])
+
+
+def _fits(lines: int, survey: Survey, verbose: bool) -> bool:
+    """Only the usual report on one service must fit a screen."""
+    return lines <= SCREEN or verbose or survey.has_several

@@ -118,7 +118,8 @@ def run_all(
                 as_typed = msgspec.structs.replace(plan, typed=plan.typed + planting())
                 codes.append(_run_one(as_typed, options, outputs, joint))
             else:
-                is_complete = plan.run()
+                is_exact = bool(options.json or options.junit)
+                is_complete = plan.run(options.json == "-", options.verbose, is_exact)
                 code = plan.report(outputs, options.json == "-", options.verbose)
                 codes.append(code if is_complete else INTERRUPTED)
             if codes[-1] == INTERRUPTED:

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from nodes.observation import Observer, Watch
 from playground.checks.histories.history import Operation
+from playground.checks.invariants import INVARIANTS
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
 from playground.figures.experience import Experience, Measurement, with_misread
@@ -45,11 +46,18 @@ class CheckedSession:
     """One cluster with one seed, checked and measured. All times are microseconds.
 
     `given` is the path of the file that commands call `input`. `observers` see everything, from the first boot on.
+    Without `checks_invariants`, the check `lemmas` is not made, and has no result.
     """
 
     def __init__(
-        self, spec: Spec, seed: int | str, given: str = "", observers: Sequence[Observer | Watch] = ()
+        self,
+        spec: Spec,
+        seed: int | str,
+        given: str = "",
+        observers: Sequence[Observer | Watch] = (),
+        checks_invariants: bool = True,
     ) -> None:
+        self._left_out = () if checks_invariants else (INVARIANTS,)
         self._services = [checked_service(spec, service.name, system_of(service.kind)) for service in spec.services]
         clients = frozenset(spec.clients)
         histories = (Watch(service.history.observe, service.name, clients) for service in self._services)
@@ -77,7 +85,8 @@ class CheckedSession:
         """Create the checkers of each service. They observe everything after the boot."""
         world, spec = self.session.world, self.session.spec
         for service, checked in zip(spec.services, self._services, strict=True):
-            checked.checkers = checked.kind.checking.all_checkers(world, service, spec.clients, checked.history)
+            checkers = checked.kind.checking.all_checkers(world, service, spec.clients, checked.history)
+            checked.checkers = tuple(each for each in checkers if not self._left_out or each.names != self._left_out)
             for checker in checked.checkers:
                 if checker.observe is not None:
                     self.session.watch(service.name, checker.observe, getattr(checker, "sees_only_servers", False))
@@ -170,7 +179,8 @@ class CheckedSession:
         """The results of all services, under the names in `checks_of`."""
         kinds = {service.name: service.kind.name for service in self._services}
         found = ((name, check) for name, checks in results.items() for check in checks)
-        for name, (service, check) in zip(checks_of(self.session.spec), found, strict=False):
+        names = (name for name in checks_of(self.session.spec) if name.rpartition(":")[2] not in self._left_out)
+        for name, (service, check) in zip(names, found, strict=False):
             assert name.endswith(check.name), f"The checker of {name} has reported {check.name}."
             yield replace(check, name=name, service=service, rule=f"{kinds[service]}.{check.name}")
 

@@ -36,6 +36,7 @@ from playground.runs.playing.real_clients import client_warnings
 from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS, RunResult, expected
 from playground.runs.playing.scoreboard import Tally, scoreboard
 from playground.runs.playing.settling import wait_until_settled, with_core
+from playground.runs.playing.shortcuts import SETTLING_LOAD, Steadiness
 from playground.runs.playing.weaknesses import DesignFinding, design_findings, with_weaknesses
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.claims import failed_steps
@@ -49,7 +50,9 @@ from playground.session.language.conditions import Both
 from playground.session.language.steps import Expect, ExpectFor, Show, readers_of_input
 from playground.session.language.table import FIGURES
 from playground.session.language.validity import checks_of
+from playground.session.language.values import SetLoad
 from playground.session.language.wire import is_wire_line
+from playground.session.load import busy_clients
 from playground.session.plugin.catalogue import HOSTS
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import Section
@@ -92,12 +95,14 @@ class Run(CheckedSession):
         compared = spec.services if scenario.compare else ()
         self._tallies = tuple(Tally(service.name, system_of(service.kind), spec.clients) for service in compared)
         tallies = (Watch(tally.observe, tally.service) for tally in self._tallies)
-        watching = (self._digest.observe, *self._statistics.watches(), *tallies, *observers)
-        super().__init__(spec, self.seed, given, watching)
+        digest = () if scenario.is_lean else (self._digest.observe,)
+        watching = (*digest, *self._statistics.watches(), *tallies, *observers)
+        super().__init__(spec, self.seed, given, watching, checks_invariants=not scenario.is_lean)
         self._script = Script(self.session, scenario.lines, scenario.where, scenario.fault_schedule(self.seed))
         self._recorded: Recording | None = None
         """The recording that takes the place of steps."""
         self._repeated = 0
+        self.has_ended_early = False
         self._shortfalls: tuple[Shortfall, ...] = ()
         self._liveness: CheckResult | None = None
 
@@ -171,8 +176,8 @@ class Run(CheckedSession):
 
     @property
     def digest(self) -> str:
-        """The digest of everything that has happened so far."""
-        return self._digest.hexdigest()
+        """The digest of everything that has happened so far; empty in a lean run."""
+        return "" if self.scenario.is_lean else self._digest.hexdigest()
 
     # ------------------------------------------------------------ playing
 
@@ -201,12 +206,27 @@ class Run(CheckedSession):
             yield from self.follow(self._recorded_until(until), until)
             return
         while (at := self._script.next_at()) is not None:
-            yield from self._go_to(at)
+            yield from self._wait_until(at)
             self._script.advance()
             yield self._now
         self._script.miss()
         yield from self.settle()
         self.reconsider(self.scenario.lines)
+
+    def _wait_until(self, at: int) -> Iterator[int]:
+        """Go to the next step. The wait of a `brief_fault` ends as soon as its outcome is steady."""
+        fault = self.scenario.brief_fault
+        if fault is None or len(self._script.left) != 1 or not self._script.is_alone:
+            yield from self._go_to(at)
+            return
+        meters = {name: each.meter for name, each in self.measurements.items()}
+        steadiness = Steadiness(self.scenario, fault, self.session, meters)
+        for now in self._go_to(at):
+            yield now
+            if steadiness.is_reached(now):
+                self.has_ended_early = True
+                self._script.end_wait()
+                return
 
     def reconsider(self, lines: tuple[Line, ...]) -> None:
         """After the settle phase, evaluate the expectations of figures with which these steps end."""
@@ -219,6 +239,8 @@ class Run(CheckedSession):
         if self.scenario.spec.script_rules and self.scenario.chaos is None:  # Random faults would get the blame.
             self._shortfalls = tuple(self._script.shortfalls.at_last_step())
         self.session.do("calm", "the settle phase")
+        if self.has_ended_early and busy_clients(self.scenario.spec):  # Its table counts no request from here on.
+            self.session.do(SetLoad(SETTLING_LOAD), "the settle phase")
         liveness = yield from wait_until_settled(self.session, self.scenario.expect.settle, self.look)
         self._liveness = with_core(liveness, self._script.schedule, self.histories)
 

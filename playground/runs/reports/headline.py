@@ -10,7 +10,6 @@ from playground.figures.wording import what_stopped
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.playing.result import RunResult
-from playground.status.backlog import LONG_UNREAD
 from playground.status.faults import together
 from playground.status.words import lasting, they
 
@@ -109,12 +108,7 @@ def _unserved(services: Sequence[ServiceFigures]) -> Iterator[str]:
 
 
 def _behind(services: Sequence[ServiceFigures]) -> Iterator[str]:
-    names = []
-    for service in services:
-        for name, group in service.groups.items():
-            waits = filter(None, (group.longest, group.behind, group.held_back))
-            if any(wait.is_open and wait.length >= LONG_UNREAD for wait in waits):
-                names.append(f'"{visible(name)}"')
+    names = [f'"{visible(name)}"' for service in services for name, group in service.groups.items() if group.is_behind]
     if names:
         yield f"the {'group' if len(names) == 1 else 'groups'} {they(names, 'is', 'are')} behind"
 

@@ -43,7 +43,7 @@ from playground.runs.scenarios.chaos_script import (
     without_comments,
 )
 from playground.runs.scenarios.compared_designs import Alternatives, first_design
-from playground.runs.scenarios.single_fault import FAULT
+from playground.runs.scenarios.single_fault import FAULT, SingleFault
 from playground.runs.steps.line import Line
 from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.editions import PRODUCTION_EDITION
@@ -152,6 +152,10 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """The settings of a script, or those of a file that uses real names, as `--set` takes them."""
     recipe: Recipe | None = None
     """How it was made, if it is a file on the cluster `production`."""
+    is_lean: bool = False
+    """Whether its runs have neither a digest nor the check `lemmas`."""
+    brief_fault: SingleFault | None = None
+    """The fault of its last wait, if that wait may end once the outcome is steady."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:

@@ -51,9 +51,19 @@ class SingleFault(NamedTuple):
     def setting(self) -> str:
         return f"{FAULT}={self}"
 
+    @property
+    def is_silent(self) -> bool:
+        """Whether the connections to its servers stay open."""
+        return self.kind in (PAUSE, ISOLATE)
+
     def servers(self, spec: Spec) -> tuple[str, ...]:
         """The servers that it hits."""
         return nodes_in(spec, self.target, spec.nodes) if self.is_zone else (self.target,)
+
+    def simplest(self, spec: Spec) -> SingleFault:
+        """The fault that has the same run: a zone with nothing but one server fails as that server does."""
+        servers = self.servers(spec)
+        return SingleFault(self.kind, servers[0]) if len(servers) == 1 and not spec.client_zones else self
 
 
 NO_FAULT = SingleFault("none")

@@ -89,6 +89,11 @@ class Script(ScriptState):
             if at is not None:
                 self.begin(at, thread)
 
+    def end_wait(self) -> None:
+        """Let the `wait` that is under way be due now. The script must be alone."""
+        _, _, thread = heappop(self.threads)
+        self.begin(self.now, thread)
+
     def add_schedule(self, schedule: Iterable[Line]) -> None:
         """Begin another fault schedule now. Its times count from the script's start."""
         if isinstance(schedule, Watchful):

@@ -18,15 +18,17 @@ from playground.search.each_fault.effects import Effect, Results, effects_of
 from playground.search.each_fault.table import (
     either,
     grouped,
+    lasting_troubles,
     targets_in_words,
     worst_of,
 )
 from playground.search.sweeps.batch import SeedResult
 from playground.session.spec import Spec
-from playground.status.stoppage import Work
+from playground.status.stoppage import Lack, Work
 from playground.status.words import lasting
 
 PARTICIPLES = {SHUT_DOWN: "shut down", KILL: "killed", PAUSE: "paused", ISOLATE: "isolated"}
+NOUNS = {SHUT_DOWN: "a shutdown", KILL: "a kill", PAUSE: "a pause", ISOLATE: "an isolation"}
 
 
 class Survey:
@@ -64,8 +66,30 @@ class Survey:
         domain = "server or zone" if any(fault.is_zone for fault in self.tried) else "server"
         longest = max((each.outage for each in self.effects if not each.strands_clients), default=0)
         outage = f", with outages of up to {lasting(longest)}" if longest else ""
-        stale = ", but reads can be stale" if any(each.figures.stale_reads for each in self.effects) else ""
-        return f"survives the failure of any one {domain}{outage}{stale}"
+        but = f", but {reservations}" if (reservations := self.reservations()) else ""
+        return f"survives the failure of any one {domain}{outage}{but}"
+
+    def reservations(self) -> str:
+        """The harm that lasts although the design survives, as a clause; empty if there is none."""
+        clauses = []
+        for own in grouped((each for each in self.effects if any(lasting_troubles([each]))), lambda each: each.service):
+            place = f" in {own[0].service}" if self.has_several else ""
+            kinds = either(list(dict.fromkeys(NOUNS[each.fault.kind] for each in own)))
+            clauses.append(f"{listed(list(lasting_troubles(own)))}{place} during {kinds}")
+        if any(each.figures.stale_reads for each in self.effects):
+            clauses.append("reads can be stale")
+        return ", and ".join(clauses)
+
+    def spared(self, work: Work) -> list[SingleFault]:
+        """The faults under which this work goes on only because its partitions happen to lie on other brokers."""
+        stopping = [
+            each
+            for each in self.harmful
+            if each.figures.shard_noun == "partition"
+            and any(one.work is work and one.lack is not Lack.MAJORITY for one in each.stoppages)
+        ]
+        places = {each.fault.place for each in self.harmful if work in each.stopped and _is_like(each, stopping)}
+        return [each.fault for each in self.effects if each.fault.place not in places and _is_like(each, stopping)]
 
     def failure(self) -> str:
         """What is in `failed`, as a clause."""
@@ -77,7 +101,13 @@ class Survey:
             yield from self._clauses("acknowledged writes", "are lost", losing)
         for work in Work:
             if stopping := [each for each in self.harmful if work in each.stopped]:
-                yield from self._clauses("a group's commits" if work is Work.COMMITS else work, "stop", stopping)
+                subject = "a group's commits" if work is Work.COMMITS else str(work)
+                if work is Work.WRITES and all(Work.READS in each.stopped for each in stopping):
+                    subject = "reads and writes"
+                yield from self._clauses(subject, "stop", stopping)
+                if spared := self.spared(work):
+                    holder = "zone holds most of it" if all(each.is_zone for each in spared) else "broker holds it"
+                    yield f"a partition stops with whichever {holder}"
                 return
 
     def _clauses(self, subject: str, verb: str, effects: Sequence[Effect]) -> Iterator[str]:
@@ -97,6 +127,12 @@ class Survey:
         is_any = {SHUT_DOWN, KILL, PAUSE} <= {*kinds}
         how = "away, even for maintenance" if is_any else either([PARTICIPLES[kind] for kind in kinds])
         return f"if {targets_in_words(widest, self.tried)} is {how}"
+
+
+def _is_like(effect: Effect, others: Sequence[Effect]) -> bool:
+    """Whether its fault does what that of one of the others does, to at least as many brokers."""
+    alike = (each for each in others if each.fault._replace(target=effect.fault.target) == effect.fault)
+    return any(each.service == effect.service and effect.contacts >= each.contacts for each in alike)
 
 
 def with_same_targets(faults: Collection[SingleFault]) -> list[list[SingleFault]]:

@@ -1,4 +1,7 @@
-"""What one fault has done to one service, and whether a design may pass with that."""
+"""What one fault has done to one service, and whether a design may pass with that.
+
+Nothing is measured here. It reads the figures from which the report of that run is made.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,7 @@ from playground.debug.travel.differences import RunFigures
 from playground.figures.record import ServiceFigures
 from playground.figures.wording import what_stopped
 from playground.io.escaping import visible
-from playground.runs.scenarios.single_fault import ISOLATE, PAUSE, SingleFault, fault_duration
+from playground.runs.scenarios.single_fault import SingleFault, fault_duration
 from playground.search.sweeps.batch import SeedResult
 from playground.session.plugin.registry import system_of
 from playground.session.production import parts_of
@@ -20,9 +23,6 @@ from playground.status.stoppage import Lack, Stoppage, Work
 Results = Mapping[SingleFault, Sequence[SeedResult]]
 """The runs of each fault, one for each seed."""
 
-LASTING = 0.25
-"""A wait that is open at the end is no passing one if it has taken this share of the fault's time."""
-
 
 class Effect(NamedTuple):
     """One service in one run. The fault has lasted for `duration` (us)."""
@@ -31,8 +31,10 @@ class Effect(NamedTuple):
     service: str
     run: RunFigures
     duration: int
-    sort: tuple[bool, bool] = (False, False)
-    """Whether the fault hits several servers, and whether it hits only such as clients do not use."""
+    servers: int = 1
+    """How many the fault hits."""
+    contacts: int = 1
+    """How many of those the clients use. A separate controller is not among them."""
 
     @property
     def figures(self) -> ServiceFigures:
@@ -45,7 +47,13 @@ class Effect(NamedTuple):
 
     @property
     def stopped(self) -> tuple[Work, ...]:
-        return tuple(work for work in Work if any(each.work is work for each in self.stoppages))
+        """A stoppage of writes leaves open whether reads go on, so the outages must tell that."""
+        works = {each.work for each in self.stoppages}
+        has_reads = self.figures.stale_reads is not None
+        explained = (each for each in self.figures.periods if each.lasts and each.phases and not each.client)
+        if Work.WRITES in works and has_reads and any(each.only != Work.WRITES for each in explained):
+            works.add(Work.READS)
+        return tuple(work for work in Work if work in works)
 
     @property
     def lost(self) -> int:
@@ -62,19 +70,16 @@ class Effect(NamedTuple):
     @property
     def strands_clients(self) -> bool:
         """Whether some clients are still unserved, although the servers could serve them."""
-        outages = filter(None, (self.figures.outage, *self.figures.cut_off.values()))
-        return not self.stoppages and any(each.is_open and self._is_long(each.length) for each in outages)
+        return not self.stoppages and any(each.lasts and each.is_asked for each in self.figures.periods)
 
     @property
     def strands_consumers(self) -> bool:
-        unread = self.figures.unread
-        return not self.stoppages and unread is not None and unread.is_open and self._is_long(unread.length)
+        return not self.stoppages and any(group.is_behind for group in self.figures.groups.values())
 
     @property
     def is_undecided(self) -> bool:
         """Whether it has not recovered, although the servers lack nothing. Clients may stay with a silent server."""
-        is_silent = self.fault.kind in (PAUSE, ISOLATE)
-        is_waiting = bool(self.figures.stayed_down) or (self.strands_clients and not is_silent)
+        is_waiting = bool(self.figures.stayed_down) or (self.strands_clients and not self.fault.is_silent)
         return is_waiting and not self.is_harmful
 
     @property
@@ -100,15 +105,12 @@ class Effect(NamedTuple):
         if self.is_undecided:
             yield f"{self.service}: not recovered yet, although no server is lacking"
 
-    def _is_long(self, wait: int) -> bool:
-        return wait >= LASTING * self.duration
-
 
 def effects_of(results: Results, spec: Spec) -> list[Effect]:
     """The effects on the services that imitate a real system."""
     duration = fault_duration(spec)
     return [
-        Effect(fault, service.name, result.details.run, duration, _sort_of(fault, service, spec))
+        Effect(fault, service.name, result.details.run, duration, *_hit_by(fault, service, spec))
         for service, _ in parts_of(spec)
         for fault, own in results.items()
         for result in own
@@ -116,10 +118,11 @@ def effects_of(results: Results, spec: Spec) -> list[Effect]:
     ]
 
 
-def _sort_of(fault: SingleFault, service: ServiceSpec, spec: Spec) -> tuple[bool, bool]:
+def _hit_by(fault: SingleFault, service: ServiceSpec, spec: Spec) -> tuple[int, int]:
+    """`Effect.servers` and `Effect.contacts`."""
     hit = set(fault.servers(spec))
     contacts = system_of(service.kind).machines.contacts(spec.members(service.name), service.settings)
-    return len(hit) > 1, bool(contacts) and hit.isdisjoint(contacts)
+    return len(hit), len(hit.intersection(contacts or hit))
 
 
 def with_harm_checked(result: SeedResult, fault: SingleFault, spec: Spec) -> SeedResult:

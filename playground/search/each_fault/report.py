@@ -7,7 +7,7 @@ from functools import cached_property
 from itertools import islice
 from typing import Any, NamedTuple
 
-from playground.figures.wording import of_requests
+from playground.figures.wording import of_requests, of_unread
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.playing.weaknesses import LOST
@@ -16,12 +16,10 @@ from playground.runs.scenarios.single_fault import (
     ISOLATE,
     KILL,
     NO_FAULT,
-    PAUSE,
-    SHUT_DOWN,
     fault_duration,
 )
 from playground.runs.steps.line import Line
-from playground.search.each_fault.answer import Survey, what_fails, with_same_targets
+from playground.search.each_fault.answer import NOUNS, Survey, what_fails, with_same_targets
 from playground.search.each_fault.table import (
     Detail,
     FaultRow,
@@ -32,6 +30,7 @@ from playground.search.each_fault.table import (
     outages_in_words,
     row_of,
     rows_of,
+    targets_in_words,
     worst_of,
 )
 from playground.session.language import write_step
@@ -40,7 +39,6 @@ from playground.session.production import parts_of
 from playground.status.stoppage import Lack, Stoppage, Work
 from playground.status.words import lasting
 
-NOUNS = {SHUT_DOWN: "a shutdown", KILL: "a kill", PAUSE: "a pause", ISOLATE: "an isolation"}
 MOST_SHARDS = 2
 """So many shards are named in a cause."""
 MOST_CAUSES = MOST_ROWS = 3
@@ -61,7 +59,8 @@ class TriedCure(NamedTuple):
             return f"No cure was found. With {changes} (tried), {self.survey.answer()}."
         outages = ", ".join(self._outages()) if with_outages else ""
         survives = f"With {changes} it survives (tried){outages and ': '}{outages}."
-        still = f"But {self.survey.failure()}." if self.survey.failed else ""
+        harm = self.survey.failure() if self.survey.failed else self.survey.reservations()
+        still = f"But {harm}." if harm else ""
         return " ".join(filter(None, (survives, still, self.remark)))
 
     def _outages(self) -> Iterator[str]:
@@ -114,27 +113,43 @@ class FaultReport:
         headings = FaultRow("", f"fault (for {lasting(fault_duration(survey.spec))})", effect, "lost")
         return [row if survey.has_several else row[1:] for row in (headings, *self.rows)]
 
-    def lines(self, width: int) -> Iterator[str]:
-        """The table and its notes within this width, and then the command, which is never broken."""
+    def findings(self, width: int) -> Iterator[str]:
+        """The table and its causes within this width."""
         yield from lines_of(self.grid(), width)
-        for sentence in self.notes():
+        for sentence in self._explanations():
+            yield from wrapped(sentence, width)
+
+    def advice(self, width: int) -> Iterator[str]:
+        """The other notes within this width, and then the command, which is never broken."""
+        for sentence in self._remarks():
             yield from wrapped(sentence, width)
         yield f"To watch one: {self.watch}"
 
-    def notes(self) -> Iterator[str]:
-        """The causes, the cure, and what the table does not cover."""
+    def notes(self) -> list[str]:
+        """All sentences below the table."""
+        return [*self._explanations(), *self._remarks()]
+
+    def _explanations(self) -> Iterator[str]:
         survey = self._survey
         is_brief = self._detail is Detail.BRIEF
         yield from map(visible, islice(self._causes(), MOST_CAUSES if is_brief else None))
         if survey.failed:
             fault, run = next(iter(survey.failed.items()))
             yield visible(f"{faults_in_words([fault], survey.tried)}: {run.details.run.complaints[0]}")
+        if spared := survey.spared(Work.WRITES) or survey.spared(Work.READS):
+            yield f"Only the placement of replicas spares {targets_in_words(spared, survey.tried)}."
+
+    def _remarks(self) -> Iterator[str]:
+        """The cure, and what the table does not cover."""
+        survey = self._survey
+        is_brief = self._detail is Detail.BRIEF
         if self._cure:
             yield visible(self._cure.in_words(with_outages=not is_brief))
         elif survey.harmful:
             yield "No cure was tried."
         if not is_brief:
             yield from self._caveats()
+        yield from self._isolation()
         yield from (visible(str(each)) for each in survey.results[NO_FAULT][0].details.run.shortfalls)
         services = [service.name for service, _ in parts_of(survey.spec)]
         if idle := [name for name in services if survey.spec.work(name) is None]:
@@ -148,8 +163,17 @@ class FaultReport:
         for service, _ in parts_of(spec):
             stopped = {work for each in self._survey.harmful if each.service == service.name for work in each.stopped}
             yield from system_of(service.kind).fault_model.caveats(service, spec.members(service.name), stopped)
-        if any(fault.kind == ISOLATE for fault in self._survey.tried):
-            yield "An isolation cuts the links to other servers, and not those to clients."
+
+    def _isolation(self) -> Iterator[str]:
+        """Which links of clients it cuts. That decides the row of a zone, so even a brief report says it."""
+        isolations = [fault for fault in self._survey.tried if fault.kind == ISOLATE]
+        if not any(fault.is_zone for fault in isolations):
+            if isolations and self._detail is not Detail.BRIEF:
+                yield "An isolation cuts the links to other servers, and not those to clients."
+        elif self._survey.spec.client_zones:
+            yield "Isolating a zone cuts the links of clients too, if client_zones places them."
+        else:
+            yield "Clients reach both sides of an isolation; client_zones puts them in a zone."
 
     def _causes(self) -> Iterator[str]:
         """One example of each cause. That of a kill is preferred, since it is the easiest to follow.
@@ -172,8 +196,8 @@ class FaultReport:
             fault = faults_in_words([worst.fault], survey.tried)
             for sentence in islice(of_requests(worst.service, worst.figures), 1):
                 yield f"{fault}, {sentence}"
-            if worst.strands_consumers and (unread := worst.figures.unread) and unread.cause:
-                yield f"A stuck consumer: {unread.cause}."
+            if worst.strands_consumers and (unread := worst.figures.unread):
+                yield of_unread(worst.service, unread, worst.figures)
 
     @property
     def watch(self) -> str:

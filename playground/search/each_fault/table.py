@@ -77,7 +77,8 @@ def _merged(effects: Sequence[Effect], detail: Detail) -> list[list[Effect]]:
 
     def outline(effect: Effect) -> Hashable:
         stopped = effect.stopped[:1] if detail is Detail.BRIEF else effect.stopped
-        sort = effect.sort if effect.has_recovered else None  # Or a zone's outage would be blamed on any server.
+        # Without this, a zone's outage would be blamed on any server.
+        sort = (effect.servers > 1, effect.contacts > 0) if effect.has_recovered else None
         return effect.service, stopped, bool(effect.lost), effect.is_undecided, sort
 
     def likeness(own: Sequence[Effect]) -> Hashable:
@@ -143,15 +144,24 @@ def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
         return
     if recovered := [effect for effect in effects if not effect.strands_clients]:
         yield f"down for {time}" if (time := outages_in_words(recovered)) else "no outage"
-    if len(recovered) < len(effects):
-        yield "clients that stay with it are not served"
-    if any(each.failed for each in figures):
-        shares = [ceil(100 * (each.failed + each.waiting) / max(1, each.requests)) for each in figures]
-        yield f"{_range(shares)}% of requests fail"
-    if any(effect.strands_consumers for effect in effects):
-        yield "a consumer can stay stuck"
+    yield from lasting_troubles(effects)
+    if any(failed := [effect.figures.failed for effect in effects if not effect.fault.is_silent]):
+        yield f"{_range(failed)} {'request fails' if max(failed) == 1 else 'requests fail'}"
     if any(stale := [each.stale_reads or 0 for each in figures]):
         yield f"{_range(stale)} stale {'read' if max(stale) == 1 else 'reads'}"
+
+
+def lasting_troubles(effects: Sequence[Effect]) -> Iterator[str]:
+    """What no fail-over ends. Requests to a silent server can fail for as long as it is so, which makes a share."""
+    if any(effect.strands_clients for effect in effects):
+        yield "some clients are not served"
+    figures = [effect.figures for effect in effects if effect.fault.is_silent]
+    if any(shares := [ceil(100 - each.availability) for each in figures if each.availability is not None]):
+        yield f"{_range(shares)}% of requests {'fail' if any(each.failed for each in figures) else 'get no answer'}"
+    if any(effect.strands_consumers for effect in effects):
+        yield "a consumer group stays behind"
+    if any(missed := [effect.figures.never_read or 0 for effect in effects]):
+        yield f"consumers never get {_range(missed)} {'record' if max(missed) == 1 else 'records'}"
 
 
 def outages_in_words(effects: Sequence[Effect]) -> str:

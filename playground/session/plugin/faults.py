@@ -157,6 +157,10 @@ class FaultModel:
         """By then every timeout that one fault starts has run out, the clients' too, even after a split vote (us)."""
         return 3 * self.failover_time(service.settings)
 
+    def adjustment_time(self, service: ServiceSpec, is_announced: bool) -> int:
+        """So long after the loss of a server, a timeout may still change what the others can do (us)."""
+        return 0 if is_announced else self.failover_time(service.settings)
+
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
         """The changes with which it should survive the loss of any one failure domain; None if it knows none."""
         return None

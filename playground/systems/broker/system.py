@@ -278,6 +278,11 @@ class BrokerFaultModel(FaultModel):
         fail_over = settings.controller_election_timeout_longest + settings.broker_session_timeout
         return int(2 * fail_over + max(client.request_timeout for client in clients))
 
+    def adjustment_time(self, service: ServiceSpec, is_announced: bool) -> int:
+        settings: Any = service.settings
+        fail_over = settings.controller_election_timeout_longest + settings.broker_session_timeout
+        return 0 if is_announced else int(fail_over)
+
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
         return cure(service, exposure)
 

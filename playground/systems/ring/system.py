@@ -246,6 +246,11 @@ class RingFaultModel(FaultModel):
         client: Any = service.client
         return int(settings.suspicion_time + 2 * (settings.remove_dead_after + client.request_timeout))
 
+    def adjustment_time(self, service: ServiceSpec, is_announced: bool) -> int:
+        """Unless others take its place, a quorum lacks a replica whether or not that has been declared dead."""
+        settings: Any = service.settings
+        return self.reaction_time(service) if settings.remove_dead_after or settings.sloppy_quorum else 0
+
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
         return cure(service, exposure)
 

@@ -2,6 +2,8 @@
 
 import json
 import shlex
+import sys
+from itertools import count
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -12,6 +14,7 @@ from helpers.tiers import cases
 from algorithms.units import SECOND
 from playground.runs.scenarios.scenario import script_scenario
 from playground.runs.scenarios.single_fault import fault_duration
+from playground.search.sweeps import batch
 from playground.session.language import write_step
 
 ETCD = 'use production\nset services=["raft"]\nset workload.rate=1\n'
@@ -142,3 +145,38 @@ def test_a_design_is_told_the_risks_that_its_table_does_not_show(run, script, co
     ran = run(script)
     assert ran.code == code
     assert words in " ".join(ran.out.split())
+
+
+def press_ctrl_c(monkeypatch, after):
+    """Break off the run that follows so many others. The list gets what had been printed by then."""
+    started = count()
+    printed = []
+    run_seed = batch.run_seed
+
+    def interrupted(*arguments):
+        if next(started) == after:
+            printed.append(sys.stdout.getvalue())
+            raise KeyboardInterrupt
+        return run_seed(*arguments)
+
+    monkeypatch.setattr(batch, "run_seed", interrupted)
+    return printed
+
+
+@pytest.mark.slow
+def test_the_table_is_printed_once_and_before_a_cure_is_tried(run, monkeypatch):
+    printed = press_ctrl_c(monkeypatch, after=4)  # No fault, a shutdown, a kill and a pause.
+    ran = run(ETCD + header("nodes=1"))
+    assert printed[0].count("stay down") == ran.out.count("stay down") > 0
+    assert ran.code == 130
+    assert "survives" not in ran.out
+
+
+@pytest.mark.slow
+def test_an_interrupted_table_has_its_rows_and_claims_nothing_of_the_other_faults(run, monkeypatch):
+    press_ctrl_c(monkeypatch, after=3)
+    ran = run(ETCD + header("nodes=3"))
+    assert ran.code == 130
+    assert "after 2 of 12 faults" in ran.out
+    assert "shut down n1 or n2" in ran.out
+    assert "survives" not in ran.out

@@ -1,0 +1,57 @@
+"""The sentences of `--each-fault` omit no harm that lasts, and call nothing safe that is only lucky."""
+
+import re
+
+import pytest
+from msgspec.structs import replace
+
+from playground.runs.scenarios.scenario import script_scenario
+from playground.runs.scenarios.single_fault import NO_FAULT, SingleFault
+from playground.search.each_fault.answer import Survey
+from playground.search.each_fault.report import FaultReport, TriedCure
+from playground.search.each_fault.table import Detail
+from playground.search.sweeps.batch import run_seed
+
+pytestmark = pytest.mark.slow
+ETCD = 'services=["raft"] nodes=3'
+
+
+def survey_of(settings, *faults):
+    script = "use production\n" + "".join(f"set {setting}\n" for setting in settings.split())
+    scenarios = {fault: script_scenario(script, "t", "t", [fault.setting]) for fault in faults}
+    brief = {fault: replace(each, is_lean=True, brief_fault=fault) for fault, each in scenarios.items()}
+    return Survey({fault: [run_seed(each, 1)] for fault, each in brief.items()}, scenarios[faults[0]].spec)
+
+
+def test_the_broker_that_lacks_the_only_replica_is_lucky_and_a_separate_controller_is_not():
+    cluster = 'services=["broker"] nodes=3 controllers=1 separate_controllers=true'
+    topic = "num.partitions=1 default.replication.factor=1 min.insync.replicas=1"
+    survey = survey_of(f"{cluster} {topic}", *(SingleFault("shut down", node) for node in ("n1", "n2", "n3")))
+    (holder,) = survey.harmful
+    (other,) = {"n2", "n3"} - {holder.fault.target}
+    assert [fault.target for fault in survey.spared(holder.stopped[0])] == [other]
+    assert "whichever broker holds it" in survey.answer()
+
+
+def test_an_answer_and_a_cure_say_that_a_paused_member_of_three_keeps_a_third_of_the_requests():
+    survey = survey_of(ETCD, SingleFault("pause", "n2"))
+    for sentence in (survey.answer(), TriedCure(["nodes=3"], [], "", survey).in_words(with_outages=False)):
+        assert "survives" in sentence
+        assert int(re.search(r"(\d+)% of requests fail during a pause", sentence)[1]) == pytest.approx(33, abs=10)
+
+
+@pytest.mark.parametrize(
+    ("settings", "answer"),
+    [
+        ('services=["raft"] nodes=2', "reads and writes stop"),
+        ('services=["ring"] nodes=3 write_consistency=ALL', "writes stop"),
+    ],
+)
+def test_reads_are_said_to_stop_only_if_they_lack_their_quorum_too(settings, answer):
+    assert survey_of(settings, SingleFault("pause", "n1")).answer().startswith(answer)
+
+
+def test_clients_in_an_isolated_minority_are_not_said_to_reach_the_others():
+    survey = survey_of(f'{ETCD} zones=3 client_zones=["app1=a"]', NO_FAULT, SingleFault("isolate", "a", is_zone=True))
+    assert "some clients are not served" in survey.answer()
+    assert any("cuts the links of clients too" in note for note in FaultReport(survey, None, Detail.BRIEF).notes())
