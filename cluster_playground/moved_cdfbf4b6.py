@@ -7,6 +7,7 @@ OF_0_9_0 = {
     "playground.figures.meter:LOOK": "playground.figures.server_watch",
     "playground.figures.outages": "playground.figures.witness playground.figures.summary",
     "playground.figures.wording": "playground.figures.measures playground.figures.outage_words",
+    "playground.runs.commands.untested": "playground.runs.commands.assumptions",
     "playground.status.faults:queue_time": "playground.figures.diagnosis",
     "tui.dialogs.menu:KEYS": "tui.dialogs.window",
     "tui.screens.palette": "tui.screens.help",

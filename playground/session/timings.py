@@ -68,7 +68,7 @@ def cluster_line(spec: Spec, name: str, with_design: bool = True) -> str:
             else part.product
             for service, part in parts_of(spec)
         ]
-        return f"cluster: production (defaults of {'; '.join(products)})" if products else "cluster: production"
+        return f"cluster: production (modelled on {'; '.join(products)})" if products else "cluster: production"
     if not name:
         return ""
     what = "short timeouts" if short_timeouts(spec) else "a demo"

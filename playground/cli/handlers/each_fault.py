@@ -116,6 +116,7 @@ class EachFault(Comparison):
         report = FaultReport(survey, self._cure, Detail.FULL if table.verbose else Detail.USUAL)
         facts = {
             "answer": survey.answer(),
+            "assumptions": list(map(str, report.assumptions())),
             "rows": [row._asdict() for row in report.rows],
             "stayed_down": [
                 {"fault": str(each.fault), "seed": each.run.seed, "service": each.service, "stoppages": each.stoppages}
@@ -125,7 +126,7 @@ class EachFault(Comparison):
             "cure": self._cure and self._cure.facts(),
             "watch": report.watch,
         }
-        notes = [*report.notes(), f"To watch one: {report.watch}", *self._assumed()]
+        notes = [*map(str, report.assumptions()), *report.notes(), f"To watch one: {report.watch}", *self._assumed()]
         headline = f"{opening} {survey.answer()}."
         findings = self._findings(headline, survey, table.verbose)
         lines = [*findings, *self._advice(report, table.verbose)]

@@ -76,7 +76,8 @@ def as_page(table: ComparisonTable, headline: str, verdict: str, notes: Sequence
     figures = (row for row in table.rows if row.service != CHECK and not row.is_zero)
     plotted = (row for row in figures if row.differs or table.has_one_design)
     plots = {f"{row.service}: {row.label}": _bars(table, row) for row in plotted}
-    return grid_as_page(table.grid(), headline, verdict, [*table.notes(), *notes], table, plots)
+    sentences = [*map(str, table.assumptions()), *table.notes(), *notes]
+    return grid_as_page(table.grid(), headline, verdict, sentences, table, plots)
 
 
 def grid_as_page(

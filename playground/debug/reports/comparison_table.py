@@ -7,6 +7,8 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 from textwrap import wrap
 
+from msgspec.structs import replace
+
 from playground.checks.decision import Outcome, decide
 from playground.debug.travel.differences import (
     CLIENT_OUTAGE,
@@ -26,7 +28,9 @@ from playground.figures.record import ServiceFigures
 from playground.figures.wording import of_held_back, of_misread, of_stayed_down, sentences_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
+from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.reports.figure_table import table_lines
+from playground.runs.reports.layout import assumption_lines
 from playground.runs.reports.terminal import MARKS
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
@@ -130,6 +134,7 @@ class ComparisonTable:
     def lines(self, width: int) -> Iterator[str]:
         """The table and its notes within this width, and then the commands, which are never broken."""
         yield from table_lines(self.grid(), width) if self.rows or self._shows_verdicts else ()
+        yield from assumption_lines(self.assumptions(), width)
         for sentence in self.notes():
             yield from wrap(sentence, width, subsequent_indent="  ", break_on_hyphens=False)
         for sentence, repeat in self.failures():
@@ -155,7 +160,7 @@ class ComparisonTable:
             *self._unasked(),
             *self._misread(),
             *self._weaknesses(),
-            *self._shortfalls(),
+            *(str(each) for each in self._shortfalls() if not each.is_assumption),
         )
         yield from map(visible, dict.fromkeys(reasons))
 
@@ -225,15 +230,25 @@ class ComparisonTable:
             allowed = f", so {listed(list(excused_checks))} may fail" if excused_checks else ""
             yield f"by design ({service}): {explanation}{allowed}."
 
-    def _shortfalls(self) -> Iterator[str]:
-        """A step can do less under one design than under another, and the columns then have different faults."""
-        headings: dict[tuple[int, str], dict[str, str]] = {}
+    def assumptions(self) -> list[Shortfall]:
+        """What the runs have assumed."""
+        return [each for each in self._shortfalls() if each.is_assumption]
+
+    def _shortfalls(self) -> Iterator[Shortfall]:
+        """Each remark once. One that holds only under some designs names them."""
+        found: dict[tuple[int, str, str], dict[str, Shortfall]] = {}
         for column in self.columns:
-            for shortfall in (shortfall for run in column.runs for shortfall in run.shortfalls):
-                headings.setdefault((shortfall.line, shortfall.kind), {}).setdefault(column.heading, str(shortfall))
-        for sentences in headings.values():
-            (heading, sentence), *others = sentences.items()
-            yield sentence if len(others) + 1 == len(self.columns) else f"{heading}, {sentence}"
+            for each in (shortfall for run in column.runs for shortfall in run.shortfalls):
+                key = each.line, each.kind, each.text if each.is_assumption else ""
+                found.setdefault(key, {}).setdefault(column.heading, each)
+        for by_heading in found.values():
+            heading, first = next(iter(by_heading.items()))
+            if len(by_heading) == len(self.columns):
+                yield first
+            elif first.is_assumption:
+                yield replace(first, text=f"{'; '.join(by_heading)}: {first.text}")
+            else:
+                yield replace(first, line=0, text=f"{heading}, {first.place}{first.text}")
 
     def failures(self) -> Iterator[tuple[str, str]]:
         """For each design that has not passed: what its first such run found, and the command that repeats it."""

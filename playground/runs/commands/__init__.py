@@ -9,7 +9,8 @@
     fault_spans            from when to when each fault was in force
     no_effect              whether a fault changes nothing, and why
     shortfalls             the commands that have done less than they seem to
-    untested               the faults whose effect in production was not measured on the real systems
+    circumstances          the facts of a run that tell which assumptions matter
+    assumptions            what a run of production has assumed, and what was not measured on the real systems
 
 Scripts and the console share all of this. Start with `add_and_remove_nodes`, whose `carry_out` is the way in.
 """

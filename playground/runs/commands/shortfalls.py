@@ -28,6 +28,8 @@ from playground.status.servers import hindrance
 from playground.status.words import listed, they
 
 MOST_NAMED = 12
+ASSUMED, UNTESTED = "assumed", "untested"
+"""The kinds of remark that qualify a run's answer, and so stand beside it."""
 
 
 class Trouble(StrEnum):
@@ -55,11 +57,20 @@ class Shortfall(Record, frozen=True):
     text: str
     purpose: str = ""
     remedy: str = ""
-    """The command that would serve the `purpose`."""
+    """The command that would serve the `purpose`, or the options."""
+    topic: str = ""
+    """Which assumption it is."""
+
+    @property
+    def is_assumption(self) -> bool:
+        return self.kind in (ASSUMED, UNTESTED)
+
+    @property
+    def place(self) -> str:
+        return f"line {self.line}: " if self.line else ""
 
     def __str__(self) -> str:
-        place = f"line {self.line}: " if self.line else ""
-        return f"{place}{self.text}.{f' To {self.purpose}: {self.remedy}' if self.remedy else ''}"
+        return f"{self.place}{self.text}.{f' To {self.purpose}: {self.remedy}' if self.remedy else ''}"
 
 
 def trouble_of(node: Node) -> Trouble | None:
@@ -220,7 +231,20 @@ class Shortfalls:
         blocked = ((name, text) for name in session.timelines for text in session.state(name).blocked_moves())
         moves = (Shortfall(0, now, "blocked move", f"{name}, at the last step: {text}") for name, text in blocked)
         kept = (found for node in removed_nodes(session) if node in self._removed for found in kept_by(session, node))
-        return [*self.so_far(with_standing=True), *moves, *dict.fromkeys(kept)]
+        return [*self.so_far(with_standing=True), *moves, *dict.fromkeys(kept), *_left_outside(session)]
+
+
+def _left_outside(session: Session) -> Iterator[Shortfall]:
+    """What the added nodes have not become to each service."""
+    removed = removed_nodes(session)
+    others = (*session.spec.nodes, *session.spec.clients, *removed)
+    added = [name for name in session.world.names if name not in others]
+    for service in session.spec.services if added else ():
+        inspection = session.system(service.name).inspection
+        text, remedy = inspection.left_outside(session.world, service.name, added, removed)
+        if text:
+            kind = ASSUMED if session.spec.production else "not added"
+            yield Shortfall(0, session.world.now, kind, text, "change that, go on with", remedy, "no-vote")
 
 
 def kept_by(session: Session, node: str) -> Iterator[Shortfall]:

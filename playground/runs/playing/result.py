@@ -91,7 +91,7 @@ class RunResult(Record, frozen=True):
     figures: dict[str, ServiceFigures] = field(default_factory=dict)
     """What the clients of each service got. Programs and real clients have none: a history lacks their requests."""
     shortfalls: tuple[Shortfall, ...] = ()
-    """What the steps of a chaos script have left undone."""
+    """What the steps of a chaos script have left undone, and what a run of `production` has assumed."""
     short_timeouts: str = ""
     """The warning that the run's timeouts are shorter than those of the real systems, if a reader needs it."""
     cluster_line: str = ""
@@ -100,6 +100,11 @@ class RunResult(Record, frozen=True):
     """The steps that the check `steps` complains of."""
     background: tuple[str, ...] = ()
     """The services that a brief report leaves out."""
+
+    @property
+    def assumptions(self) -> list[Shortfall]:
+        """The remarks that stand beside the verdict."""
+        return [each for each in self.shortfalls if each.is_assumption]
 
     @property
     def excused(self) -> list[str]:

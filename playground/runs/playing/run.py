@@ -27,8 +27,9 @@ from playground.runs.checking.checked_service import CheckedService
 from playground.runs.checking.checked_session import LOOK as LOOK
 from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.checking.statistics import LeaderTerm, Statistics, Stats, unserved
+from playground.runs.commands.assumptions import assumptions
+from playground.runs.commands.circumstances import Played
 from playground.runs.commands.shortfalls import Shortfall
-from playground.runs.commands.untested import untested
 from playground.runs.conditions.evaluation import calls_in
 from playground.runs.playing.background import in_background
 from playground.runs.playing.overview import Overview
@@ -308,12 +309,18 @@ class Run(CheckedSession):
             by_design=by_design,
             is_idle=all((operation.invoked_at or 0) >= self._healed_at for operation in self.operations),
             figures=figures if is_simulated(self.scenario.spec) or overview else {},
-            shortfalls=(*untested(self.scenario.spec, self._before_settling()), *remarks, *self._shortfalls),
+            shortfalls=(*remarks, *self._shortfalls, *self._assumptions(figures)),
             short_timeouts=short_timeouts(self.scenario.spec),
             cluster_line=cluster_line(self.scenario.spec, self.scenario.cluster),
             background=in_background(self.scenario, self._before_settling(), found),
             failed_steps=tuple(with_weaknesses(each, by_design) for each in self._failed_claims()),
         )
+
+    def _assumptions(self, figures: dict[str, ServiceFigures]) -> tuple[Shortfall, ...]:
+        scenario = self.scenario
+        if not scenario.spec.production:
+            return ()
+        return assumptions(Played(scenario.spec, scenario.stated, self._before_settling(), self._healed_at), figures)
 
     def _walks(self) -> Iterable[ReportBlock]:
         if not self._script.followed:

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from textwrap import wrap
 
 from rich.text import Text
 
+from playground.io.escaping import visible
+from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.scoreboard import traffic_rows
@@ -38,6 +40,18 @@ def middle_of(result: RunResult, overview: Overview, width: int, verbose: bool) 
     by_design = (line for finding in result.by_design if finding.is_accepted for line in finding.lines())
     yield from (Text(line, "yellow") for line in _in_few_lines([*by_design, *shortfall_lines(result, verbose)], width))
     yield from (Text(line, "dim") for line in wrapped(result.cluster_line or result.short_timeouts, width))
+
+
+def assumption_lines(assumptions: Iterable[Shortfall], width: int) -> Iterator[str]:
+    """The assumptions within this width. What is to be typed is never broken."""
+    for each in assumptions:
+        *lines, last = wrapped(visible(f"{each.text}."), width)
+        advice = visible(f"To {each.purpose}: {each.remedy}") if each.remedy else ""
+        yield from lines
+        if advice and len(f"{last} {advice}") > width:
+            yield from (last, INDENT + advice)
+        else:
+            yield f"{last} {advice}".rstrip()
 
 
 def _timeline_lines(timeline: Timeline, width: int) -> Iterator[Text]:

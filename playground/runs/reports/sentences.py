@@ -136,8 +136,9 @@ def why_lines(result: RunResult) -> Iterator[str]:
 
 def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:
     """A sentence for each step that has done less than it seems to."""
-    shown = result.shortfalls if verbose else result.shortfalls[:MOST_SHORTFALLS]
-    more = len(result.shortfalls) - len(shown)
+    found = [each for each in result.shortfalls if not each.is_assumption]
+    shown = found if verbose else found[:MOST_SHORTFALLS]
+    more = len(found) - len(shown)
     return [visible(str(each)) for each in shown] + [f"-v shows {counted(more, 'more such remark')}."] * bool(more)
 
 

@@ -20,7 +20,7 @@ from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.scoreboard import COLUMNS
 from playground.runs.reports import timeline
 from playground.runs.reports.headline import headline, lasting_harm
-from playground.runs.reports.layout import middle_of, wrapped
+from playground.runs.reports.layout import assumption_lines, middle_of, wrapped
 from playground.runs.reports.sentences import (
     blame_command,
     brief_lines,
@@ -132,6 +132,8 @@ def _print_headline(result: RunResult, console: Console) -> None:
     harm = lasting_harm(result)
     for line in wrapped(headline(result) if result.overview else harm, width_of_tables(console)):
         _print_line(Text(line, "yellow" if harm else ""), console)
+    for line in assumption_lines(result.assumptions, width_of_tables(console)):
+        console.print(Text(f"  {line}"), soft_wrap=True)
 
 
 def _print_closing(result: RunResult, verbose: bool, advice: str, console: Console) -> None:

@@ -10,8 +10,10 @@ from typing import Any, NamedTuple
 from playground.figures.wording import of_requests, of_unread
 from playground.io.escaping import visible
 from playground.io.wording import listed
+from playground.runs.commands.assumptions import CLIENT_LINKS, first_of_each_topic
+from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.playing.weaknesses import LOST
-from playground.runs.reports.layout import wrapped
+from playground.runs.reports.layout import assumption_lines, wrapped
 from playground.runs.scenarios.single_fault import (
     ISOLATE,
     KILL,
@@ -116,6 +118,7 @@ class FaultReport:
     def findings(self, width: int) -> Iterator[str]:
         """The table and its causes within this width."""
         yield from lines_of(self.grid(), width)
+        yield from assumption_lines(self.assumptions(), width)
         for sentence in self._explanations():
             yield from wrapped(sentence, width)
 
@@ -124,6 +127,11 @@ class FaultReport:
         for sentence in self._remarks():
             yield from wrapped(sentence, width)
         yield f"To watch one: {self.watch}"
+
+    def assumptions(self) -> list[Shortfall]:
+        """What any run has assumed. The notes explain an isolation themselves."""
+        found = (each for runs in self._survey.results.values() for run in runs for each in run.details.run.shortfalls)
+        return first_of_each_topic(each for each in found if each.is_assumption and each.topic != CLIENT_LINKS.topic)
 
     def notes(self) -> list[str]:
         """All sentences below the table."""
@@ -150,7 +158,8 @@ class FaultReport:
         if not is_brief:
             yield from self._caveats()
         yield from self._isolation()
-        yield from (visible(str(each)) for each in survey.results[NO_FAULT][0].details.run.shortfalls)
+        shortfalls = survey.results[NO_FAULT][0].details.run.shortfalls
+        yield from (visible(str(each)) for each in shortfalls if not each.is_assumption)
         services = [service.name for service, _ in parts_of(survey.spec)]
         if idle := [name for name in services if survey.spec.work(name) is None]:
             yield f"Without a workload for {listed(idle)}, this covers only the data that exists, and no outage."

@@ -186,6 +186,12 @@ class Inspection:
         """How the service takes in a machine that is about to be added."""
         return None
 
+    def left_outside(
+        self, world: World, service: str, added: Collection[str], removed: Collection[str]
+    ) -> tuple[str, str]:
+        """A clause on the `added` machines that the service does not use, and the command for that; or empty texts."""
+        return "", ""
+
     def farewell(self, world: World, service: str, node: str, removed: Collection[str]) -> Farewell | None:
         """How the service does without a machine that another one has removed, along with all that are `removed`."""
         return None

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from algorithms.connections import ChannelOf
+from playground.session.plugin.assumptions import Assumption
 from playground.session.plugin.spelling import Spelling
 from playground.session.workload import WorkloadSpec
 
@@ -44,8 +45,12 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     """Which TCP connection each message takes. `Machines.in_cluster` gives the machines that expect TCP."""
     derived: Callable[[ServiceSpec, Mapping[str, Any]], Iterable[str]] | None = None
     """Gives the settings that the real system computes from those that a user changes, as `--set` takes them."""
-    differences: Mapping[str, str] = {}
-    """By kind of fault, as scripts call it: a clause for reports on how the real system is known to differ."""
+    assumptions: tuple[Assumption, ...] = ()
+    """What a user's cluster may have otherwise, the weightiest first."""
+    differences: tuple[Assumption, ...] = ()
+    """How the real system was measured to differ."""
+    measured_start: int = 0
+    """How long a real server took to start in `tests/bench/beside_real.py` (us)."""
     design: Callable[[Any, tuple[str, ...]], str] | None = None
     """From the servers' settings and names: what a report says of the replicas, which are no real defaults."""
     spelling: Spelling = Spelling()

@@ -13,6 +13,7 @@ from algorithms.broker.tcp.channels import channel_of
 from algorithms.machine import Record, counted
 from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
+from playground.systems.broker.assumptions import ASSUMPTIONS, DIFFERENCES
 from playground.systems.broker.settings import REAL_TIMINGS
 from playground.systems.broker.spelling import SPELLING
 from playground.systems.broker.workload import BrokerWorkload
@@ -163,10 +164,9 @@ PRODUCTION = Production(
     time_to_start=time_to_start,
     design=design,
     spelling=SPELLING,
-    differences={
-        "lose": "under heavy packet loss, real Kafka can stall twice as long",
-        "shut down": "in a rolling restart, real Kafka can stall a second or two longer",
-    },
+    assumptions=ASSUMPTIONS,
+    differences=DIFFERENCES,
+    measured_start=880 * MS,
     own_clients={
         f"c{number}": {"group_id": GROUP, "subscribe": (TOPIC,) if number <= CONSUMERS else ()}
         for number in range(1, CONSUMERS + SPARE_CONSUMERS + 1)

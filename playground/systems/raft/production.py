@@ -19,6 +19,7 @@ from playground.session.plugin.production import Default, Production
 from playground.session.plugin.timings import RealTimings
 from playground.session.spec import ServiceSpec
 from playground.session.workload import KvWorkload
+from playground.systems.raft.assumptions import ASSUMPTIONS, DIFFERENCES
 from playground.systems.raft.spelling import SPELLING
 
 
@@ -73,9 +74,9 @@ PRODUCTION = Production(
     },
     channel_of=channel_of,
     spelling=SPELLING,
-    differences=dict.fromkeys(
-        ("pause", "cut", "isolate", "partition"), "after a long pause or cut, real etcd can fail more requests"
-    ),
+    assumptions=ASSUMPTIONS,
+    differences=DIFFERENCES,
+    measured_start=60 * MS,
     time_to_start=time_to_start,
     derived=implied_by_election_timeout,
 )

@@ -149,6 +149,17 @@ class LogInspection(Inspection):
     def welcome(self, world: World, service: str, node: str) -> Welcome:
         return welcome(self._title, world, service, node)
 
+    def left_outside(
+        self, world: World, service: str, added: Collection[str], removed: Collection[str]
+    ) -> tuple[str, str]:
+        voters = _voters(world, service)
+        outside = [name for name in added if name not in voters]
+        if not (voters and outside):
+            return "", ""
+        clause = f"{they(outside, 'was added, but has', 'were added, but have')} no vote in {self._title}"
+        members = (name for name in (*voters, *outside) if name not in removed)
+        return clause, f"{service}: members {' '.join(members)}"
+
     def farewell(self, world: World, service: str, node: str, removed: Collection[str]) -> Farewell | None:
         """No vote is taken unasked, just as none is given."""
         if node not in (voters := _voters(world, service)):

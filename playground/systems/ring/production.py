@@ -12,6 +12,7 @@ from algorithms.ring.settings import RingSettings
 from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
 from playground.session.plugin.timings import RealTimings
+from playground.systems.ring.assumptions import ASSUMPTIONS
 from playground.systems.ring.spelling import PERCENTILE_99, SPELLING
 from playground.systems.ring.workload import RingWorkload
 
@@ -69,6 +70,8 @@ PRODUCTION = Production(
     channel_of=channel_of,
     design=design,
     spelling=SPELLING,
+    assumptions=ASSUMPTIONS,
+    measured_start=5300 * MS,
 )
 
 _TIMES = (

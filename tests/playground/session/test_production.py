@@ -167,7 +167,7 @@ def test_a_report_names_its_cluster_and_only_the_demo_points_to_production():
     demo, real = (result_of(f"{use}\n{RAFT}wait 100ms").cluster_line for use in ("", "use production"))
     assert demo.startswith("cluster: side-by-side")
     assert demo.endswith("use production")
-    assert real.startswith("cluster: production (defaults of etcd")
+    assert real.startswith("cluster: production (modelled on etcd")
 
 
 FAR_APART = 'set services=["broker"]\nset nodes=3\nset zones=3\nset network.between_zones=40ms\n'

@@ -10,13 +10,11 @@ from algorithms.units import MS, SECOND
 from playground.debug.causes.absence import stalled_by
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_message
-from playground.runs.commands.untested import untested
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import script_scenario
 from playground.session import recording
 from playground.session.default_cluster import named_cluster
 from playground.session.production import longest_reaction
-from playground.session.recording import Intervention
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.session.variation import varied
@@ -95,25 +93,3 @@ def test_a_process_runs_one_start_time_after_its_last_restart(steps, is_up):
 
 def test_a_script_waits_longer_for_the_reaction_to_a_raised_timeout():
     assert longest_reaction(etcd("raft.election_timeout_shortest=20s")) > 40 * SECOND
-
-
-def remarks(spec, *commands):
-    return [each.text for each in untested(spec, [Intervention(0, text) for text in commands])]
-
-
-def test_faults_that_were_never_compared_share_one_remark():
-    found = remarks(etcd(), "kill n1", "disk n2 full", "disk n2 ok", "skew n1 +1s", "skew n2 +1s", "raft: get x")
-    assert found == ['"disk full" and "skew" were never compared with the real systems']
-
-
-def test_a_known_difference_is_told_only_if_its_system_runs():
-    (remark,) = remarks(etcd(), "pause n2", "resume n2", "lose n1 -> n2 30%")
-    assert "real etcd" in remark
-    assert "Kafka" not in remark
-    assert "real Kafka" in remarks(named_cluster("production", "the test"), "lose n1 -> n2 30%")[0]
-
-
-def test_only_production_gets_that_remark_and_not_for_what_was_compared():
-    assert not remarks(Spec(), "disk n2 full")
-    assert not remarks(etcd(), "kill n1", "restart n1", "lose n1 -> n2 5%", "heal", "calm")
-    assert remarks(etcd("production_edition=1"), "lose n1 -> n2 5%")

@@ -1,0 +1,117 @@
+"""Says what a run of `production` has assumed, and where it is on untested ground.
+
+Each system lists its own assumptions beside its settings (`Production.assumptions`). Those that all share are here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+
+from playground.figures.record import ServiceFigures
+from playground.runs.commands.circumstances import Played
+from playground.runs.commands.shortfalls import ASSUMED, UNTESTED, Shortfall
+from playground.session.language import write_duration
+from playground.session.plugin.assumptions import CUTS, Assumption, Circumstances
+from playground.session.production import parts_of
+from playground.session.variation import as_options
+from playground.status.words import lasting, listed
+
+LOSING = (*CUTS, "lose")
+COMPARED = ("kill", "pause", "shut down", "restart", "add consumer", "remove consumer", *LOSING)
+"""The kinds of fault that `tests/bench/beside_real.py` has applied to the real systems."""
+MOST_NAMED = 3
+USUAL_SERVERS = ("n1", "n2", "n3", "n4", "n5")
+
+
+def _cut_off_from_peers(run: Circumstances) -> tuple[str, ...]:
+    """The servers that the first isolation or partition cuts off, unless the script cuts clients off too."""
+    cuts = run.of_kind(*CUTS)
+    if any(hit.clients for hit in cuts):
+        return ()
+    return next((hit.servers for hit in cuts if hit.kind == "partition" or "isolate" in hit.words), ())
+
+
+CLIENT_LINKS = Assumption(
+    "client-links",
+    "Assumes that clients still reach every server",
+    lambda run: run.is_harmed and _cut_off_from_peers(run),
+    purpose="cut them off too, write",
+    command="partition {servers} | *",
+    values=lambda run: {"servers": " ".join(_cut_off_from_peers(run))},
+)
+SHARED = (
+    Assumption(
+        "nodes",
+        "Assumes 5 servers, since nothing sets nodes",
+        lambda run: run.servers == USUAL_SERVERS and 1 < run.most_hit < len(run.servers) and not run.names("n5"),
+        unless_stated=("nodes",),
+    ),
+    CLIENT_LINKS,
+    Assumption(
+        "capacity",
+        "Assumes a fixed time for each event, so this does not tell what load real servers bear",
+        lambda run: run.of_kind("load"),
+    ),
+)
+
+
+def assumptions(played: Played, figures: Mapping[str, ServiceFigures]) -> tuple[Shortfall, ...]:
+    """A remark for each assumption that can decide this run's answer, and then those on untested ground."""
+    runs = [(part, played.circumstances(each, part, figures.get(each.name))) for each, part in parts_of(played.spec)]
+    if not runs:
+        return ()
+    found = (
+        *_instant_start(played),
+        *(remark for part, run in runs for remark in _remarks(ASSUMED, part.assumptions, run)),
+        *(remark for _, run in runs for remark in _remarks(ASSUMED, SHARED, run)),
+        *(remark for part, run in runs for remark in _remarks(UNTESTED, part.differences, run)),
+        *untested(played),
+    )
+    return tuple(first_of_each_topic(found))
+
+
+def first_of_each_topic(remarks: Iterable[Shortfall]) -> list[Shortfall]:
+    by_topic: dict[str, Shortfall] = {}
+    for remark in remarks:
+        by_topic.setdefault(remark.topic, remark)
+    return list(by_topic.values())
+
+
+def _remarks(kind: str, candidates: Iterable[Assumption], run: Circumstances) -> Iterator[Shortfall]:
+    for each in candidates:
+        if run.stated.keys().isdisjoint(each.unless_stated) and each.matters(run):
+            values = each.values(run) if each.values else {}
+            options = as_options([setting.format_map(values) for setting in each.settings])
+            remedy = options.strip() or each.command.format_map(values)
+            yield _remark(kind, each.topic, each.text.format_map(values), each.purpose, remedy)
+
+
+def _remark(kind: str, topic: str, text: str, purpose: str = "", remedy: str = "") -> Shortfall:
+    return Shortfall(line=0, at=0, kind=kind, text=text, purpose=purpose, remedy=remedy, topic=topic)
+
+
+def _instant_start(played: Played) -> Iterator[Shortfall]:
+    """All processes have one `start_time`, so the slowest system gives the example."""
+    restarts = [hit for hit in played.hits if hit.kind == "restart"]
+    if not restarts or played.spec.start_time or "start_time" in played.asked:
+        return
+    text = "Assumes that a restart takes no time"
+    slowest = max((part for _, part in parts_of(played.spec)), key=lambda part: part.measured_start)
+    if slowest.measured_start and any(hit.servers for hit in restarts):
+        text += f". With hardly any data, {slowest.product} took {lasting(slowest.measured_start)}"
+        option = f"--set start_time={write_duration(slowest.measured_start)}"
+        yield _remark(ASSUMED, "start-time", text, "try that", option)
+    else:
+        yield _remark(ASSUMED, "start-time", text, "try 5 s", "--set start_time=5s")
+
+
+def untested(played: Played) -> Iterator[Shortfall]:
+    """The remarks on faults whose figures nobody should take for measured ones, whatever the system."""
+    kinds = dict.fromkeys(hit.kind for hit in played.hits if hit.kind not in ("", "load", "start"))
+    if not played.spec.has_tcp and any(kind in LOSING for kind in kinds):
+        text = "production_edition=1 has no TCP, so a lost packet costs more than in the real systems"
+        yield _remark(UNTESTED, "no-tcp", text)
+    if unknown := [f'"{kind}"' for kind in kinds if kind not in COMPARED]:
+        verb = "were" if unknown[1:] else "was"
+        text = f"{listed(unknown, MOST_NAMED)} {verb} never compared with the real systems"
+        yield _remark(UNTESTED, "never-compared", text)

@@ -1,0 +1,94 @@
+"""What a system assumes in `production`, and the facts of a run that tell whether that can decide its answer."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from algorithms.machine import Record
+from playground.status.stoppage import Lack
+
+CUTS = ("cut", "isolate", "partition", "mute", "deafen")
+STARTS = ("restart", "start")
+
+
+class Hit(NamedTuple):
+    """A fault, a restart or a change of members. Its `kind` is what scripts call it."""
+
+    kind: str
+    servers: tuple[str, ...] = ()
+    """The servers that it hits. Of a fault of links, those on the smaller side."""
+    clients: tuple[str, ...] = ()
+    """The clients that it hits, or whose links it does."""
+    since: int = 0
+    until: int = 0
+    is_open: bool = False
+    """Whether it is still in force at the last step."""
+    words: Collection[str] = ()
+    """The words of the command as it was typed."""
+
+    @property
+    def length(self) -> int:
+        return self.until - self.since
+
+
+class Circumstances(NamedTuple):
+    """What a script says about one service, what it does to it, and what has come of that."""
+
+    settings: Any
+    workload: Any
+    servers: tuple[str, ...]
+    zones: tuple[str, ...]
+    stated: Mapping[str, Any]
+    """The values that the user has given, as written. The service's own settings are under their paths."""
+    requests: Sequence[Record]
+    hits: Sequence[Hit]
+    lacks: Collection[Lack]
+    """What the servers have lacked at some time."""
+    is_harmed: bool
+    """Whether requests were slow, have failed or still wait, or writes were lost."""
+
+    def of_kind(self, *kinds: str) -> list[Hit]:
+        return [hit for hit in self.hits if hit.kind in kinds]
+
+    def hit_by(self, *kinds: str) -> set[str]:
+        """The servers that faults of these kinds have hit."""
+        return {server for hit in self.of_kind(*kinds) for server in hit.servers}
+
+    def names(self, word: str) -> bool:
+        """Whether a fault was typed with this word."""
+        return any(word in hit.words for hit in self.hits)
+
+    @property
+    def most_hit(self) -> int:
+        """The most servers that were hit at one time."""
+
+        def count(at: int) -> int:
+            in_force = (hit for hit in self.hits if hit.since == at or hit.since < at < hit.until)
+            return len({server for hit in in_force for server in hit.servers})
+
+        return max((count(hit.since) for hit in self.hits), default=0)
+
+
+class Assumption(NamedTuple):
+    """Something that a real cluster may have otherwise. A report says it if it `matters` to the run."""
+
+    topic: str
+    """Its id in JSON. Of several with one topic, a run gets only the first that matters."""
+    text: str
+    """Sentences, without the last full stop."""
+    matters: Callable[[Circumstances], object]
+    unless_stated: tuple[str, ...] = ()
+    """Whoever gives one of these settings has made the choice."""
+    purpose: str = ""
+    settings: tuple[str, ...] = ()
+    """What serves the `purpose`, as `--set` takes it."""
+    command: str = ""
+    """The line of a script that serves it, if no setting does."""
+    values: Callable[[Circumstances], Mapping[str, object]] | None = None
+    """Fills the braces in `text`, `settings` and `command`."""
+
+
+def data_size(copies_data: Callable[[Circumstances], object]) -> Assumption:
+    """The assumption of every system that its servers are nearly empty."""
+    return Assumption("data-size", "Assumes only the data of this run. A full server takes longer to copy", copies_data)

@@ -1,0 +1,140 @@
+"""Where the brokers of `production` differ from a Kafka with the same stated settings, and when that matters.
+
+Kafka's defaults are from `ReplicationConfigs`, `ServerLogConfigs` and `GroupCoordinatorConfig`.
+"""
+
+from __future__ import annotations
+
+from algorithms.broker.commands import AlterTopic, CreateTopic
+from playground.session.plugin.assumptions import STARTS, Assumption, Circumstances, data_size
+from playground.session.plugin.faults import write_list
+from playground.status.stoppage import Lack
+
+
+def _topic_commands(run: Circumstances) -> list[CreateTopic | AlterTopic]:
+    """Those for the topic under load, whose own settings overrule the brokers'."""
+    commands = (each for each in run.requests if isinstance(each, CreateTopic | AlterTopic))
+    return [each for each in commands if run.workload is None or each.topic == run.workload.topic]
+
+
+def _own_replicas(run: Circumstances) -> int:
+    return max((each.replicas for each in _topic_commands(run) if isinstance(each, CreateTopic)), default=0)
+
+
+def _has_own_minimum(run: Circumstances) -> bool:
+    return any(each.config.min_insync_replicas for each in _topic_commands(run))
+
+
+def _counts(run: Circumstances) -> dict[str, int]:
+    brokers = len(run.settings.brokers(run.servers))
+    return {"brokers": brokers, "replicas": _own_replicas(run) or min(run.settings.default_replication_factor, brokers)}
+
+
+def _hits_broker(run: Circumstances) -> bool:
+    brokers = run.settings.brokers(run.servers)
+    return any(server in brokers for hit in run.hits for server in hit.servers)
+
+
+def _rests_on_replicas(run: Circumstances) -> bool:
+    return _hits_broker(run) and not _own_replicas(run) and _counts(run)["replicas"] > 1
+
+
+def _falls_below_minimum(run: Circumstances) -> bool:
+    """A minimum of 2 and one of 1 differ only while a single replica of several is in sync."""
+    if _has_own_minimum(run):
+        return False
+    return Lack.REPLICAS in run.lacks or (_hits_broker(run) and 1 < _counts(run)["replicas"] <= run.most_hit + 1)
+
+
+def _with_separate_controllers(run: Circumstances) -> dict[str, str]:
+    """The brokers keep their names, so that the script's faults still hit brokers."""
+    voters = run.settings.voters(run.servers)
+    return {"voters": ", ".join(voters), "nodes": write_list([*(f"k{name}" for name in voters), *run.servers])}
+
+
+def _loses_controllers(run: Circumstances) -> bool:
+    return Lack.MAJORITY in run.lacks and run.most_hit < len(run.servers)
+
+
+SHARED_CONTROLLERS = "Assumes that brokers ({voters}) are also Kafka's controllers"
+
+ASSUMPTIONS = (
+    Assumption(
+        "topic-defaults",
+        "Assumes {replicas} replicas and min. ISR 2, where Kafka's defaults are 1 and 1",
+        lambda run: _rests_on_replicas(run) and not _has_own_minimum(run),
+        unless_stated=("default_replication_factor", "min_insync_replicas"),
+        purpose="try them",
+        settings=("default.replication.factor=1", "min.insync.replicas=1"),
+        values=_counts,
+    ),
+    Assumption(
+        "topic-defaults",
+        "Assumes min.insync.replicas=2, where Kafka's default is 1",
+        _falls_below_minimum,
+        unless_stated=("min_insync_replicas",),
+        purpose="try that",
+        settings=("min.insync.replicas=1",),
+    ),
+    Assumption(
+        "topic-defaults",
+        "Assumes {replicas} replicas of each partition, where Kafka's default is 1",
+        _rests_on_replicas,
+        unless_stated=("default_replication_factor",),
+        purpose="try that",
+        settings=("default.replication.factor=1",),
+        values=_counts,
+    ),
+    Assumption(
+        "offsets-replicas",
+        "Assumes offsets.topic.replication.factor={brokers}. With Kafka's default of 3, no consumer group works on so "
+        "few brokers",
+        lambda run: _counts(run)["brokers"] < 3,
+        unless_stated=("offsets_topic_replication_factor",),
+        purpose="state yours",
+        settings=("offsets.topic.replication.factor={brokers}",),
+        values=_counts,
+    ),
+    Assumption(
+        "controllers",
+        SHARED_CONTROLLERS,
+        # Further nodes would shift the zones, and separate controllers need a broker for each replica.
+        lambda run: _loses_controllers(run) and not run.zones and len(run.servers) >= 3,
+        unless_stated=("separate_controllers",),
+        purpose="separate them",
+        settings=("separate_controllers=true", "nodes={nodes}"),
+        values=_with_separate_controllers,
+    ),
+    Assumption(
+        "controllers",
+        SHARED_CONTROLLERS,
+        _loses_controllers,
+        unless_stated=("separate_controllers",),
+        values=_with_separate_controllers,
+    ),
+    Assumption(
+        "reassignment",
+        "Assumes that you reassign partitions when a broker is added or removed. Kafka moves none by itself",
+        lambda run: run.of_kind("add node", "remove node") and run.of_kind("reassign"),
+    ),
+    data_size(lambda run: run.of_kind("disk wipe", "reassign")),
+    Assumption(
+        "process-time",
+        "Assumes that consumers take no time for a record, so they are never too slow",
+        lambda run: run.of_kind("load") or {"client.max_poll_interval", "client.max_poll_records"} & run.stated.keys(),
+        unless_stated=("client.process_time",),
+        purpose="slow them",
+        settings=("broker.client.process_time=20ms",),
+    ),
+)
+
+DIFFERENCES = (
+    Assumption(
+        "kafka-loss", "Under heavy packet loss, real Kafka can stall twice as long", lambda run: run.of_kind("lose")
+    ),
+    Assumption(
+        "kafka-rolling-restart",
+        "In a rolling restart, real Kafka can stall a second or two longer",
+        lambda run: len(run.hit_by("shut down") & run.hit_by(*STARTS)) > 1,
+    ),
+)

@@ -1,0 +1,51 @@
+"""Where Raft in `production` may differ from a user's etcd, and when that matters."""
+
+from __future__ import annotations
+
+from algorithms.units import SECOND
+from playground.session.plugin.assumptions import CUTS, Assumption, Circumstances, data_size
+
+KEEP_ALIVE = 40 * SECOND
+"""Kubernetes' API server pings after 30 s of silence and waits 10 s (`storagebackend/factory/etcd3.go`)."""
+STREAM_TIMEOUT = 5 * SECOND
+"""Members close a connection that is silent for so long."""
+
+
+def _outlasts_keep_alive(run: Circumstances) -> bool:
+    """A member that is only cut off from its peers answers pings, and a killed one closes its connections."""
+    silences = [*run.of_kind("pause", "power-loss"), *(hit for hit in run.of_kind(*CUTS) if hit.clients)]
+    long = [hit for hit in silences if hit.is_open or hit.length > KEEP_ALIVE]
+    return run.is_harmed and any(0 < len(hit.servers) < len(run.servers) for hit in long)
+
+
+def _returns_after_long_silence(run: Circumstances) -> bool:
+    return any(hit.servers and not hit.is_open and hit.length >= STREAM_TIMEOUT for hit in run.of_kind("pause", *CUTS))
+
+
+def _gains_member(run: Circumstances) -> bool:
+    return bool(run.of_kind("members") and run.of_kind("add node", "disk wipe"))
+
+
+ASSUMPTIONS = (
+    Assumption(
+        "keep-alive",
+        "Assumes an etcd client without keep-alive, which goes on asking a silent member. Kubernetes' client leaves "
+        "that member after 40 s",
+        _outlasts_keep_alive,
+    ),
+    Assumption(
+        "quota",
+        "Assumes that etcd's writes wait for a full disk. Its quota and its alarm NOSPACE are not modelled",
+        lambda run: run.hit_by("disk full"),
+    ),
+    Assumption(
+        "endpoints",
+        "Assumes that clients learn of new members at once. etcd's client needs new endpoints, or AutoSyncInterval",
+        _gains_member,
+    ),
+    data_size(_gains_member),
+)
+
+DIFFERENCES = (
+    Assumption("etcd-cut", "After a long pause or cut, real etcd can fail more requests", _returns_after_long_silence),
+)

@@ -1,0 +1,64 @@
+"""Where the ring of `production` may differ from a user's Cassandra, and when that matters."""
+
+from __future__ import annotations
+
+from playground.session.language.values import ZONE
+from playground.session.plugin.assumptions import CUTS, STARTS, Assumption, Circumstances, data_size
+from playground.status.stoppage import Lack
+
+USUAL_REPLICAS = 3
+
+
+def _may_mean_datacenters(run: Circumstances) -> bool:
+    """People describe datacenters as zones, or else by a local level and the sum of their replicas or a partition."""
+    if len(run.zones) > 1:
+        is_far = "network.between_zones" in run.stated
+        return is_far or run.most_hit > 1 or Lack.REPLICAS in run.lacks or run.names(ZONE)
+    is_local = any(str(run.stated.get(path)).upper().startswith(("LOCAL_", "EACH_")) for path in ("r", "w"))
+    return is_local and run.most_hit > 1 and (run.settings.n > USUAL_REPLICAS or bool(run.hit_by(*CUTS)))
+
+
+def _rests_on_quorums(run: Circumstances) -> bool:
+    """At ONE, fewer replicas would do, and one that has missed writes would give stale reads."""
+    if run.settings.n == 1 or run.most_hit >= len(run.servers):
+        return False
+    return Lack.REPLICAS in run.lacks or bool(run.hit_by(*CUTS, *STARTS))
+
+
+def _level(requests: str, setting: str, *paths: str) -> Assumption:
+    return Assumption(
+        "consistency",
+        f"Assumes {requests} at QUORUM, where the default of Cassandra's driver is LOCAL_ONE",
+        lambda run: _rests_on_quorums(run) and getattr(run.settings, paths[0]) == run.settings.n // 2 + 1,
+        unless_stated=paths,
+        purpose="try that",
+        settings=(f"{setting}=LOCAL_ONE",),
+    )
+
+
+ASSUMPTIONS = (
+    Assumption(
+        "one-datacenter",
+        "Assumes one Cassandra datacenter, whose racks are the zones, so LOCAL_QUORUM counts all replicas. This is no "
+        "answer for several datacenters",
+        _may_mean_datacenters,
+    ),
+    _level("requests", "consistency", "r", "w"),
+    _level("reads", "read_consistency", "r"),
+    _level("writes", "write_consistency", "w"),
+    Assumption(
+        "keyspace-replicas",
+        "Assumes a keyspace with 3 replicas",
+        lambda run: Lack.REPLICAS in run.lacks and run.most_hit < len(run.servers) and len(run.servers) >= 5,
+        unless_stated=("n",),
+        purpose="try 5",
+        settings=("ring.replication_factor=5",),
+    ),
+    Assumption(
+        "commit-log",
+        "Assumes that a replica syncs each write. Cassandra syncs every 10 s, so it waits less for a slow disk, and a "
+        "power loss can lose writes",
+        lambda run: run.hit_by("power-loss", "disk slow"),
+    ),
+    data_size(lambda run: run.of_kind("add node", "remove node", "weight", "repair")),
+)

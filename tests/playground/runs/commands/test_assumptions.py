@@ -1,0 +1,159 @@
+"""A run of `production` says the assumptions that can decide its answer, and only those. Its advice works."""
+
+import shlex
+
+import pytest
+from helpers.releases import playground
+
+from playground.runs.playing.run import played
+from playground.runs.reports.layout import assumption_lines
+from playground.runs.scenarios.scenario import read_scenario, script_scenario
+from playground.runs.scenarios.what_if import edited
+
+KAFKA, ETCD, CASSANDRA = (f'set services=["{name}"]; set nodes=3; ' for name in ("broker", "raft", "ring"))
+RF3 = KAFKA + "set replication.factor=3; "
+TWO_REPLICAS = KAFKA + "set default.replication.factor=2; shut down n1; wait 3s"
+TWO_SITES = CASSANDRA + 'set nodes=6; set zones=["dc1","dc2"]; set replication_factor=6; set consistency=LOCAL_QUORUM; '
+
+
+def text_of(script):
+    return f"use production; {script}; wait 3s".replace("; ", "\n")
+
+
+def run(script, options=""):
+    return played(edited(script_scenario(text_of(script), "test", "test"), shlex.split(options)[1::2])).result()
+
+
+def said(result):
+    return {each.topic: each for each in result.assumptions}
+
+
+def is_down(result):
+    return any(figures.stayed_down for figures in result.figures.values())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("script", "topics"),
+    [
+        (KAFKA + "kill n1", "topic-defaults"),
+        (KAFKA + "set min.insync.replicas=2; kill n1", "topic-defaults"),
+        (KAFKA + "kill c1", ""),
+        (KAFKA + "restart c1", "start-time"),
+        (KAFKA + "set nodes=2; kill n1", "topic-defaults offsets-replicas controllers"),
+        (KAFKA + "set nodes=1; set offsets.topic.replication.factor=1; kill n1", ""),
+        (KAFKA + "set replication.factor=2; set KAFKA_MIN_INSYNC_REPLICAS=2; kill n1", ""),
+        (KAFKA + "set replication.factor=2; topic alter orders --min-isr 2; kill n1", ""),
+        (KAFKA + "load 2", "process-time capacity"),
+        (KAFKA + "add node", "reassignment data-size never-compared"),
+        (RF3 + "shut down n1", ""),
+        (RF3 + "rolling restart", "start-time kafka-rolling-restart"),
+        (RF3 + "lose n1 -> n2 30%", "kafka-loss"),
+        (ETCD + "kill leader", ""),
+        (ETCD + "pause follower", "keep-alive"),
+        (ETCD + "cut n1 -- *", "keep-alive"),
+        (ETCD + "pause follower for 2s", ""),
+        (ETCD + "pause follower for 6s", "etcd-cut"),
+        (ETCD + "isolate follower", "client-links"),
+        (ETCD + "cut n1 n2", ""),
+        (ETCD + "kill n1 for 1s", "start-time"),
+        (ETCD + "set start_time=0s; kill n1 for 1s", ""),
+        (ETCD + "lose n1 -> n2 5%; heal; calm", ""),
+        (ETCD + "set production_edition=1; lose n1 -> n2 5%", "no-tcp"),
+        ('set services=["raft"]; kill n1 n2', "nodes"),
+        ('set services=["raft"]; kill n1 n5', ""),
+        (CASSANDRA + "kill n1", ""),
+        (CASSANDRA + "set zones=3; set consistency=LOCAL_QUORUM; kill n1", ""),
+        (CASSANDRA + "set consistency=LOCAL_QUORUM; kill n1 n2", ""),
+        (CASSANDRA + "set write_consistency=ONE; kill n1 n2", "consistency"),
+        (CASSANDRA + "set read_consistency=ONE; kill n1 n2", "consistency"),
+        (CASSANDRA + "set nodes=5; kill n1 n2", "consistency keyspace-replicas"),
+        (CASSANDRA + "power-loss all", "commit-log never-compared"),
+        (TWO_SITES + "kill zone dc2", "one-datacenter"),
+    ],
+)
+def test_a_script_gets_the_assumptions_that_it_meets_and_their_options_settle_them(script, topics):
+    found = said(run(script))
+    assert list(found) == topics.split()
+    for topic, each in found.items():
+        if each.remedy.startswith("--set"):
+            assert topic not in said(run(script, each.remedy))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("script", "topic"),
+    [
+        (TWO_REPLICAS, "topic-defaults"),
+        (RF3 + "set min.insync.replicas=1; kill n1 n2; wait 12s", "controllers"),
+        (CASSANDRA + "kill n1 n2", "consistency"),
+    ],
+)
+def test_the_advice_reverses_an_answer_that_the_assumption_has_decided(script, topic):
+    result = run(script)
+    assert is_down(result)
+    assert not is_down(run(script, said(result)[topic].remedy))
+
+
+@pytest.mark.slow
+def test_a_measured_start_makes_two_absences_overlap():
+    script = CASSANDRA + "restart n1; wait 1s; kill n2"
+    result = run(script)
+    assert not is_down(result)
+    assert is_down(run(script, said(result)["start-time"].remedy))
+
+
+def test_added_nodes_get_their_votes_from_the_advised_line():
+    script = ETCD + "add node; add node; {}; wait 2s; kill n1 n2"
+    result = run(script.format("wait 1ms"))
+    assert is_down(result)
+    advised = run(script.format(said(result)["no-vote"].remedy))
+    assert not is_down(advised)
+    assert "no-vote" not in said(advised)
+
+
+def test_the_advised_partition_cuts_the_clients_off_too():
+    line = said(run(ETCD + "isolate n2"))["client-links"].remedy
+    assert list(said(run(ETCD + line))) == ["keep-alive"]
+
+
+@pytest.mark.slow
+def test_a_plain_kill_gets_two_lines_at_most():
+    lines = list(assumption_lines(run("kill n1").assumptions, 78))
+    assert len(lines) == 2
+    assert max(map(len, lines)) <= 78
+
+
+def test_faults_that_were_never_compared_share_one_remark():
+    found = said(run(ETCD + "kill n1; disk n2 full; disk n2 ok; skew n2 +1s; skew n3 +1s; raft: get x"))
+    assert found["never-compared"].text == '"disk full" and "skew" were never compared with the real systems'
+
+
+def test_only_production_has_assumptions():
+    script = 'set services=["raft"]\nrestart n1\ndisk n2 full\nwait 1s'
+    assert not played(script_scenario(script, "test", "test")).result().assumptions
+
+
+@pytest.mark.slow
+def test_a_value_in_a_toml_file_counts_as_stated():
+    cluster = 'services = ["broker"]\nnodes = 3\nbroker = {default_replication_factor = 2, min_insync_replicas = 1}'
+    text = f'title = "t"\nuse = "production"\nsteps = """\nkill n1\nwait 1s\n"""\n[cluster]\n{cluster}'
+    assert not played(read_scenario(text, "test", "test")).result().assumptions
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("steps", "options"),
+    [
+        ("pause n2", ""),
+        ("pause n2", "--compare pre-vote=true,false --seeds 1 --jobs 1"),
+        ("wait 1ms", "--each-fault --jobs 1"),
+    ],
+)
+def test_every_form_of_an_answer_says_an_assumption(steps, options, tmp_path):
+    script, page, facts = (tmp_path / name for name in ("a.chaos", "a.html", "a.json"))
+    script.write_text(text_of(ETCD + steps))
+    done = playground("run", str(script), *options.split(), "--html", str(page), "--json", str(facts))
+    assert done.out.count("without keep-alive") == 1
+    assert page.read_text(encoding="utf-8").count("without keep-alive") == 1
+    assert "without keep-alive" in facts.read_text(encoding="utf-8")
