@@ -28,15 +28,15 @@ from playground.io.terminal import Outlet, say
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.default_cluster import showcase
 from playground.session.failure import crash_handler, how_to_see
+from playground.session.origin import Origin
 from playground.session.own_code import hosting, is_hosted
 from playground.session.recording import Recording
 from playground.session.spec import Spec
 from tui.config import USUAL, Config, load, over
 from tui.drawing.stylesheet import QuickStylesheet
 from tui.drawing.theme import OWN
-from tui.live.finale import Finale
 from tui.live.pace import AUTOMATIC, Pace, gentle
-from tui.live.runs import fresh, go_through, loaded, moment, presented
+from tui.live.runs import fresh, go_through, go_to_result, loaded, moment, presented
 from tui.live.signals import Ending
 from tui.screens.main import MainScreen
 from tui.screens.restarting import MOST_EARLIER, Replaced, Shown
@@ -296,13 +296,14 @@ def play(
     violation: CheckResult | None = None,
     saved_run: Sequence[str] = (),
     settings: Sequence[str] = (),
+    origin: Origin | None = None,
 ) -> int:
     """Open the screen on a cluster, a scenario, a lesson or the end of a recording, and return the exit code.
 
     `speed` is virtual seconds per real second; None lets it follow what happens. Without a scenario or
     lesson, the cluster is shown once it is ready, unless `from_zero`; `coach` then starts the tour.
     A recording's `violation` is explained at once. The lines of `saved_run` come first, if it has diverged.
-    `settings` change the cluster or the scenario, as `--set` does.
+    `settings` change the cluster or the scenario, as `--set` does. `origin` is that of the recording's file.
     Raises BadInput for a wrong setting, and RunFailed after an exception in the run.
     """
     with prepared(
@@ -318,6 +319,7 @@ def play(
         violation,
         saved_run,
         settings=settings,
+        origin=origin,
     ) as show:
         return asyncio.run(show)
 
@@ -337,6 +339,7 @@ def prepared(
     saved_run: Sequence[str] = (),
     make_app: Callable[[MainScreen, Sequence[str]], PlaygroundApp] | None = None,
     settings: Sequence[str] = (),
+    origin: Origin | None = None,
 ) -> Iterator[Coroutine[None, None, int]]:
     """`play` for a caller that has an event loop. It must await the screen inside the block."""
     when_ready = not (scenario or lesson or recording or from_zero)
@@ -360,12 +363,11 @@ def prepared(
         handler.recording, app.speed = lambda: app.main.run.session.recording(), speed
         if lesson is None and _sets_its_own_pace(spec, speed):
             app.main.run.pace = AUTOMATIC
-        if recording is not None:
+        if recording is not None and recording.until and violation is None and not saved_run:
+            go_to_result(app.main.run, recording, origin)
+        elif recording is not None:
             go_through(app.main.run, recording)
             app.main.inquiry.fatal = violation
-            if violation is None and not saved_run and recording.until:
-                run = app.main.run
-                run.finale = Finale.of_recording(recording, run.branches.current, run.monitor)
         elif when_ready:
             app.main.start_when_ready(coach and config.coach)
         yield _show(app, ending)

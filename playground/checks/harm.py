@@ -84,6 +84,11 @@ class Harm(Struct):
         return max((each for each in self.examples if each.at > at), key=lambda each: each.is_plain, default=None)
 
     @property
+    def stale_reads(self) -> int:
+        """The name under which a measurement asks checkers for them."""
+        return self.stale
+
+    @property
     def words(self) -> str:
         """The worst of it, such as "3 acknowledged writes lost"; empty if there is none."""
         if self.lost:

@@ -10,13 +10,15 @@ from enum import Enum
 from typing import NamedTuple
 
 from algorithms.machine import Record, counted
+from algorithms.units import SECOND
 from playground.figures.outage_words import extent_of, what_is_down
 from playground.figures.record import Outage, ServiceFigures
-from playground.status.backlog import LONG_UNREAD
+from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.words import in_tenths, listed
 
 WHOLLY = 0.9
 """The shards of a service fail and return one by one, so it counts as wholly down from this share of the time on."""
+TENTH = SECOND // 10
 
 
 class Cost(Record, frozen=True):
@@ -46,7 +48,7 @@ class Weight(Enum):
     SOME = "some"
     """Some requests have suffered."""
     GRAVE = "grave"
-    """No request was served, or data is gone."""
+    """Something was down, or data is gone."""
 
 
 class Figure(NamedTuple):
@@ -59,7 +61,7 @@ class Figure(NamedTuple):
 
 
 def main_figures(cost: Cost) -> tuple[Figure, ...]:
-    """The four by which systems are compared: time down, failed requests, stale reads and lost writes."""
+    """The four by which systems are compared: the longest outage, failed requests, stale reads and lost writes."""
     stale = cost.figures.stale_reads
     lost = cost.figures.lost_writes
     return (
@@ -71,19 +73,28 @@ def main_figures(cost: Cost) -> tuple[Figure, ...]:
 
 
 def _down(cost: Cost) -> Figure:
-    if not cost.figures.total_outage:
-        return Figure(Weight.NOTHING, (), "down", ("0 s",))
-    time = in_tenths(cost.figures.total_outage)
-    cells = (time, f"{cost.figures.total_outage / 1e6:.0f} s")
-    if not cost.is_partial:
+    figures = cost.figures
+    if figures.outage is None or not figures.total_outage:
+        return Figure(Weight.NOTHING, (), "down", ("0 s" if figures.requests else "-",))
+    time = outage_time(figures.outage)
+    cells = (time, f"{figures.outage.length // SECOND} s")
+    if not (extent := _partial_extent(figures)):
         return Figure(Weight.GRAVE, (f"down for {time}", f"down {time}"), "down", cells)
-    phrases = [f"partly down for {time}", f"partly down {time}"]
-    if cost.wholly_down:
-        wholly = in_tenths(cost.wholly_down)
-        phrases[:1] = [f"down for {time} (wholly for {wholly})", f"down {time}, wholly {wholly}"]
-    elif cost.extent is not None and cost.extent.is_partial:
-        phrases.insert(0, f"{what_is_down(cost.extent, cost.figures.shard_noun)} for {time}")
-    return Figure(Weight.SOME, tuple(phrases), "down", cells)
+    phrases = (
+        f"{what_is_down(extent, figures.shard_noun)} for {time}",
+        f"partly down for {time}",
+        f"partly down {time}",
+    )
+    return Figure(Weight.GRAVE, phrases, "down", cells)
+
+
+def outage_time(time: Outage | Unread) -> str:
+    """Its length in tenths of a second. One that has not ended is rounded down, as in a report."""
+    return in_tenths(time.length - time.length % TENTH if time.is_open else time.length)
+
+
+def _partial_extent(figures: ServiceFigures) -> Outage | None:
+    return figures.peak if figures.total_outage and figures.peak and figures.peak.is_partial else None
 
 
 def _failed(figures: ServiceFigures) -> Figure:
@@ -102,21 +113,17 @@ def _count(label: str, noun: str, count: int | None, weight: Weight) -> Figure:
 
 def partial_outage(cost: Cost) -> Iterator[Figure]:
     """What was down, unless all was. The cell of the time down has no room for that."""
-    if not cost.is_partial:
-        return
-    if cost.wholly_down:
-        time = in_tenths(cost.wholly_down)
-        yield Figure(Weight.GRAVE, (f"wholly down for {time}", f"wholly down {time}"))
-    elif cost.extent is not None and cost.extent.is_partial:
-        extent = extent_of(cost.extent, cost.figures.shard_noun)
+    if outage := _partial_extent(cost.figures):
+        extent = extent_of(outage, cost.figures.shard_noun)
         yield Figure(Weight.SOME, (f"the outage hit {extent}", f"outage: {extent}", "partial outage"))
-    else:
-        yield Figure(Weight.SOME, ("the outage was partial", "partial outage"))
 
 
 def further_figures(cost: Cost) -> Iterator[Figure]:
-    """What the main ones would hide: clients that fared worse, requests that wait, and consumers that are behind."""
+    """What the main ones would hide: further outages, clients that fared worse, waiting requests, and lag."""
     figures = cost.figures
+    if figures.total_outage and (count := figures.outage_count or 0) > 1:
+        time = in_tenths(figures.total_outage)
+        yield Figure(Weight.SOME, (f"{count:,} outages ({time} in all)", f"{count:,} outages"))
     if figures.cut_off:
         yield _unserved(figures.cut_off)
     if waiting := cost.still_waiting:
@@ -135,7 +142,7 @@ def further_figures(cost: Cost) -> Iterator[Figure]:
 
 def _unserved(cut_off: dict[str, Outage]) -> Figure:
     longest = max(cut_off.values(), key=lambda outage: outage.length)
-    time = in_tenths(longest.length)
+    time = outage_time(longest)
     unserved = "partly unserved" if longest.is_partial else "unserved"
     names = listed(list(cut_off), 2)
     if len(cut_off) == 1:

@@ -1,10 +1,10 @@
-"""Keeps every request of a run that has an end, for its pictures, and adds what only its checkers know."""
+"""Keeps the requests of a run, for its strips and its timeline, and adds what only its checkers know."""
 
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections import Counter, deque
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import chain
 from typing import Any, NamedTuple
 
@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from nodes.observation import Observation
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.figures.explanation import periods_in
+from playground.figures.history import HistoryRecorder, RequestHistory
 from playground.figures.intervals import Interval, covered, joined, times_of
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import ServiceFigures
@@ -38,6 +39,11 @@ class Experience(NamedTuple):
     """The instant of each stale read."""
     elected: Sequence[Leadership] = ()
     """The leaders after the first, in a service whose clients talk to one."""
+    history: RequestHistory = RequestHistory()
+    client_histories: Mapping[str, RequestHistory] = {}
+    """Those of the clients that were `cut_off`."""
+    forgotten_until: int = 0
+    """The screen keeps only its latest requests. Some that ended before this instant are missing."""
 
     @property
     def outages(self) -> Sequence[Interval]:
@@ -80,15 +86,28 @@ class Experience(NamedTuple):
 
     def times_behind(self) -> list[Unread]:
         """Each time in which a group left records unread for long, unless their shard was down then."""
-        left = sorted((wait for wait in self.unread if wait.length >= LONG_UNREAD), key=lambda wait: -wait.length)
-        found = []
-        while left:
-            whole = time_behind(left[0], left)
-            left = [it for it in left if it.group != whole.group or it.until < whole.since or it.since > whole.until]
-            down = (each for each in self.outages if each.shard == whole.shard)
-            if whole.is_open or whole.length - covered(whole.since, whole.until, down) >= LONG * self.patience:
-                found.append(whole)
-        return sorted(found, key=lambda wait: wait.since)
+        return _times_behind(self.unread, self.log)
+
+    def was_asked_in(self, times: Iterable[range]) -> bool:
+        """Whether a request was under way in any of these times. Where some are forgotten, they were many."""
+        if self.forgotten_until:
+            return True
+        return any(one.began < time.stop and one.ended > time.start for time in times for one in self.requests)
+
+    def untested(self) -> Experience:
+        """A service that nobody has asked under the faults has no figure for outages."""
+        figures = replace(
+            self.figures,
+            longest_outage=None,
+            longest_full_outage=None,
+            outage=None,
+            peak=None,
+            wider_outage=None,
+            further_outages=(),
+            outage_count=None,
+            total_outage=None,
+        )
+        return self._replace(figures=figures)
 
     def served_within(self, deadline: int) -> float | None:
         """The share of the requests that were served within this time (us), in percent."""
@@ -96,20 +115,83 @@ class Experience(NamedTuple):
         return 100 * sum(decided) / len(decided) if decided else None
 
 
-class Measurement:
-    """The meter of one service, with a list of its requests. Give `observe` what the meter needs."""
+def _times_behind(unread: Sequence[Unread], log: OutageLog) -> list[Unread]:
+    left = sorted((wait for wait in unread if wait.length >= LONG_UNREAD), key=lambda wait: -wait.length)
+    found = []
+    while left:
+        whole = time_behind(left[0], left)
+        left = [it for it in left if it.group != whole.group or it.until < whole.since or it.since > whole.until]
+        down = (each for each in log.outages if each.shard == whole.shard)
+        if whole.is_open or whole.length - covered(whole.since, whole.until, down) >= LONG * log.witness.patience:
+            found.append(whole)
+    return sorted(found, key=lambda wait: wait.since)
 
-    def __init__(self, meter: ServiceMeter, checkers: Sequence[Checker] = ()) -> None:
+
+class Measurement:
+    """The meter of one service, with its requests, or the `most` recent ones. Give `observe` what the meter needs.
+
+    One of the `checkers` that has the attribute `stale_reads` knows them better than the meter.
+    """
+
+    def __init__(self, meter: ServiceMeter, checkers: Sequence[object] = (), most: int | None = None) -> None:
         self.meter = meter
         self._counts_stale: Any = next((each for each in checkers if hasattr(each, "stale_reads")), meter)
-        self._stale_at: list[int] = []
-        self._requests: list[Request] = []
+        self._stale = 0
+        self._stale_at: deque[int] = deque(maxlen=most)
+        self._requests: deque[Request] = deque(maxlen=most)
         self._held: Experience | None = None
+        self._start_with_meter()
+
+    def _start_with_meter(self) -> None:
+        self._since = self.meter.since
+        self._requests.clear()
+        self._past = HistoryRecorder(self.meter.patience)
+        self._past_by_client: dict[str, HistoryRecorder] = {}
 
     def observe(self, seen: Observation) -> None:
-        if ended := self.meter.observe(seen):
-            self._requests += filter(self.meter.counts, ended)
-            self._stale_at += [seen.at] * (self._counts_stale.stale_reads - len(self._stale_at))
+        self.take(seen)
+
+    def take(self, seen: Observation) -> Sequence[Request]:
+        """Observe, and return the requests that have ended."""
+        ended = self.meter.observe(seen)
+        if self.meter.since != self._since:
+            self._start_with_meter()
+        if ended:
+            for request in filter(self.meter.counts, ended):
+                self._keep(request)
+            self._stale_at.extend([seen.at] * (self._counts_stale.stale_reads - self._stale))
+            self._stale = self._counts_stale.stale_reads
+        return ended
+
+    def _keep(self, request: Request) -> None:
+        if request.began < self._since:
+            return
+        self._requests.append(request)
+        self._past.add(request)
+        if request.client not in self._past_by_client:
+            self._past_by_client[request.client] = HistoryRecorder(self.meter.patience)
+        self._past_by_client[request.client].add(request)
+
+    def history(self, now: int) -> RequestHistory:
+        """The strip of the service. Without the rest of the `experience`, it is cheap enough for a frame."""
+        return self._history(self.meter.log(now))
+
+    def _history(self, log: OutageLog) -> RequestHistory:
+        meter = self.meter
+        now = log.until
+        history = self._past.history(log, meter.overdue(now))
+        waits = (*_times_behind(meter.backlog.waits(now), log), *meter.held_back(now)) if meter.backlog else ()
+        stopped = ((each.since, each.until) for each in meter.further_stoppages(log))
+        return replace(
+            history,
+            unread=tuple((wait.since, wait.until) for wait in waits),
+            partly_down=(*history.partly_down, *stopped),
+        )
+
+    def _history_of(self, client: str, log: OutageLog) -> RequestHistory:
+        overdue = [request for request in self.meter.overdue(log.until) if request.client == client]
+        past = self._past_by_client.get(client) or HistoryRecorder(self.meter.patience)
+        return past.history(log, overdue).with_outages(log.of_clients[client], log)
 
     def hold(self, now: int) -> None:
         """Let the `experience` end here. Otherwise the requests after the final healing would flatter the service."""
@@ -121,16 +203,20 @@ class Measurement:
     def _until(self, now: int) -> Experience:
         meter = self.meter
         figures = self.meter.figures(now)
-        ended = (request for request in self._requests if request.began >= meter.since)
+        log = meter.log(now)
+        is_full = len(self._requests) == self._requests.maxlen
         return Experience(
             figures=figures,
-            requests=sorted((*ended, *meter.overdue(now)), key=lambda request: request.began),
-            log=meter.log(now),
+            requests=sorted((*self._requests, *meter.overdue(now)), key=lambda request: request.began),
+            log=log,
             unread=meter.backlog.waits(now) if meter.backlog else (),
             patience=meter.patience,
             has_read=meter.has_read,
             stale_at=tuple(self._stale_at),
             elected=meter.later_leaders,
+            history=self._history(log),
+            client_histories={client: self._history_of(client, log) for client in log.of_clients},
+            forgotten_until=self._requests[0].ended if is_full else 0,
         )
 
     def with_harm(

@@ -246,7 +246,7 @@ def explained(figures: ServiceFigures, log: OutageLog) -> ServiceFigures:
             client: own and with_causes(own, log, client) for client, own in figures.client_outages.items()
         },
         periods=tuple(each for each in periods if each.lasts or each in gravest),
-        further_stoppages=tuple(each for each in (*figures.stayed_down, *figures.came_back) if _is_further(each, log)),
+        further_stoppages=tuple(each for each in (*figures.stayed_down, *figures.came_back) if is_further(each, log)),
         hindrance=overload if is_late else "",
         hindered_for=sum(phase.length for phase in overloads),
         why_slow=why if is_late else "",
@@ -260,7 +260,7 @@ def _overloads(log: OutageLog) -> Iterator[CausePhase]:
             yield CausePhase(common_cause(diagnosis.overloaded.values()), time.start, time.stop)
 
 
-def _is_further(stoppage: Stoppage, log: OutageLog) -> bool:
+def is_further(stoppage: Stoppage, log: OutageLog) -> bool:
     """Whether no timeout ends it, and the intervals cannot show it: they have only the kinds that clients send."""
     if not stoppage.lack or stoppage.length < SHORTEST:
         return False

@@ -1,17 +1,21 @@
-"""When the clients of one service were served, and when they waited, over the whole run. Times are microseconds."""
+"""What the clients of one service got over time: the one strip of reports and of the screen. Times are microseconds."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator, Sequence
 from enum import IntEnum
 
 from msgspec import Struct
+from msgspec.structs import replace
 
-from playground.figures.meter import ServiceMeter
+from playground.figures.intervals import Interval, extents, joined
 from playground.figures.requests import Kind, Request
-from playground.status.patience import SILENCE
+from playground.figures.summary import OutageLog
 
 MOST_SPANS = 500
 """Beyond that, the spans that are closest to each other are joined."""
+PAUSE = 500_000
+"""A shorter time between two served requests is drawn as they are. Every workload has such pauses."""
 
 Span = tuple[int, int]
 
@@ -22,9 +26,20 @@ class Quality(IntEnum):
     NOT_ASKED = 0
     SERVED = 1
     TROUBLED = 2
-    """Some requests were slow or failed, or some shards were down."""
-    OUTAGE = 3
-    """No request was served."""
+    UNREAD = 3
+    PARTLY_DOWN = 4
+    OUTAGE = 5
+
+
+SIGNS = {
+    Quality.SERVED: ("▇", "served"),
+    Quality.TROUBLED: ("▄", "slow or failed"),
+    Quality.UNREAD: ("~", "unread"),
+    Quality.PARTLY_DOWN: ("░", "partly down"),
+    Quality.OUTAGE: ("_", "down"),
+    Quality.NOT_ASKED: ("·", "nobody asked"),
+}
+"""The sign of each quality and its meaning, in the order of a legend."""
 
 
 class RequestHistory(Struct, frozen=True):
@@ -34,18 +49,42 @@ class RequestHistory(Struct, frozen=True):
     served: tuple[Span, ...] = ()
     troubled: tuple[Span, ...] = ()
     outages: tuple[Span, ...] = ()
+    partly_down: tuple[Span, ...] = ()
+    unread: tuple[Span, ...] = ()
+
+    def with_outages(self, intervals: Sequence[Interval], log: OutageLog) -> RequestHistory:
+        """Shards, and reads and writes, fail and return a few requests apart. That makes no partial outage."""
+        found = list(extents(intervals, log.kinds))
+        whole = joined((range(each.since, each.until) for each in found if each.is_whole), pause=1)
+        partial = joined((range(each.since, each.until) for each in found if not each.is_whole), pause=1)
+        lasting = (time for time in partial if len(time) >= log.witness.patience)
+        return replace(self, outages=self.outages + _spans(whole), partly_down=self.partly_down + _spans(lasting))
 
     def slices(self, count: int, since: int, until: int) -> list[Quality]:
         """The worst of each of `count` equal slices, so that a short outage does not vanish."""
         found = [Quality.NOT_ASKED] * count
-        kinds = {Quality.SERVED: self.served, Quality.TROUBLED: self.troubled, Quality.OUTAGE: self.outages}
-        for kind, spans in kinds.items():
-            for began, ended in spans:
-                first = max(0, (began - since) * count // (until - since))
-                last = min(count - 1, (ended - since) * count // (until - since))
-                for place in range(first, last + 1):
-                    found[place] = kind
+        for quality, began, ended in self._from_best_to_worst():
+            first = (began - since) * count // (until - since)
+            last = (ended - since) * count // (until - since)
+            if quality is Quality.OUTAGE and ended < self.until and first < last:
+                last -= 1  # That slice has the answer which has ended it.
+            for place in range(max(0, first), min(count, last + 1)):
+                found[place] = quality
         return found
+
+    def _from_best_to_worst(self) -> Iterator[tuple[Quality, int, int]]:
+        by_quality = {
+            Quality.SERVED: self.served,
+            Quality.TROUBLED: self.troubled,
+            Quality.UNREAD: self.unread,
+            Quality.PARTLY_DOWN: self.partly_down,
+            Quality.OUTAGE: self.outages,
+        }
+        return ((quality, *span) for quality, spans in by_quality.items() for span in spans)
+
+
+def _spans(times: Iterable[range]) -> tuple[Span, ...]:
+    return tuple((time.start, time.stop) for time in times)
 
 
 class Spans:
@@ -68,28 +107,20 @@ class Spans:
 
 
 class HistoryRecorder:
-    """Keeps the `RequestHistory` of a service. Give `add` each request that the `meter` returns."""
+    """Notes when requests were served, and when they took the time `patience` or failed."""
 
-    def __init__(self, meter: ServiceMeter) -> None:
-        self._meter = meter
-        self._served = Spans(SILENCE)
-        self._troubled = Spans(meter.patience // 10)
+    def __init__(self, patience: int) -> None:
+        self._patience = patience
+        self._served = Spans(PAUSE)
+        self._troubled = Spans(patience // 10)
 
     def add(self, request: Request) -> None:
-        if request.is_served:
-            self._served.add(request.ended, request.ended)
-        if self._meter.counts(request) and request.is_troubled(self._meter.patience):
-            began = request.began if request.kind is Kind.PLAIN else request.ended
-            self._troubled.add(began, request.ended)
+        """Take a request that has just ended."""
+        spans = self._troubled if request.is_troubled(self._patience) else self._served
+        spans.add(request.began if request.kind is Kind.PLAIN else request.ended, request.ended)
 
-    def history(self, now: int) -> RequestHistory:
-        """The result does not change when the run goes on."""
-        log = self._meter.log(now)
-        waiting = [(request.began, now) for request in self._meter.overdue(now)[:1]]
-        down = [(time.start, time.stop) for time in log.times(0, now)]
-        return RequestHistory(
-            until=now,
-            served=tuple(self._served.all),
-            troubled=(*self._troubled.all, *waiting, *down),
-            outages=tuple((time.start, time.stop) for time in log.wholly_down(0, now)),
-        )
+    def history(self, log: OutageLog, overdue: Sequence[Request]) -> RequestHistory:
+        """The history with the service's outages. `overdue` begins with the oldest request."""
+        waiting = [(request.began, log.until) for request in overdue[:1]]
+        history = RequestHistory(log.until, tuple(self._served.all), (*self._troubled.all, *waiting))
+        return history.with_outages([*log.outages, *log.unasked], log)

@@ -19,7 +19,7 @@ from nodes.observation import Crashed, Injected, Observation, Observer, Turn, Wa
 from playground.checks.stale_reads import READS, WRITES, StaleReads
 from playground.figures.cost import Cost
 from playground.figures.diagnosis import Diagnosis
-from playground.figures.explanation import explained
+from playground.figures.explanation import explained, is_further
 from playground.figures.intervals import within
 from playground.figures.latencies import Latencies, Percentile
 from playground.figures.outages import Outages
@@ -406,6 +406,8 @@ class ServiceMeter:
     def _figures_since(self, mark: Mark, log: OutageLog) -> ServiceFigures:
         """A request belongs to the time in which it has ended."""
         now = log.until
+        if mark.at < self.since:  # The start has been left out since then.
+            mark = Mark(mark.at, Counter(), 0)
         ends = self.ends - mark.ends
         ends[End.WAITING] += len(self.overdue(now))
         figures = summary(log, mark.at, now, ends, self._slow - mark.slow)
@@ -472,14 +474,23 @@ class ServiceMeter:
         figures = replace(figures, at_least=tuple(name for name, is_so in is_lower_bound.items() if is_so))
         return explained(figures, log)
 
+    def further_stoppages(self, log: OutageLog) -> list[Stoppage]:
+        """What the servers could not do, as far as the log's intervals cannot show it."""
+        present, _ = self._servers.stoppages.present(log.until)
+        return [each for each in (*present, *self._servers.stoppages.ended) if is_further(each, log)]
+
+    def held_back(self, now: int) -> list[Unread]:
+        """For each group: the longest time in which an acknowledged record was not readable for it."""
+        waits = self.backlog.held_back(now) if self.backlog and hasattr(self.backlog, "held_back") else []
+        return list({wait.group: wait for wait in sorted(waits, key=lambda wait: wait.length)}.values())
+
     def _groups(self, unread: Sequence[Unread], now: int) -> dict[str, GroupFigures]:
         if self.backlog is None:
             return {}
         longest = {wait.group: wait for wait in sorted(unread, key=lambda wait: wait.length)}
         behind = {group: time_behind(wait, unread) for group, wait in longest.items()}
         peaks = self.backlog.peak_lags.items()
-        withheld = self.backlog.held_back(now) if hasattr(self.backlog, "held_back") else []
-        held = {wait.group: wait for wait in sorted(withheld, key=lambda wait: wait.length)}
+        held = {wait.group: wait for wait in self.held_back(now)}
         return {
             group: GroupFigures(lag, longest.get(group), behind.get(group), held.get(group)) for group, lag in peaks
         }

@@ -30,18 +30,23 @@ class RecoveryWork:
         self._meter = meter
         self._commands = session.interventions
         self._timeline = session.timelines[service]
-        self._inspection = session.system(service).inspection
-        self._counts = Counter(dict.fromkeys(self._inspection.recovery, 0))
+        self._service = service
+        self._system = session.system(service)
+        self._counts = Counter(dict.fromkeys(self._system.inspection.recovery, 0))
         self.removals: list[Removal] = []
         self._epoch = 0
+        self.attach(session)
+
+    def attach(self, session: Session) -> None:
+        """Observe the session. A copy of one has no observers."""
         if self._counts:
-            session.watch(service, self._observe, only_servers=True)
+            session.watch(self._service, self._observe, only_servers=True)
 
     def _observe(self, seen: Observation) -> None:
         if type(seen) is Turn and self._commands and (self._meter is None or self._meter.has_started):
-            for kind in self._inspection.recovery_in(seen):
+            for kind in self._system.inspection.recovery_in(seen):
                 self._counts[kind] += 1
-            if (removed := self._inspection.removed_in(seen)) and removed.epoch > self._epoch:
+            if (removed := self._system.inspection.removed_in(seen)) and removed.epoch > self._epoch:
                 self._follow(removed, seen.at)
 
     def _follow(self, removed: Removed, at: int) -> None:

@@ -35,15 +35,10 @@ def what_stopped(stoppage: Stoppage, noun: str) -> str:
 # ---------------------------------------------------------------- sentences
 
 
-def sentences_of(service: str, figures: ServiceFigures, *, is_brief: bool = False) -> Iterator[str]:
-    """What a service that has suffered went through, and why. Clients and consumers that fared worse follow.
-
-    A brief account leaves out what has ended and only adds to the main outage.
-    """
-    yield from of_requests(service, figures, is_brief=is_brief)
+def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
+    """What a service that has suffered went through, and why. Clients and consumers that fared worse follow."""
+    yield from of_requests(service, figures)
     for stoppage in figures.further_stoppages[:MOST_STOPPAGES]:
-        if is_brief and figures.outage and stoppage not in figures.stayed_down:
-            continue
         yield of_stoppage(service, stoppage, figures)
     yield from of_lag(service, figures)
     yield from of_held_back(service, figures)
@@ -51,12 +46,12 @@ def sentences_of(service: str, figures: ServiceFigures, *, is_brief: bool = Fals
         yield from of_misread(service, figures, kind)
 
 
-def of_requests(service: str, figures: ServiceFigures, *, is_brief: bool = False) -> Iterator[str]:
+def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
     """Its longest outages, the longest first, and that of each client that fared worse. Then its other requests."""
     periods = sorted(figures.periods, key=lambda each: (bool(each.client), not each.is_asked, -each.longest))
     told: Counter[tuple[str, bool]] = Counter()
     for period in periods:
-        is_minor = bool(period.client) or (not period.lasts and (is_brief or period.longest < NOTICEABLE))
+        is_minor = bool(period.client) or (not period.lasts and period.longest < NOTICEABLE)
         if told[period.client, period.is_asked] < (1 if is_minor else MOST_OUTAGES):
             told[period.client, period.is_asked] += 1
             yield f"{service}: {of_period(period, figures.shard_noun)}"

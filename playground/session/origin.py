@@ -90,6 +90,8 @@ class Origin(Struct, frozen=True, omit_defaults=True):
     """Of a run that the search of a user's nodes has found: one line, which `search.stored_story` reads."""
     recipe: str = ""
     """Of a failure in a user's code: how to try it again after an edit. `own_code.recipe` reads it."""
+    settles_from: Natural | None = None
+    """If the run has a settle phase: how many commands came before it. A report's figures end there."""
 
     @property
     def digest(self) -> str:

@@ -10,11 +10,12 @@ from playground.figures.outage_words import main_phases
 from playground.figures.requests import Kind
 from playground.runs.commands.fault_spans import span_of
 from playground.runs.playing.leaving_out import played_without
-from playground.runs.reports.strips import OUTAGE, PARTLY_DOWN, Strips, names_of_strips
+from playground.runs.reports.strips import Strips, names_of_strips
 from playground.runs.reports.timeline import timeline_of
 from playground.session.language import faults_of, parse
 from playground.status.state import WHOLE
 
+OUTAGE, PARTLY_DOWN = "_░"
 WIDTH = 78
 SAYS_DOWN = re.compile(
     r"\b[Dd]own (for|from)|[Ss]till down|not served|more outages|cannot commit|^No (reads|writes|trans)"

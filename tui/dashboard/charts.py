@@ -1,4 +1,4 @@
-"""All services under the same faults: their health, charts of what their clients got, and how the requests ended.
+"""The report of the run so far: its strips, its timeline and its table, with charts of what the clients got.
 
 Every chart covers the whole run, so a column is the same time in all rows. Each has its own vertical scale.
 """
@@ -8,15 +8,25 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
 from math import ceil
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
-from playground.figures.trend import OUTCOMES, Performance, Stretch
-from playground.io.amounts import duration
+from playground.figures.history import Quality
+from playground.figures.measures import written
+from playground.figures.trend import Performance, Stretch
 from playground.session.events.happening import Sort
-from playground.status.values import Health
 from tui.dashboard.picture import Picture, draw_box, draw_scrolled, outcome_badge
+from tui.dashboard.report_lines import draw_report_lines
+from tui.dashboard.request_strip import draw_legend, draw_strip
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
+
+if TYPE_CHECKING:
+    from tui.dashboard.report_so_far import ReportSoFar
+
+NARROWEST = 36
+BESIDE = 56
+"""The least columns of the timeline and of the charts, if they stand side by side."""
+GAP = 2
 
 FIGURE = 9
 """Columns after a chart, for the figure of the whole run."""
@@ -37,40 +47,75 @@ class Chart(NamedTuple):
     join: Callable[[Sequence[float]], float] = max
 
 
+def _latency(time: float) -> str:
+    return written("latency_p50", time)
+
+
 RATE = Chart(
-    "rate",
-    "requests that end as ok or refused, per second",
+    "served",
+    "the requests that were served, per second",
     lambda each: each.rate,
     lambda rate: f"{rate:.1f}/s" if rate < 10 else f"{rate:.0f}/s",
     lambda rates: sum(rates) / len(rates),
 )
 CHARTS = (
     RATE,
-    Chart("p50", "the median time that requests took or have waited", lambda each: each.p50, duration),
+    Chart("latency p50", "the median time that requests took or have waited", lambda each: each.p50, _latency),
     Chart(
-        "p99",
+        "latency p99",
         "the time that 1 of 100 requests exceeds, with those that waited in vain",
         lambda each: each.p99,
-        duration,
+        _latency,
     ),
 )
-UNAVAILABLE = "unavailable", "the share of the time in which the service was down"
 
 
 def draw_charts(canvas: Canvas, picture: Picture) -> None:
-    """Three tables with a row for each service. The charts grow with the room."""
+    """The strips are on top. A wide screen has the timeline beside the table and the charts, and a narrow one above."""
+    from tui.dashboard.report_so_far import report_so_far  # The first screen needs nothing of the reports.
+
     run = picture.run
-    draw_box(canvas, "all services")
+    draw_box(canvas, "the run so far")
+    width = max(NARROWEST, canvas.width - 4)
+    is_wide = width >= 2 * BESIDE
+    column = (width - GAP) // 2 if is_wide else width
+    report = report_so_far(run, _in_report(picture), width, column)
     performances = {name: watched.trend.performance(run.now) for name, watched in run.monitor.services.items()}
-    count = len(performances)
-    tall = max(1, min(TALLEST, (canvas.height - 7 - 2 * count) // count))
-    page = Canvas.blank(canvas.width - 4, count * (tall + 2) + 5, canvas.look, canvas.machines)
-    label = max(len("requests"), *(len(picture.called(name)) + 2 for name in performances)) + 1
-    _healths(page, picture, label)
-    _charts(page.part(0, count + 1, page.width, page.height), picture, performances, label, tall)
-    _outcomes(page.part(0, count * (tall + 1) + 4, page.width, page.height), picture, performances, label)
+
+    below_strips = len(report.faults) + len(report.strips) + 2
+    below_timeline = below_strips + len(report.timeline)
+    table_top = below_strips if is_wide else below_timeline + 1
+    charts_top = table_top + len(report.table) + 1
+    tall = max(1, min(TALLEST, (canvas.height - 4 - charts_top) // len(performances)))
+    page = Canvas.blank(
+        width, max(below_timeline, charts_top + 2 + tall * len(performances)), canvas.look, canvas.machines
+    )
+    right = page.part(width - column, 0, column, page.height)
+
+    _strips(page, report)
+    draw_report_lines(page, report.timeline, below_strips)
+    draw_report_lines(right, report.table, table_top)
+    label = max(len("faults"), *map(len, map(picture.called, performances))) + 3
+    _charts(right.part(0, charts_top, column, page.height), picture, performances, label, tall)
     color_names(page.page, picture.scene(picture.view.service).moment.servers, canvas.look)
     draw_scrolled(canvas, page, page.height, picture.view, "charts")
+
+
+def _in_report(picture: Picture) -> tuple[str, ...]:
+    """The services with a tile. Another one has only its charts, unless it is selected or has done harm."""
+    view = picture.view
+    services = picture.run.monitor.services
+    return tuple(name for name in services if name in (*view.tiles, view.service) or services[name].harm_words())
+
+
+def _strips(canvas: Canvas, report: ReportSoFar) -> None:
+    """The faults, a strip for each service and for each client that was cut off, and their legend."""
+    draw_report_lines(canvas, report.faults)
+    seen: set[Quality] = set()
+    for y, (name, history) in enumerate(report.strips, len(report.faults)):
+        canvas.part(0, y, report.margin - 1, 1).fitted(0, 0, name, canvas.colors.text)
+        seen |= draw_strip(canvas.part(report.margin, y, canvas.width, 1), history, 0, history.until + 1)
+    draw_legend(canvas.part(0, len(report.faults) + len(report.strips), canvas.width, 1), report.margin, seen)
 
 
 def _name(canvas: Canvas, y: int, picture: Picture, service: str) -> None:
@@ -80,54 +125,21 @@ def _name(canvas: Canvas, y: int, picture: Picture, service: str) -> None:
     canvas.target(0, y, x, "service", service)
 
 
-def _healths(canvas: Canvas, picture: Picture, label: int) -> None:
-    for y, service in enumerate(picture.run.log.services):
-        _name(canvas, y, picture, service)
-        canvas.fitted(label, y, picture.status(service).sentence, canvas.colors.text)
-
-
 def _charts(canvas: Canvas, picture: Picture, performances: Mapping[str, Performance], label: int, tall: int) -> None:
     now, colors = picture.run.now, canvas.colors
-    cells = max(1, (canvas.width - label) // (len(CHARTS) + 1) - FIGURE)
+    cells = max(1, (canvas.width - label) // len(CHARTS) - FIGURE)
     canvas.text(2, 1, "faults")
     for place, service in enumerate(performances):
         _name(canvas, 1 + (place + 1) * tall, picture, service)
-    for column, chart in enumerate((*CHARTS, None)):
+    for column, chart in enumerate(CHARTS):
         x = label + column * (cells + FIGURE)
-        title, meaning = (chart.title, chart.meaning) if chart else UNAVAILABLE
-        canvas.sign(x, 0, title, colors.text, meaning)
+        canvas.sign(x, 0, chart.title, colors.text, chart.meaning)
         canvas.text(canvas.text(x, 1, "─" * cells, colors.line), 1, " overall")
         for at, sort, _ in picture.run.log.faults:
             if sort in FAULTS and at > 0:
                 canvas.text(x + at * cells // (now + 1), 1, FAULTS[sort], colors.bright, bold=True)
-        for place, (service, performance) in enumerate(performances.items()):
-            part = canvas.part(x, 2 + place * tall, cells + FIGURE, tall)
-            if chart:
-                _chart(part, chart, performance, now, cells)
-            else:
-                _unavailable(part, picture, service, cells)
-
-
-def _unavailable(canvas: Canvas, picture: Picture, service: str, cells: int) -> None:
-    run = picture.run
-    down = _times_down(picture, service)
-    edges = pairwise((run.now + 1) * cell / cells for cell in range(cells + 1))
-    shares = [sum(max(0, min(end, to) - max(begin, at)) for begin, end in down) / (to - at) for at, to in edges]
-    whole = sum(shares) / cells
-    _bars(canvas, shares, canvas.colors.vermilion, f"{whole:.0%}" if whole >= 0.01 else "<1%" if whole else "-")
-
-
-def _times_down(picture: Picture, service: str) -> list[tuple[int, int]]:
-    """Until its first election no service works. That is no outage, unless a fault has come first."""
-    run = picture.run
-    changes = run.monitor.lane(service)
-    first_health = next((at for at, health in changes if health is Health.OK), run.now)
-    first_fault = next((at for at, _, _ in run.log.faults if at > 0), run.now)
-    start = min(first_health, first_fault)
-    if start == run.now:
-        return []
-    stretches = pairwise((*changes, (run.now + 1, Health.OK)))
-    return [(max(start, at), end) for (at, health), (end, _) in stretches if health is Health.DOWN and end > start]
+        for place, performance in enumerate(performances.values()):
+            _chart(canvas.part(x, 2 + place * tall, cells + FIGURE, tall), chart, performance, now, cells)
 
 
 def _chart(canvas: Canvas, chart: Chart, performance: Performance, now: int, cells: int) -> None:
@@ -147,15 +159,3 @@ def _bars(canvas: Canvas, heights: Sequence[float], color: str, figure: str) -> 
         bars = "".join(sparks[max(0, min(steps, level - row * steps))] for level in levels)
         canvas.text(0, canvas.height - 1 - row, bars, color)
     canvas.text(len(heights) + 1, canvas.height - 1, figure, canvas.colors.text)
-
-
-def _outcomes(canvas: Canvas, picture: Picture, performances: Mapping[str, Performance], label: int) -> None:
-    colors, width = canvas.colors, min(11, (canvas.width - label) // len(OUTCOMES))
-    canvas.text(label, 0, "".join(word.rjust(width) for word in OUTCOMES), colors.text, bold=True)
-    canvas.text(0, 0, "requests", colors.text, bold=True)
-    canvas.explain("other", colors.text, 'commands that these figures leave out, such as "call" or "topic create"')
-    for y, (service, performance) in enumerate(performances.items(), 1):
-        _name(canvas, y, picture, service)
-        x = label
-        for count in performance.counts:
-            x = canvas.text(x, y, f"{count:,}".rjust(width), colors.text if count else colors.faint)

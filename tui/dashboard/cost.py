@@ -16,7 +16,7 @@ TABLE_ROWS = 2
 SEPARATOR = ", "
 
 MEANINGS = {
-    "down": "how long the system served nobody (red), or left some of its data unserved (yellow)",
+    "down": "the longest outage, of the whole system or of some of its data",
     "failed": "the requests that got an error, or no answer in time",
     "stale": "the reads that missed a write which had been acknowledged",
     "lost": "the writes that were acknowledged, and are gone",

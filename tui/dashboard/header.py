@@ -42,7 +42,8 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     # If a check is expected to fail, that may take the whole run.
     checks = "" if is_calm or run.expects_failure else _passing(verdict.watched)
     if conclusion is not None and (run.is_at_the_end or not _harm(picture)):
-        (words, tone), checks = conclusion.headline, ""
+        words, tone = conclusion.sentence
+        checks = ""
         sign, color = SIGNS[tone], tone_color(canvas, tone)
         words = "see the result below" if picture.view.telling == RESULT else words  # The result says it once.
     elif run.is_at_the_end:

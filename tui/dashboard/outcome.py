@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from playground.figures.cost import Cost, Figure, Weight, further_figures, main_figures, partial_outage
+from playground.figures.cost import Figure, Weight, further_figures, main_figures, partial_outage
 from tui.dashboard.about import wrapped
 from tui.dashboard.cost import TABLE_ROWS, TABLE_WIDTH, draw_phrases, draw_table, fitted_phrases, rows_of
 from tui.dashboard.picture import Picture, outcome_badge
@@ -52,7 +52,7 @@ def draw_outcome(tile: Canvas, picture: Picture, service: str) -> int:
     rows = rows_of_outcome(tile.width, tile.height, view.is_lesson)
     is_shown = "status" not in view.hidden
     cost = picture.outcome(service).cost if is_shown else None
-    figures = _alarm(picture, service, cost) if is_shown else []
+    figures: list[Figure] = []
     rest = tile
     if cost is not None:
         table, rest = _room_for_table(tile, rows, view.is_lesson)
@@ -107,7 +107,8 @@ def _response(canvas: Canvas, picture: Picture, service: str) -> Sentence:
     step = followed.latest if followed is not None and followed.service == service else None
     if step is not None and not step.is_outcome:
         return Sentence([step.text], colors.vermilion if step.tone == "bad" else colors.bright)
-    response = picture.outcome(service).response
+    outcome = picture.outcome(service)
+    response = outcome.response
     wordings = response.wordings
     if picture.view.is_lesson:  # It teaches the terms and the timers that the status speaks of.
         wordings = (picture.status(service).sentence, *wordings)
@@ -116,15 +117,4 @@ def _response(canvas: Canvas, picture: Picture, service: str) -> Sentence:
     if "status" in picture.view.hidden:
         return Sentence(wordings, colors.bright)
     sign, color = outcome_badge(canvas, picture, service)
-    return Sentence([f"{sign} {each}" for each in wordings], color)
-
-
-def _alarm(picture: Picture, service: str, cost: Cost | None) -> list[Figure]:
-    """Why the tile has its cross, unless the figures say so: a failed check, or harm outside of this episode."""
-    words = picture.harm(service)
-    harm = picture.run.monitor.services[service].harm
-    counted = (cost.figures.lost_writes or 0, cost.figures.stale_reads or 0) if cost is not None else (0, 0)
-    is_in_figures = words == harm.words and counted == (harm.lost, harm.stale)
-    if not words or is_in_figures:
-        return []
-    return [Figure(Weight.GRAVE, (f"in this run: {words}", words))]
+    return Sentence([f"{sign} {each}" for each in outcome.worst_first(wordings)], color)

@@ -11,13 +11,12 @@ from msgspec.structs import replace
 from algorithms.machine import Record, counted
 from playground.debug.travel.keyframes import progress_of
 from playground.runs.commands.topology import Topology, topology_of
-from playground.runs.narration.story.outcome import Outcome
+from playground.runs.narration.story.outcome import Outcome, Sign
 from playground.session.plugin.adapter import WithClients
 from playground.session.plugin.followed import Followed, Tone
 from playground.session.session import Session
 from playground.session.zones import nodes_in, zone_names
 from playground.status.details import Detail
-from playground.status.response import Stage
 from playground.status.values import Health, Line, Offer, Status
 from tui.capture.happenings import Happenings
 from tui.capture.tree import Path, Row
@@ -198,15 +197,6 @@ class Picture(Struct, frozen=True):
         run = self.run
         return run.finale.known_at(run.branches, run.now) if run.finale is not None else None
 
-    def harm(self, service: str) -> str:
-        """What the service has lost or falsified, in a few words; empty for nothing."""
-        run, conclusion = self.run, self.conclusion
-        known = conclusion.harm.get(service, "") if conclusion is not None else ""
-        if known and run.is_at_the_end:
-            return known
-        watched = run.monitor.services[service]
-        return watched.harm.alarm or known or watched.harm_words()
-
     def status(self, service: str) -> Status:
         """How the service is doing, in its own terms. A sentence that names a command names the key instead."""
         status = self.run.monitor.services[service].told()
@@ -216,8 +206,17 @@ class Picture(Struct, frozen=True):
     def outcome(self, service: str) -> Outcome:
         """What the service did in the latest episode, and what its clients paid."""
         if service not in self.outcomes:
-            self.outcomes[service] = self.run.monitor.services[service].outcome()
+            self.outcomes[service] = self._with_result(service, self.run.monitor.services[service].outcome())
         return self.outcomes[service]
+
+    def _with_result(self, service: str, outcome: Outcome) -> Outcome:
+        """The checks of a scenario's result may have found harm that no watcher sees."""
+        found = self.conclusion.harm.get(service) if self.conclusion is not None else None
+        if not found or found == outcome.harm:
+            return outcome
+        if self.run.monitor.services[service].harm.alarm and not self.run.is_at_the_end:
+            return outcome
+        return replace(outcome, harm=found, is_harm_earlier=True)
 
     def offered(self, service: str, offer: Offer | None) -> str:
         """The offer's sentence with the user's key; empty if no key does that here, as on an exported page."""
@@ -298,23 +297,19 @@ MEANINGS = {
 
 def outcome_badge(canvas: Canvas, picture: Picture, service: str) -> tuple[str, str]:
     """The sign and the colour of a service's outcome, which this enters in the legend."""
-    sign, color = _badge(canvas, picture, service)
+    outcome = picture.outcome(service)
+    sign = outcome.sign.value
+    color = _color_of(canvas, outcome)
     if "status" not in picture.view.hidden:
         canvas.explain(sign, color, MEANINGS[sign])
     return sign, color
 
 
-def _badge(canvas: Canvas, picture: Picture, service: str) -> tuple[str, str]:
-    """A service that has done its part is well, even if a node is down."""
+def _color_of(canvas: Canvas, outcome: Outcome) -> str:
     colors = canvas.colors
-    outcome = picture.outcome(service)
-    stage = outcome.response.stage
-    if picture.harm(service) or (stage is Stage.STUCK and picture.run.monitor.status(service).health is Health.DOWN):
-        return "✕", colors.vermilion
-    if stage is Stage.WORKING:
-        return "…", colors.gold if outcome.is_unwell else colors.sky
-    was_stale = outcome.cost is not None and outcome.cost.figures.stale_reads
-    return ("!", colors.gold) if outcome.is_unwell or was_stale else ("✓", colors.mint)
+    if outcome.sign is Sign.AT_WORK:
+        return colors.gold if outcome.is_unwell else colors.sky
+    return {Sign.WELL: colors.mint, Sign.TROUBLE: colors.gold, Sign.FAILURE: colors.vermilion}[outcome.sign]
 
 
 def draw_box(canvas: Canvas, title: str, color: str = "", is_selected: bool = False) -> int:

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from itertools import groupby
 
-from playground.figures.history import Quality, RequestHistory
+from playground.figures.history import SIGNS, Quality, RequestHistory
 from tui.dashboard.picture import Picture
 from tui.drawing.canvas import Canvas
-from tui.drawing.theme import mix
+from tui.drawing.theme import ink, mix
 
 SHORTEST = 4_000_000
 """The time that a tile's strip spans at first (us). It doubles whenever the run reaches its end."""
@@ -22,18 +22,17 @@ CALM = 0.45
 TO_COME = 0.5
 """After going back, the future has this share of its colour."""
 
-SIGNS = {
-    Quality.NOT_ASKED: ("·", "no request ended in this time"),
-    Quality.SERVED: ("▆", "clients got their answers at once"),
-    Quality.TROUBLED: ("▃", "some requests were slow or failed"),
-    Quality.OUTAGE: ("░", "no request was served"),
-}
+DOWN_GROUND = 0.45
+"""The sign of an outage is only a line, so its whole cell gets this share of its colour."""
 
 
-def draw_strip(row: Canvas, history: RequestHistory, since: int, until: int, now: int | None = None) -> None:
-    """Draw the time from `since` to `until` on the whole row, as far as the history goes. What follows `now` is dim."""
+def draw_strip(row: Canvas, history: RequestHistory, since: int, until: int, now: int | None = None) -> set[Quality]:
+    """Draw the time from `since` to `until` on the whole row, as far as the history goes. What follows `now` is dim.
+
+    Returns the qualities that it shows.
+    """
     if row.width < 2 or until <= since:
-        return
+        return set()
     known = (history.until - since) * row.width // (until - since) + 1
     past = known if now is None else (now - since) * row.width // (until - since) + 1
     slices = history.slices(row.width, since, until)[: max(0, known)]
@@ -45,7 +44,23 @@ def draw_strip(row: Canvas, history: RequestHistory, since: int, until: int, now
             color = mix(row.ground, color, TO_COME)
             meaning = f"{meaning}, after the moment shown"
         row.explain(sign, color, f"in the strip of requests: {meaning}")
-        x = row.text(x, 0, sign * len(list(same)), color)
+        x = _draw_signs(row, x, quality, len(list(same)), color)
+    return set(slices)
+
+
+def draw_legend(row: Canvas, left: int, seen: set[Quality]) -> None:
+    """Draw the meanings of the signs that were `seen`, from the column `left` on if they have room there."""
+    meanings = {quality: meaning for quality, (_, meaning) in SIGNS.items() if quality in seen}
+    x = max(0, min(left, row.width - sum(len(meaning) + 4 for meaning in meanings.values())))
+    for quality, meaning in meanings.items():
+        x = row.text(_draw_signs(row, x, quality) + 1, 0, meaning) + 2
+
+
+def _draw_signs(row: Canvas, x: int, quality: Quality, count: int = 1, color: str = "") -> int:
+    """Draw so many signs of this quality. Returns the column after them."""
+    color = color or color_of(row, quality)
+    ground = row.look.tint(row.ground, color, DOWN_GROUND) if quality is Quality.OUTAGE else row.ground
+    return row.put(x, 0, SIGNS[quality][0] * count, ink(color, ground))
 
 
 def color_of(row: Canvas, quality: Quality) -> str:
@@ -53,7 +68,9 @@ def color_of(row: Canvas, quality: Quality) -> str:
     colors = row.colors
     if quality is Quality.SERVED:
         return mix(row.ground, colors.mint, CALM)
-    return {Quality.NOT_ASKED: colors.faint, Quality.TROUBLED: colors.gold, Quality.OUTAGE: colors.vermilion}[quality]
+    if quality is Quality.NOT_ASKED:
+        return colors.faint
+    return colors.vermilion if quality >= Quality.PARTLY_DOWN else colors.gold
 
 
 def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
@@ -73,7 +90,7 @@ def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
         history = seen.requests[service]
         losses = seen.losses[service]
     else:
-        history = watched.past.history(run.now)
+        history = watched.measurement.history(run.now)
         losses = watched.losses.marks
     draw_strip(strip, history, 0, span, run.now)
     marks = [(at, "!", "data was lost or stale", row.colors.vermilion) for at in losses]

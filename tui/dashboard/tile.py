@@ -61,7 +61,7 @@ def _frame(canvas: Canvas, picture: Picture, service: str) -> None:
     """The border has the outcome's colour while the service is unwell."""
     view = picture.view
     has_status = "status" not in view.hidden
-    is_unwell = has_status and (picture.outcome(service).is_unwell or picture.harm(service))
+    is_unwell = has_status and (picture.outcome(service).is_unwell or picture.outcome(service).harm)
     color = outcome_badge(canvas, picture, service)[1] if is_unwell else ""
     title, model = _heading(picture, service)
     end = draw_box(canvas, title, color, is_selected=service == view.service and view.shows_several)

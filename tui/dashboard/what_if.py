@@ -11,7 +11,7 @@ from playground.figures.history import Quality, RequestHistory
 from playground.status.words import lasting
 from tui.dashboard.about import wrapped
 from tui.dashboard.picture import draw_box, draw_hint
-from tui.dashboard.request_strip import SIGNS, color_of, draw_strip
+from tui.dashboard.request_strip import draw_legend, draw_strip
 from tui.drawing.canvas import Canvas
 from tui.live.answering import Answer
 from tui.live.contrast import LEAST_UNREAD
@@ -26,7 +26,6 @@ MOST_ROWS = 4
 RUNS = ("as it is", "what if")
 BEFORE = 8
 """The strips begin before the fault, by this part of the time that they show after it."""
-MEANINGS = {Quality.SERVED: "served", Quality.TROUBLED: "some wait", Quality.OUTAGE: "all wait"}
 
 
 def draw_answer(canvas: Canvas, answer: Answer) -> int:
@@ -70,11 +69,10 @@ def _draw_strips(canvas: Canvas, answer: Answer) -> int:
         canvas.text(len(RUNS[0]) + 2, y, values[place], color, bold=True)
         history = _with_unread(effect) if answer.is_about_reading else effect.history
         span = (effect.since - before, effect.since + after)
-        draw_strip(canvas.part(left, y, width, 1), history, *span)
-        seen.update(history.slices(max(1, width), *span))
+        seen |= draw_strip(canvas.part(left, y, width, 1), history, *span)
         canvas.text(left + width + 2, y, amounts[place], color, bold=True)
     _draw_axis(canvas.part(left, 0, width, 1), answer.fault, before, after)
-    _draw_legend(canvas.part(left, 5, canvas.width, 1), answer, seen)
+    draw_legend(canvas.part(0, 5, canvas.width, 1), left, seen)
     return 6
 
 
@@ -91,9 +89,9 @@ def _time_shown(answer: Answer) -> int:
 
 
 def _with_unread(effect: Effect) -> RequestHistory:
-    """The history in which consumers count as waiting while their records lie unread."""
+    """The history with the shorter waits of consumers too, since the answer is about them."""
     waits = ((wait.since, wait.until) for wait in effect.unread if wait.length >= LEAST_UNREAD)
-    return replace(effect.history, troubled=(*effect.history.troubled, *waits))
+    return replace(effect.history, unread=tuple(waits))
 
 
 def _draw_axis(row: Canvas, fault: LastFault, before: int, after: int) -> None:
@@ -104,14 +102,6 @@ def _draw_axis(row: Canvas, fault: LastFault, before: int, after: int) -> None:
     later = f"{lasting(after)} later"
     if end + 2 + len(later) <= row.width:
         row.right(0, later)
-
-
-def _draw_legend(row: Canvas, answer: Answer, seen: set[Quality]) -> None:
-    x = row.text(0, 0, "records  " if answer.is_about_reading else "requests  ") if row.width >= 45 else 0
-    for quality, meaning in MEANINGS.items():
-        if quality in seen:
-            x = row.text(x, 0, SIGNS[quality][0], color_of(row, quality))
-            x = row.text(x + 1, 0, meaning) + 2
 
 
 # ---------------------------------------------------------------- text

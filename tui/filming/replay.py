@@ -49,10 +49,11 @@ class Replay(LiveRun):
     def _new_pump(self) -> Pump:
         return _NoHost()
 
-    def stop_checking(self) -> None:
-        """Save the work of checking invariants, if no picture shows the verdict."""
-        for watcher in self.watchers:
-            self.session.world.remove_observer(watcher.observe)
+    def stop_checking(self, but: str = "") -> None:
+        """Save the work of the watchers, `but` for that of a service whose lost writes and stale reads are shown."""
+        for service, watcher in zip(self.monitor.services, self.watchers, strict=True):
+            if service != but:
+                self.session.world.remove_observer(watcher.observe)
 
     def tempo(self, seconds: float) -> Tempo:
         """What the automatic pace chooses for a frame of this length."""

@@ -142,7 +142,7 @@ def _known_effect(question: Question, since: int, length: int) -> Effect | None:
     episode = question.episode
     if episode is None or (episode.cost.since, episode.history.until) != (since, since + length):
         return None
-    return Effect.of_cost(episode.cost, episode.history)
+    return Effect(since, episode.history, episode.cost.figures)
 
 
 def _share_played(runs: Sequence[Aftermath], end: int, trial: Repetition | None) -> float:
@@ -199,4 +199,4 @@ def _is_at_rest(earlier: Effect, effect: Effect, count: Count | None) -> bool:
         return False
     if any(wait.is_open and wait.length >= LEAST_UNREAD for wait in effect.unread):
         return False
-    return count is None or 0 < earlier.recovery[count.kind] == effect.recovery[count.kind]
+    return count is None or 0 < earlier.figures.recovery[count.kind] == effect.figures.recovery[count.kind]

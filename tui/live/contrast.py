@@ -12,10 +12,12 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from algorithms.units import MS
 from playground.debug.reports.comparison_table import LARGE
+from playground.figures.cost import outage_time
 from playground.figures.measures import measure_of
+from playground.figures.outage_words import what_is_down
 from playground.figures.record import Outage
 from playground.status.backlog import Unread
-from playground.status.words import at_least, in_tenths, lasting
+from playground.status.words import lasting
 from tui.live.effects import Effect
 from tui.systems.questions import Count
 
@@ -51,7 +53,9 @@ class Difference(NamedTuple):
 def differences(old: Effect, new: Effect, count: Count | None = None) -> list[Difference]:
     """The gravest difference of each topic, the gravest first. A `count` that was asked about comes before all."""
     asked = _recovery(old, new, count) if count else ()
-    others = (each for kind in old.recovery for each in _recovery(old, new, Count(kind, measure_of(kind).label)))
+    others = (
+        each for kind in old.figures.recovery for each in _recovery(old, new, Count(kind, measure_of(kind).label))
+    )
     found: dict[Topic, Difference] = {}
     for each in (*asked, *_harm(old, new), *_waiting(old, new), *_reading(old, new), *_latency(old, new), *others):
         found.setdefault(each.topic, each)
@@ -77,15 +81,15 @@ def _alike(old: Effect, new: Effect) -> str:
     watched = lasting(new.length)
     if old.outage and new.outage and (old.outage.is_open or new.outage.is_open):
         if old.outage.is_open and new.outage.is_open:
-            return f"No difference in {watched}: {_stopped(new.outage)} stop in both runs, and have not resumed."
-        return f"Too soon to tell: after {watched}, {_stopped(new.outage)} are still stopped in one of the runs."
-    requests = min(each.served + each.unserved for each in (old, new))
+            return f"No difference in {watched}: in both runs, the outage has not ended."
+        return f"Too soon to tell: after {watched}, the outage has ended in only one of the runs."
+    requests = min(each.figures.requests for each in (old, new))
     if requests < FEWEST_REQUESTS:
         return f"Too little to tell: clients sent {counted(requests, 'request')} in {watched}."
     if old.outage and new.outage:
         times = dict.fromkeys((_time(old.outage), _time(new.outage)))
-        return f"No clear difference: in both runs, {_stopped(new.outage)} stop for {' or '.join(times)}."
-    if old.unserved or new.unserved:
+        return f"No clear difference: in both runs, the outage lasts {' or '.join(times)}."
+    if _unserved(old) or _unserved(new):
         return f"No clear difference in {watched}: both runs leave some requests unserved."
     return f"No clear difference in {watched}: both runs serve every request."
 
@@ -96,44 +100,54 @@ def _alike(old: Effect, new: Effect) -> str:
 def _harm(old: Effect, new: Effect) -> Iterator[Difference]:
     """One lost write proves that a design allows them, so any number differs from none."""
     kinds = (
-        (old.lost_writes, new.lost_writes, "acknowledged write", "lost"),
-        (old.stale_reads, new.stale_reads, "read", "stale"),
+        (old.figures.lost_writes or 0, new.figures.lost_writes or 0, "acknowledged write", "lost"),
+        (old.figures.stale_reads or 0, new.figures.stale_reads or 0, "read", "stale"),
     )
     for before, after, noun, harm in kinds:
         if bool(before) != bool(after) or _differ(before, after, LEAST_COUNT):
             amounts = (f"{before:,} {harm}", f"{after:,} {harm}")
             if _trades_stale_reads(old, new):
-                amounts = (f"{amounts[0]}, {old.failed:,} failed", f"{amounts[1]}, {new.failed:,} failed")
+                amounts = (
+                    f"{amounts[0]}, {old.figures.failed:,} failed",
+                    f"{amounts[1]}, {new.figures.failed:,} failed",
+                )
             yield Difference(Topic.HARM, _so_many(before, after, noun, harm), after > before, amounts)
 
 
 def _trades_stale_reads(old: Effect, new: Effect) -> bool:
     """Whether only one run has stale reads, and more requests fail in the other."""
-    fresh, stale = sorted((old, new), key=lambda effect: effect.stale_reads)
-    return fresh.stale_reads == 0 < stale.stale_reads and fresh.failed > stale.failed
+    fresh, stale = sorted((old, new), key=lambda effect: effect.figures.stale_reads or 0)
+    return (
+        not fresh.figures.stale_reads
+        and bool(stale.figures.stale_reads)
+        and fresh.figures.failed > stale.figures.failed
+    )
 
 
 def _waiting(old: Effect, new: Effect) -> Iterator[Difference]:
     if _trades_stale_reads(old, new):
-        subject = counted(new.failed, "request") if new.failed else "no request"
-        clause = f"{subject} {'fail' if new.failed > 1 else 'fails'} instead of {old.failed or 'none'}"
-        yield Difference(Topic.WAITING, clause, new.failed > old.failed)
+        subject = counted(new.figures.failed, "request") if new.figures.failed else "no request"
+        clause = f"{subject} {'fail' if new.figures.failed > 1 else 'fails'} instead of {old.figures.failed or 'none'}"
+        yield Difference(Topic.WAITING, clause, new.figures.failed > old.figures.failed)
     if _last_differently(old.outage, new.outage, LEAST_OUTAGE):
-        yield _stop(old.outage, new.outage)
-    if _differ(old.unserved, new.unserved, LEAST_COUNT):
-        clause = _so_many(old.unserved, new.unserved, "request", "left unserved")
-        yield Difference(Topic.WAITING, clause, new.unserved > old.unserved)
-    if _differ(old.slow, new.slow, LEAST_COUNT):
-        yield Difference(Topic.WAITING, _so_many(old.slow, new.slow, "request", "slow"), new.slow > old.slow)
+        yield _outage(old, new)
+    if _differ(_unserved(old), _unserved(new), LEAST_COUNT):
+        clause = _so_many(_unserved(old), _unserved(new), "request", "left unserved")
+        yield Difference(Topic.WAITING, clause, _unserved(new) > _unserved(old))
+    if _differ(old.figures.slow, new.figures.slow, LEAST_COUNT):
+        yield Difference(
+            Topic.WAITING,
+            _so_many(old.figures.slow, new.figures.slow, "request", "slow"),
+            new.figures.slow > old.figures.slow,
+        )
 
 
-def _stop(old: Outage | None, new: Outage | None) -> Difference:
-    if new is None:
-        assert old is not None, "Two runs without an outage do not differ in it."
-        return Difference(Topic.WAITING, f"requests go on instead of stopping for {_time(old)}", is_worse=False)
-    instead = _time(old) if old else "going on"
-    clause = f"{_stopped(new)} stop for {_time(new)} instead of {instead}"
-    return Difference(Topic.WAITING, clause, old is None or new.length > old.length)
+def _outage(old: Effect, new: Effect) -> Difference:
+    before = f"{_down(old)} for {_time(old.outage)}" if old.outage else "no outage"
+    after = f"{_down(new)} for {_time(new.outage)}" if new.outage else "no outage"
+    if old.outage and new.outage and _down(old) == _down(new):
+        before = _time(old.outage)
+    return Difference(Topic.WAITING, f"{after} instead of {before}", _length(new.outage) > _length(old.outage))
 
 
 def _reading(old: Effect, new: Effect) -> Iterator[Difference]:
@@ -151,16 +165,16 @@ def _reading(old: Effect, new: Effect) -> Iterator[Difference]:
 
 
 def _latency(old: Effect, new: Effect) -> Iterator[Difference]:
-    if old.latency and new.latency and _differ(old.latency, new.latency, LEAST_LATENCY):
-        before = lasting(old.latency)
-        after = lasting(new.latency)
-        clause = f"a typical request takes {after} instead of {before}"
-        yield Difference(Topic.LATENCY, clause, new.latency > old.latency, (f"{before} each", f"{after} each"))
+    before = old.figures.latency_p50
+    after = new.figures.latency_p50
+    if before and after and _differ(before, after, LEAST_LATENCY):
+        clause = f"a typical request takes {lasting(after)} instead of {lasting(before)}"
+        yield Difference(Topic.LATENCY, clause, after > before, (f"{lasting(before)} each", f"{lasting(after)} each"))
 
 
 def _recovery(old: Effect, new: Effect, count: Count) -> Iterator[Difference]:
-    before = old.recovery.get(count.kind, 0)
-    after = new.recovery.get(count.kind, 0)
+    before = old.figures.recovery.get(count.kind, 0)
+    after = new.figures.recovery.get(count.kind, 0)
     if _differ(before, after, LEAST_COUNT):
         clause = f"{after or 'no'} {count.noun} {count.verb} instead of {before or 'none'}"
         yield Difference(
@@ -186,17 +200,17 @@ def _length(time: Outage | Unread | None) -> int:
 
 
 def _time(time: Outage | Unread) -> str:
-    """In tenths of a second, like the time that it is compared with. A lower bound is rounded down."""
-    if not time.is_open:
-        return in_tenths(time.length)
-    whole_tenths = time.length - time.length % 100_000
-    return f"at least {in_tenths(whole_tenths) if whole_tenths else at_least(time.length)}"
+    return f"at least {outage_time(time)}" if time.is_open else outage_time(time)
 
 
-def _stopped(outage: Outage) -> str:
-    """`requests`, `some writes`."""
-    noun = outage.only or "requests"
-    return f"some {noun}" if outage.shards else noun
+def _unserved(effect: Effect) -> int:
+    return effect.figures.requests - effect.figures.served
+
+
+def _down(effect: Effect) -> str:
+    """`down`, `4 of 6 partitions down`: the words of the tile."""
+    outage = effect.figures.peak
+    return what_is_down(outage, effect.figures.shard_noun) if outage else "down"
 
 
 def _so_many(before: int, after: int, noun: str, state: str) -> str:

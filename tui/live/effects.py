@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from statistics import median_low
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -15,13 +14,13 @@ from msgspec.structs import replace
 from nodes.observation import Observation, Watch
 from playground.checks.harm import Harm
 from playground.debug.travel.branches import Branch
-from playground.figures.cost import Cost
-from playground.figures.history import HistoryRecorder, RequestHistory
-from playground.figures.intervals import within
+from playground.figures.experience import Measurement
+from playground.figures.history import RequestHistory
+from playground.figures.latencies import Latencies
 from playground.figures.meter import ServiceMeter
-from playground.figures.record import Outage
+from playground.figures.record import Outage, ServiceFigures
 from playground.figures.recovery import RecoveryWork
-from playground.figures.summary import longest_of, peak_of
+from playground.runs.narration.story.outcome import Account
 from playground.session.failure import crash_handler
 from playground.session.plugin.system import Watcher
 from playground.session.session import Session, play_again
@@ -37,39 +36,13 @@ class Effect(Struct, frozen=True):
 
     since: int
     history: RequestHistory
-    served: int
-    unserved: int
-    """The requests that have failed, or are overdue."""
-    slow: int
-    latency: int
-    """The median of the requests that were served; 0 if there are none."""
-    outage: Outage | None
-    """The longest one."""
-    unread: Sequence[Unread]
-    lost_writes: int
-    stale_reads: int
-    recovery: dict[str, int]
-    failed: int = 0
-    """How many of the `unserved` requests have ended."""
+    figures: ServiceFigures
+    unread: Sequence[Unread] = ()
 
-    @classmethod
-    def of_cost(cls, cost: Cost, history: RequestHistory) -> Effect:
-        """The figures of a tile. It knows no latency, unread records or recovery."""
-        figures = cost.figures
-        return cls(
-            since=cost.since,
-            history=history,
-            served=figures.served,
-            unserved=figures.failed + figures.waiting,
-            failed=figures.failed,
-            slow=figures.slow,
-            latency=0,
-            outage=figures.outage,
-            unread=(),
-            lost_writes=figures.lost_writes or 0,
-            stale_reads=figures.stale_reads or 0,
-            recovery={},
-        )
+    @property
+    def outage(self) -> Outage | None:
+        """The longest one."""
+        return self.figures.outage
 
     @property
     def length(self) -> int:
@@ -78,69 +51,52 @@ class Effect(Struct, frozen=True):
 
 
 class EffectMeter:
-    """Measures one service. `meter`, `past` and `watcher` have seen the session so far, but no longer observe it."""
+    """Measures one service as its tile does. `measurement` and `watcher` have seen the session, but no longer do."""
 
-    def __init__(
-        self, session: Session, service: str, meter: ServiceMeter, past: HistoryRecorder, watcher: Watcher
-    ) -> None:
-        self.meter = meter
-        self._past = past
+    def __init__(self, session: Session, service: str, measurement: Measurement, watcher: Watcher) -> None:
+        self.meter = measurement.meter
+        self._measurement = measurement
         self._recovery = RecoveryWork(session, service)
-        self._harm: Harm = getattr(watcher, "harm", None) or Harm()
+        self._harm: Harm = getattr(watcher, "harm", None) or Harm(stale=self.meter.stale_reads)
         if hasattr(watcher, "harm"):  # Any other watcher only checks invariants.
             session.world.add_observer(Watch(getattr(watcher, "observe_harm", watcher.observe), service))
-        session.world.add_observer(meter.watch(self._observe))
+        session.world.add_observer(self.meter.watch(self._observe))
         self.begin(session.world.now)
 
     @classmethod
     def from_start(cls, session: Session, service: str) -> EffectMeter:
         """For a session at time 0."""
+        spec = session.spec
         timeline = session.timelines[service]
-        meter = ServiceMeter(timeline, session.spec.work(service))
-        watcher = session.system(service).checking.watcher_in(session.world, timeline.spec, session.spec.clients)
-        return cls(session, service, meter, HistoryRecorder(meter), watcher)
+        meter = ServiceMeter(timeline, spec.work(service), skips_start=spec.script_rules)
+        watcher = session.system(service).checking.watcher_in(session.world, timeline.spec, spec.clients)
+        return cls(session, service, Measurement(meter), watcher)
 
     def begin(self, since: int) -> None:
         """Leave what has happened so far out of the counts."""
-        self._mark = self.meter.mark(since)
-        self._latencies: list[int] = []
-        self._lost_before = self._harm.lost
-        self._stale_before = self._stale_reads
+        self._account = Account(self.meter, self._harm, since)
+        self._latencies = Latencies()
         self._recovery_before = self._recovery.counts()
 
-    @property
-    def _stale_reads(self) -> int:
-        return self._harm.stale if self._harm.counts_reads else self.meter.stale_reads
-
     def _observe(self, seen: Observation) -> None:
-        for request in self.meter.observe(seen):
-            self._past.add(request)
-            if request.is_served and self.meter.counts(request):
-                self._latencies.append(request.took)
+        for request in filter(self.meter.counts, self._measurement.take(seen)):
+            if request.has_latency(self.meter.patience):
+                self._latencies.add(request.took, request.is_served)
+        if not self._harm.counts_reads:
+            self._harm.stale = self.meter.stale_reads
 
     def effect(self, now: int) -> Effect:
         """What the clients have got since `begin`."""
-        meter = self.meter
-        since = self._mark.at
-        history = self._past.history(now)
-        unread = meter.backlog.waits(now) if meter.backlog else ()
-        return replace(
-            Effect.of_cost(meter.cost(self._mark, now), history),
-            latency=median_low(self._latencies or [0]),
-            outage=self._longest_outage(since, history),
-            unread=[wait for wait in unread if wait.until > since],
-            lost_writes=max(0, self._harm.lost - self._lost_before),  # Earlier losses may have come back.
-            stale_reads=self._stale_reads - self._stale_before,
+        cost = self._account.cost(now)
+        medians = self._latencies.percentiles([50], (request.took for request in self.meter.overdue(now)))
+        figures = replace(
+            cost.figures,
+            latency_p50=medians[0].value if medians and not medians[0].is_lower_bound else None,
             recovery={kind: count - self._recovery_before[kind] for kind, count in self._recovery.counts().items()},
         )
-
-    def _longest_outage(self, since: int, history: RequestHistory) -> Outage | None:
-        """Of the outages that reach beyond the fault. A slow start before the fault is not counted against it."""
-        first_served = history.served[0][0] if history.served else history.until
-        log = self.meter.log(history.until, since)
-        found = [replace(each, since=since) if each.since < min(first_served, since) else each for each in log.outages]
-        longest = longest_of(found, log)
-        return longest and peak_of(within(found, longest.since, longest.until), log)
+        waits = self.meter.backlog.waits(now) if self.meter.backlog else ()
+        unread = [wait for wait in waits if wait.until > cost.since]
+        return Effect(cost.since, self._measurement.history(now), figures, unread)
 
 
 class Aftermath:
@@ -169,7 +125,7 @@ class Aftermath:
             return cls.from_start(session, partial(play_again, session, recording), services)
         session, (_, watchers, monitor) = keyframe.restore()
         meters = {
-            name: EffectMeter(session, name, watched.meter, watched.past, watcher)
+            name: EffectMeter(session, name, watched.measurement, watcher)
             for (name, watched), watcher in zip(monitor.services.items(), watchers, strict=True)
             if name in services
         }

@@ -10,8 +10,6 @@ from msgspec import Struct, field
 from playground.debug.travel.branches import Branch, Branches
 from playground.runs.narration.opening import Opening
 from playground.runs.narration.story.monitor import Monitor
-from playground.runs.scenarios.scenario import Scenario
-from playground.session.recording import Recording
 
 if TYPE_CHECKING:
     from playground.runs.reports.on_screen.conclusion import Conclusion
@@ -38,21 +36,17 @@ class Finale(Struct):
             return False
         from playground.runs.reports.on_screen.ending import Ending  # The checkers are slow to import.
 
-        seen = {name: copy(each.harm) for name, each in monitor.services.items()}
-        self.at, self.branch, self.ending = now, branches.current, Ending.of(scenario, script, seen)
-        if branches.current.typed:
-            self.ending = self.ending.without_point()
+        ending = Ending.of(scenario, script)
+        if branches.current.typed or branches.current.parent is not None:
+            ending = ending.without_point()
+        self.end(ending, branches.current, now, monitor)
         return True
 
-    @classmethod
-    def of_recording(cls, recording: Recording, branch: Branch, monitor: Monitor) -> Finale:
-        """The end of a saved run, which the `monitor` has just watched."""
-        from playground.runs.reports.on_screen.ending import Ending
-
-        seen = {name: copy(each.harm) for name, each in monitor.services.items()}
-        return cls(
-            Opening(), recording.until, branch, Ending(Scenario.of_spec(recording.spec), recording, (), (), seen)
-        )
+    def end(self, ending: Ending, branch: Branch, now: int, monitor: Monitor) -> None:
+        """Note the end, which the `monitor` has just watched."""
+        self.at = now
+        self.branch = branch
+        self.ending = ending._replace(seen={name: copy(each.harm) for name, each in monitor.services.items()})
 
     def is_at(self, branches: Branches, now: int) -> bool:
         """Whether the moment on the screen is the end."""

@@ -76,6 +76,7 @@ class Taught:
         session = Session(spec, seed, (self.log,))
         self.log.world, self.watchers = session.world, watching(session, None)
         self.monitor = Monitor(session.world, spec, self.watchers)
+        self.monitor.follow(session)
         return session
 
     def release(self, time_passes: bool = True) -> None:
@@ -245,6 +246,7 @@ class LessonRun(LiveRun):
         past.session = Session(session.spec, session.seed, (past.log,))
         past.log.world, past.watchers = past.session.world, watching(past.session, None)
         past.monitor = Monitor(past.session.world, session.spec, past.watchers)
+        past.monitor.follow(past.session)
         past.session.kept = session.kept
         past.following = None
         play_again(past.session, session.recording().first(commands), at)

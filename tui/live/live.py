@@ -88,6 +88,7 @@ class LiveRun:
         self.watchers = watching(session, watchers)
         """They report at once if an invariant of a system is broken."""
         self.monitor = monitor or Monitor(session.world, session.spec, self.watchers)
+        self.monitor.follow(session)
         self.monitor.attach()
         self.watched = tuple(each.name for each in session.spec.services)
         """The services on the screen. The automatic pace slows down for no others."""

@@ -18,6 +18,7 @@ from playground.runs.narration.opening import Opening, opening_of
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.script import Script
 from playground.session.language.steps import At, Wait
+from playground.session.origin import Origin
 from playground.session.recording import Recording
 from playground.session.saved_files import keep_recording
 from playground.session.session import Session, play_again
@@ -108,6 +109,18 @@ def go_through(run: LiveRun, recording: Recording) -> None:
     """Take a fresh run of the recording's spec and seed to the recording's end. Raises BadInput."""
     _remember(run, recording)
     run.run_to(recording.until)
+
+
+def go_to_result(run: LiveRun, recording: Recording, origin: Origin | None) -> None:
+    """As `go_through`, but stop on the result. A settle phase is still to come then, as in the report's figures."""
+    from playground.runs.reports.on_screen.ending import Ending  # Most runs have no end, and start sooner without it.
+
+    ending = Ending.of_recording(recording, origin)
+    last = ending.recording.until
+    _remember(run, recording)
+    run.run_to(last if ending.recording is recording else max(0, last - 1))  # The healing comes in that very instant.
+    run.finale = Finale()
+    run.finale.end(ending, run.branches.current, run.now, run.monitor)
 
 
 def _remember(run: LiveRun, recording: Recording) -> None:

@@ -100,7 +100,7 @@ def _seen_episode(run: LiveRun, service: str, cost: Cost) -> SeenEpisode:
     instants = (each.at for each in commands if each.at >= cost.since)
     faults = (last_fault([each for each in commands if each.at <= at], run.session.spec) for at in instants)
     first = next((fault for fault in faults if fault.at >= cost.since), LastFault())
-    history = replace(watched.past.history(run.now), until=run.monitor.episode.until or run.now)
+    history = replace(watched.measurement.history(run.now), until=run.monitor.episode.until or run.now)
     return SeenEpisode(first, cost, history)
 
 

@@ -72,9 +72,9 @@ class Side(NamedTuple):
         """Play to this instant (us), in the `run` from `before` if the caller has it."""
         recording = self.recording
         run = run or self.before(at)
-        run.stop_checking()
-        play_again(run.session, recording, max(0, at + self.delay))
         service = service if service in run.log.services else recording.spec.services[0].name
+        run.stop_checking(but=service)
+        play_again(run.session, recording, max(0, at + self.delay))
         last = next((each for each in reversed(run.log.lines) if each.service in ("", service)), None)
         # It is one of two tiles, so on a small screen it is as calm as those of the dashboard.
         picture = Board().take(run, Viewpoint((service, service), service=service))

@@ -52,7 +52,7 @@ class Help(Finder):
         self._in_footer = tuple(key for action in FOOTER for key in controls.keys if key.action == action and key.keys)
         self._first = tuple(key for action in FIRST for key in controls.keys if key.action == action and key.is_listed)
         conclusion = controls.view.still().conclusion
-        has_failed = conclusion is not None and conclusion.harm and any(each.tone == "bad" for each in conclusion.notes)
+        has_failed = conclusion is not None and conclusion.has_violation
         if controls.run.verdict.violation or has_failed:
             self._first = (Key("violation", "", "", "Why?", "Explain the check that has failed."), *self._first)
         self._legend = legend_of(controls.screen)

@@ -106,9 +106,11 @@ def _try(scenario: Scenario | None, settings: Sequence[str]) -> None:
 def open_recording(run: str, why: bool, check: str) -> int:
     """Show a run at its last moment or at a violation, and a found one as a film. Returns the exit code."""
     from playground.cli.handlers.opening import opened
+    from playground.debug.stored.saving import stored_run_of
     from playground.debug.travel.sharing import recorded
     from playground.debug.violations import fatal_moment
     from playground.search.stored_story import story_of
+    from playground.session.recording import Recording
 
     found = opened(run)
     told = None if why or check else story_of(found.stored)
@@ -124,7 +126,10 @@ def open_recording(run: str, why: bool, check: str) -> int:
     with found.playing():
         if found.divergence is not None:
             return show(recording=recorded(found.run), saved_run=found.saved_run())
-        recording, violation = (
-            fatal_moment(found.run, check, found.expect) if why or check else (recorded(found.run), None)
-        )
-        return show(recording=recording, violation=violation)
+        if why or check:
+            recording, violation = fatal_moment(found.run, check, found.expect)
+            return show(recording=recording, violation=violation)
+        if isinstance(found.run, Recording):
+            return show(recording=found.run, origin=found.stored and found.stored.origin)
+        recording, origin = stored_run_of(found.run)
+        return show(recording=recording, origin=origin)

@@ -11,7 +11,7 @@ from algorithms.machine import counted
 from playground.cli.handlers.opening import opened
 from playground.debug.reports.comparison_files import diff_as_json
 from playground.debug.reports.comparison_table import ComparisonTable
-from playground.debug.stored.saving import Notes, origin_of
+from playground.debug.stored.saving import origin_of, stored_run_of
 from playground.debug.travel.comparison import Divergence, divergence, with_settings
 from playground.debug.travel.differences import (
     ELECTIONS,
@@ -24,7 +24,6 @@ from playground.debug.travel.sharing import as_line, moment_of
 from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.processes import spread
 from playground.io.terminal import say, say_json, tell
-from playground.runs.playing.run import played
 from playground.runs.reports.terminal import width_of_tables
 from playground.runs.scenarios.compared_designs import heading_of
 from playground.runs.scenarios.scenario import Scenario
@@ -40,9 +39,7 @@ def share(argument: str, at: str | None) -> int:
     elif stored and at is None and (found.divergence or stored.origin.verdict):
         say(as_line(*stored))
     elif isinstance(run, Scenario) and at is None:
-        notes = Notes(run.under(run.seed).spec, whole=False)
-        running = played(run, notes.observers)
-        say(as_line(running.recording, notes.origin(running, running.result())))
+        say(as_line(*stored_run_of(run)))
     else:
         moment = moment_of(run, at)
         say(as_line(moment, origin_of(moment, whole=False)))

@@ -26,7 +26,7 @@ from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run, played
 from playground.runs.reports.figure_table import as_texts, run_rows, sweep_rows
-from playground.runs.reports.headline import headline, lasting_harm
+from playground.runs.reports.headline import headline
 from playground.runs.reports.sentences import (
     caveat,
     check_lines,
@@ -85,7 +85,7 @@ def chapter(
         "run.html",
         result=result,
         caveat=caveat(result),
-        headline=headline(result) if overview else lasting_harm(result),
+        headline=headline(result),
         timeline=timeline_of(overview, verbose=False) if overview else None,
         rows=as_texts(run_rows(overview)) if overview else (),
         remarks=[

@@ -5,6 +5,8 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from nodes.observation import Observation, Observer
 from playground.checks.histories.lines import write_histories
 from playground.checks.verdict import CheckResult
@@ -13,7 +15,8 @@ from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import brief
 from playground.io.release import this_release
 from playground.runs.playing.result import LIVENESS, STEPS, RunResult, outcome_of
-from playground.runs.playing.run import Run
+from playground.runs.playing.run import Run, played
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.digest import Digest
 from playground.session.events.lines import json_lines
 from playground.session.events.run_log import RunLog, together, violations
@@ -81,7 +84,8 @@ class Notes:
             wanted = bisect_left(lines, violated[0].at, key=lambda each: each.at) if violated else len(lines)
             events = PackedLines.of([json_lines([each]) for each in lines], wanted)
         programs = fingerprint_of(running.session.spec)
-        return Origin(this_release(), *verdict_of(checks), self._checkpoints.up_to(end), history, events, *programs)
+        origin = Origin(this_release(), *verdict_of(checks), self._checkpoints.up_to(end), history, events, *programs)
+        return replace(origin, settles_from=running.settles_from)
 
 
 def origin_of(recording: Recording, result: RunResult | None = None, whole: bool = True) -> Origin:
@@ -100,6 +104,13 @@ def origin_of(recording: Recording, result: RunResult | None = None, whole: bool
             return notes.origin(running, result, of_the_systems(result.checks))
     except (BadInput, RunFailed):
         return Origin(this_release())
+
+
+def stored_run_of(scenario: Scenario) -> StoredRun:
+    """Play the scenario, for its recording and what a share line says about it. Raises BadInput."""
+    notes = Notes(scenario.spec, whole=False)
+    running = played(scenario, notes.observers)
+    return StoredRun(running.recording, notes.origin(running, running.result()))
 
 
 def of_the_systems(checks: Sequence[CheckResult]) -> list[CheckResult]:

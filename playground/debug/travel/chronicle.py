@@ -31,7 +31,7 @@ class Chronicle(Struct, frozen=True):
             until=now,
             losses={name: tuple(each.losses.marks) for name, each in services.items()},
             outcomes=tuple(line for line in monitor.story if line.is_outcome),
-            requests={name: each.past.history(now) for name, each in services.items()},
+            requests={name: each.measurement.history(now) for name, each in services.items()},
         )
 
     def instants_of_outcomes(self, services: Container[str]) -> list[int]:

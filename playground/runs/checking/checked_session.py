@@ -22,7 +22,7 @@ from playground.figures.record import ServiceFigures
 from playground.figures.recovery import RecoveryWork
 from playground.io.deadline import check_time
 from playground.runs.checking.checked_service import checked_service
-from playground.runs.commands.fault_spans import FaultSpan, fault_spans, halt_spans, removal_spans
+from playground.runs.commands.fault_spans import FaultSpan, fault_spans, testing_times, with_events
 from playground.runs.commands.given_commands import Given, given_commands
 from playground.runs.commands.halts import Halts
 from playground.session.language.validity import checks_of
@@ -31,7 +31,6 @@ from playground.session.recording import Intervention
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.status.backlog import Misread
-from playground.status.patience import SILENCE
 
 FIRST_COMMANDS = 32
 """So many commands are looked at first, for a request that was made under a fault."""
@@ -145,8 +144,13 @@ class CheckedSession:
         """When the settle phase began; the present time until then."""
         return self._last_step[1] if self._last_step else self._now
 
+    @property
+    def settles_from(self) -> int | None:
+        """How many commands came before the settle phase; None until that has begun."""
+        return self._last_step[0] if self._last_step else None
+
     def _before_settling(self) -> list[Intervention]:
-        return self.session.interventions[: self._last_step[0] if self._last_step else None]
+        return self.session.interventions[: self.settles_from]
 
     # ------------------------------------------------------------ checking
 
@@ -201,10 +205,7 @@ class CheckedSession:
 
     def fault_spans(self) -> tuple[FaultSpan, ...]:
         """When each fault was in force up to the final healing, and when nodes had crashed or been removed."""
-        end = self._healed_at
-        removals = (span for name, work in self.recovery.items() for span in removal_spans(name, work.removals, end))
-        spans = (*self._spans_of_commands(), *halt_spans(self._halts, end), *removals)
-        return tuple(sorted(spans, key=lambda span: span.since))
+        return with_events(self._spans_of_commands(), self._halts, self.recovery, self._healed_at)
 
     def given_commands(self) -> list[Given]:
         """The faults, repairs and requests up to the final healing, without the commands that they have implied."""
@@ -221,29 +222,12 @@ class CheckedSession:
         yield self._spans_of_commands()
 
     def _experience(self, name: str) -> Experience:
-        """A service that nobody has asked under the faults has no figure for outages."""
         experience = self.measurements[name].experience(self._now)
-        # A short fault may fall between two requests of a workload, so that does not make the service idle.
-        shortest = SILENCE if self.session.spec.work(name) else 0
-        requests = experience.requests
         for spans in self._first_and_all_spans():
-            lasting = [span for span in spans if span.until - span.since > shortest]
-            if any(one.began < span.until and one.ended > span.since for span in lasting for one in requests):
+            times = testing_times(spans, has_workload=bool(self.session.spec.work(name)))
+            if experience.was_asked_in(times):
                 return experience
-        if not lasting:
-            return experience
-        untested = replace(
-            experience.figures,
-            longest_outage=None,
-            longest_full_outage=None,
-            outage=None,
-            peak=None,
-            wider_outage=None,
-            further_outages=(),
-            outage_count=None,
-            total_outage=None,
-        )
-        return experience._replace(figures=untested)
+        return experience.untested() if times else experience
 
     def _figures(
         self, experiences: Mapping[str, Experience], results: Mapping[str, Sequence[CheckResult]]

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
 from algorithms.machine import Record
 from nodes.faults import Limit
-from playground.figures.recovery import Removal
+from playground.figures.recovery import RecoveryWork, Removal
 from playground.io.errors import BadInput
 from playground.runs.commands.given_commands import Given, given_commands
 from playground.runs.commands.given_commands import resized_service as resized_service
@@ -16,6 +16,7 @@ from playground.runs.commands.halts import Halt
 from playground.session.language import Ask, Command, parse, write
 from playground.session.language.values import Choice, OnLinks, OnNodes, Partition, Some, names_in
 from playground.session.recording import Intervention
+from playground.status.patience import SILENCE
 
 _USUAL_QUEUE = f" queue {Limit('', '', 0).queue}B"
 
@@ -48,6 +49,20 @@ def halt_spans(halts: Sequence[Halt], end: int) -> Iterator[FaultSpan]:
         if halt.since < end:
             until = end if halt.until is None else min(halt.until, end)
             yield FaultSpan(halt.label, halt.since, until, node=halt.node, is_command=False)
+
+
+def with_events(
+    faults: Sequence[FaultSpan], halts: Sequence[Halt], recovery: Mapping[str, RecoveryWork], end: int
+) -> tuple[FaultSpan, ...]:
+    """The faults in order, among the times in which nodes had crashed or been removed."""
+    removals = (span for name, work in recovery.items() for span in removal_spans(name, work.removals, end))
+    return tuple(sorted((*faults, *halt_spans(halts, end), *removals), key=lambda span: span.since))
+
+
+def testing_times(faults: Sequence[FaultSpan], has_workload: bool) -> list[range]:
+    """When a service has to be asked for its outages to count. A short fault may fall between a workload's requests."""
+    shortest = SILENCE if has_workload else 0
+    return [range(span.since, span.until) for span in faults if span.until - span.since > shortest]
 
 
 def fault_spans(

@@ -32,10 +32,19 @@ class Halts:
     """Observes a session from now on, and lists its halts in `found`."""
 
     def __init__(self, session: Session) -> None:
-        self._session = session
+        self._world = session.world
+        self._commands = session.interventions
         self.found: list[Halt] = []
         self._open: list[Halt] = []
-        session.world.add_observer(Watch(self._observe, NO_SERVICE))
+        self.attach()
+
+    def attach(self) -> None:
+        """Observe the world. A copy of one has no observers."""
+        self._world.add_observer(Watch(self._observe, NO_SERVICE))
+
+    @property
+    def is_attached(self) -> bool:
+        return self._observe in self._world.observers
 
     def _observe(self, seen: Observation) -> None:
         match seen:
@@ -69,12 +78,12 @@ class Halts:
 
     def _is_running(self, name: str) -> bool:
         """A node that shuts down stops its services and kills itself, and that belongs to the shutdown."""
-        node = self._session.world.node(name)
+        node = self._world.node(name)
         return node.up and not node.is_shutting_down
 
     def _is_commanded(self, fault: Fault, at: int) -> bool:
         """A command is recorded just before its faults are carried out."""
-        latest = (command for command in self._session.interventions[-1:] if command.at == at)
+        latest = (command for command in self._commands[-1:] if command.at == at)
         return any(not command.is_request and fault in faults_of(parse(command.text)) for command in latest)
 
 

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from msgspec.structs import replace
+
 from playground.checks.verdict import CheckResult
+from playground.runs.playing.result import RunResult
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.default_cluster import SCREEN, TILES, named_cluster
 from playground.session.language.names import words_in
@@ -29,3 +32,17 @@ def in_background(
         if each in spec.services[TILES:] and spec.work(each.name) == usual.work(each.name)
     )
     return tuple(name for name in unchanged if name not in named | troubled)
+
+
+def without_background(result: RunResult) -> RunResult:
+    """The result for a brief report."""
+    if result.overview is None or not result.background:
+        return result
+    figures = {name: own for name, own in result.figures.items() if name not in result.background}
+    experiences = {name: result.overview.experiences[name] for name in figures}
+    return replace(
+        result,
+        figures=figures,
+        overview=replace(result.overview, figures=figures, experiences=experiences),
+        sections=tuple(section for section in result.sections if section.service in figures),
+    )

@@ -5,26 +5,49 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from algorithms.machine import counted
+from playground.checks.invariants import INVARIANTS
+from playground.checks.verdict import CheckResult
 from playground.figures.record import ServiceFigures
 from playground.figures.wording import what_stopped
 from playground.io.escaping import visible
 from playground.io.wording import listed
-from playground.runs.playing.result import RunResult
+from playground.runs.playing.result import STEPS, RunResult
 from playground.status.faults import together
 from playground.status.words import lasting, they
 
 
 def headline(result: RunResult) -> str:
-    """How it ended, the worst first, and what the checks make of that if they pass."""
+    """How it ended, the worst first, and what the checks make of that if they pass.
+
+    A run without an overview has too few requests to sum them up, so it has a headline only if harm was done.
+    """
+    harm = lasting_harm(result)
     services = [each for each in result.figures.values() if each.requests]
-    sentence = lasting_harm(result) or _recovery(services)
+    ending = harm or (_recovery(services) if result.overview else "")
     if result.outcome != "pass" or result.interrupted:
-        return sentence
-    if any(check.is_expected_failure and check.name not in result.excused for check in result.checks):
-        return sentence
-    if result.excused:
-        return f"{sentence} The run passes: {_allowed(result)} by design."
-    return f"{sentence} No guarantee was broken."
+        return ending
+    stale = _stale_reads(result)
+    if broken := broken_checks(result):
+        verb = "expects" if any(check.expected == "fail" for check in broken) else "allows"
+        sentences = [harm, stale, f"A guarantee was broken, as the scenario {verb}."]
+    elif result.excused:
+        sentences = [ending, f"The run passes: {_allowed(result)} by design."]
+    elif ending or stale:
+        sentences = [harm, stale, "" if harm else ending, "No guarantee was broken."]
+    else:
+        sentences = []
+    return " ".join(filter(None, sentences))
+
+
+def broken_checks(result: RunResult) -> list[CheckResult]:
+    """The checks that fail, unless by design. The invariants come last, because they say least."""
+    failed = (check for check in result.checks if check.holds is False and check.name not in (STEPS, *result.excused))
+    return sorted(failed, key=lambda check: (check.is_expected_failure, check.name.endswith(INVARIANTS)))
+
+
+def _stale_reads(result: RunResult) -> str:
+    stale = _total(list(result.figures.values()), lambda each: each.stale_reads, "stale read")
+    return f"Clients got {stale}." if stale else ""
 
 
 def _allowed(result: RunResult) -> str:

@@ -28,6 +28,8 @@ class Reaction(NamedTuple):
     stoppages: Sequence[Stoppage]
     behind: Sequence[Unread]
     held_back: Sequence[Unread]
+    has_requests: bool = True
+    """False if the screen has forgotten some, so that they cannot be counted."""
 
 
 class Step(NamedTuple):
@@ -100,4 +102,5 @@ def _reactions(experience: Experience, times: Sequence[range]) -> Iterator[React
             stoppages=[each for each in stoppages if each.since in time],
             behind=[each for each in behind if each.since + patience in time],
             held_back=[each for each in held_back if each.since in time],
+            has_requests=time.start >= experience.forgotten_until,
         )

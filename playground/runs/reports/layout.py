@@ -13,7 +13,7 @@ from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.scoreboard import traffic_rows
-from playground.runs.reports.figure_table import GLUE, run_rows, table_lines
+from playground.runs.reports.figure_table import GLUE, Row, run_rows, table_lines
 from playground.runs.reports.sentences import idle_lines, shortfall_lines, why_lines
 from playground.runs.reports.strips import LONGEST_NAME, Strips
 from playground.runs.reports.timeline import Timeline, timeline_of
@@ -30,12 +30,20 @@ def middle_of(result: RunResult, overview: Overview, width: int, verbose: bool) 
     yield Text()
     yield from Strips(overview, width).lines()
     yield Text()
-    yield from _timeline_lines(timeline_of(overview, verbose), width)
+    yield from timeline_lines(timeline_of(overview, verbose), width)
     yield Text()
-    heading, *table = table_lines([*run_rows(overview), *traffic_rows(result.shown)], width)
-    yield Text(heading, "bold")
-    yield from map(Text, table)
+    yield from headed_table([*run_rows(overview), *traffic_rows(result.shown)], width)
     yield Text()
+    yield from remarks_of(result, width, verbose)
+
+
+def headed_table(rows: Sequence[Row], width: int) -> list[Text]:
+    heading, *table = table_lines(rows, width)
+    return [Text(heading, "bold"), *map(Text, table)]
+
+
+def remarks_of(result: RunResult, width: int, verbose: bool) -> Iterator[Text]:
+    """What stands below the table."""
     yield from (Text(line) for sentence in why_lines(result) for line in wrapped(sentence, width))
     by_design = (line for finding in result.by_design if finding.is_accepted for line in finding.lines())
     yield from (Text(line, "yellow") for line in _in_few_lines([*by_design, *shortfall_lines(result, verbose)], width))
@@ -54,7 +62,7 @@ def assumption_lines(assumptions: Iterable[Shortfall], width: int) -> Iterator[s
             yield f"{last} {advice}".rstrip()
 
 
-def _timeline_lines(timeline: Timeline, width: int) -> Iterator[Text]:
+def timeline_lines(timeline: Timeline, width: int) -> Iterator[Text]:
     names = (name for entry in timeline.entries for name, _ in entry.lines)
     margin = len(INDENT) + min(LONGEST_NAME, max(map(len, names), default=0)) + 2
     for entry in timeline.entries:

@@ -2,38 +2,29 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
 from msgspec.structs import replace
 from rich.text import Text
 
-from playground.figures.experience import Experience
-from playground.figures.intervals import Interval, extents, joined
-from playground.figures.requests import Request
-from playground.figures.summary import OutageLog
+from playground.figures.history import SIGNS, Quality, RequestHistory
 from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
 from playground.status.words import fitted
 
-FINE, TROUBLE, UNREAD, PARTLY_DOWN, OUTAGE, QUIET = "▇", "▄", "~", "░", "_", "·"
-SIGNS = {
-    FINE: ("served", "green"),
-    TROUBLE: ("slow or failed", "yellow"),
-    UNREAD: ("unread", "yellow"),
-    PARTLY_DOWN: ("partly down", "red"),
-    OUTAGE: ("down", "bold red"),
-    QUIET: ("nobody asked", "dim"),
+STYLES = {
+    Quality.SERVED: "green",
+    Quality.TROUBLED: "yellow",
+    Quality.UNREAD: "yellow",
+    Quality.PARTLY_DOWN: "red",
+    Quality.OUTAGE: "bold red",
+    Quality.NOT_ASKED: "dim",
 }
-Span = tuple[str, int, int]
-"""A sign, and from when to when it is drawn."""
 LONG_LABEL, SHORT_LABEL, LONGEST_NAME = 32, 12, 18
 MOST_LANES = 8
-PAUSE = 500_000
-"""A shorter time between two requests that fared alike is drawn as they are (us). Every workload has such pauses."""
 
 
 class Strips:
@@ -41,8 +32,8 @@ class Strips:
 
     def __init__(self, overview: Overview, width: int, most_lanes: int = MOST_LANES) -> None:
         self._overview = overview
-        self._margin = min(LONGEST_NAME, max(map(len, ("faults", *names_of_strips(overview))))) + 2
-        self._cells = width - self._margin
+        self.margin = min(LONGEST_NAME, max(map(len, ("faults", *names_of_strips(overview))))) + 2
+        self._cells = width - self.margin
         self.lanes = self._labelled_lanes(overview.faults, LONG_LABEL)
         if len(self.lanes) > most_lanes:
             self.lanes = self._labelled_lanes(overview.faults, SHORT_LABEL)
@@ -51,19 +42,23 @@ class Strips:
         if len(self.lanes) > most_lanes:
             self.lanes = [self._shared_lane()]
 
-    def lines(self) -> Iterator[Text]:
+    def fault_lines(self) -> Iterator[Text]:
+        """The axis, and the lanes below it."""
         yield self._line("", self._axis(), "dim")
         for number, lane in enumerate(self.lanes):
             yield self._line("" if number else "faults", lane, "magenta")
-        strips = [strip for experience in self._overview.experiences.values() for strip in self._strips(experience)]
+
+    def lines(self) -> Iterator[Text]:
+        yield from self.fault_lines()
+        strips = list(map(self._strip, histories_of(self._overview)))
         for name, strip in zip(names_of_strips(self._overview), strips, strict=True):
             yield self._line(name, "") + _coloured(strip)
         used = "".join(strips)
-        legend = "  ".join(f"{sign} {meaning}" for sign, (meaning, _) in SIGNS.items() if sign in used)
-        yield _coloured(legend.rjust(min(self._margin + len(legend), self._margin + self._cells)))
+        legend = "  ".join(f"{sign} {meaning}" for sign, meaning in SIGNS.values() if sign in used)
+        yield _coloured(legend.rjust(min(self.margin + len(legend), self.margin + self._cells)))
 
     def _line(self, name: str, text: str, style: str = "") -> Text:
-        return Text.assemble(fitted(name, LONGEST_NAME).ljust(self._margin), (text, style))
+        return Text(fitted(name, LONGEST_NAME).ljust(self.margin) + text, style)
 
     def _cell(self, at: int) -> int:
         return at * self._cells // (self._overview.until + 1)
@@ -104,41 +99,13 @@ class Strips:
         signs |= {self._cell(fault.since): "├" for fault in faults}
         return "".join(signs.get(cell, " ") for cell in range(self._cells)).rstrip()
 
-    def _strips(self, experience: Experience) -> Iterator[str]:
-        """That of the service, and one for each client that was cut off."""
-        log = experience.log
-        figures = experience.figures
-        held_back = (group.held_back for group in figures.groups.values() if group.held_back)
-        others = [(UNREAD, wait.since, wait.until) for wait in (*experience.times_behind(), *held_back)]
-        others += [(PARTLY_DOWN, stoppage.since, stoppage.until) for stoppage in figures.further_stoppages]
-        down = _spans([*log.outages, *log.unasked], log)
-        yield self._strip(experience.requests, [*others, *down], experience.patience)
-        for client, own in log.of_clients.items():
-            requests = [one for one in experience.requests if one.client == client]
-            yield self._strip(requests, [*down, *_spans(own, log)], experience.patience)
-
-    def _strip(self, requests: Sequence[Request], spans: Sequence[Span], patience: int) -> str:
-        """A worse sign covers a milder one."""
-        signs: dict[int, str] = {}
-        for request in sorted(requests, key=lambda request: request.is_troubled(patience)):
-            sign = TROUBLE if request.is_troubled(patience) else FINE
-            signs |= dict.fromkeys(self._covered(request.began, request.ended), sign)
-        served = {self._cell(request.ended) for request in requests if request.is_served}
-        for sign, since, until in sorted(spans, key=lambda span: list(SIGNS).index(span[0])):
-            cells = [cell for cell in self._covered(since, until) if sign != OUTAGE or cell not in served]
-            signs |= dict.fromkeys(cells or [self._cell((since + until) // 2)], sign)  # A short one must not vanish.
-        strip = "".join(signs.get(cell, QUIET) for cell in range(self._cells))
-        pause = rf"([{FINE}{TROUBLE}]){QUIET}{{0,{min(self._cells, self._cell(PAUSE))}}}(?=\1)"
-        return re.sub(pause, lambda found: found[1] * len(found[0]), strip)
+    def _strip(self, history: RequestHistory) -> str:
+        return "".join(SIGNS[quality][0] for quality in history.slices(self._cells, 0, self._overview.until + 1))
 
 
-def _spans(intervals: Sequence[Interval], log: OutageLog) -> list[Span]:
-    """Shards, and reads and writes, fail and return a few requests apart. That makes no partial outage of its own."""
-    found = list(extents(intervals, log.kinds))
-    times = joined((range(each.since, each.until) for each in found if each.is_whole), pause=1)
-    whole = [(OUTAGE, time.start, time.stop) for time in times]
-    partial = joined((range(each.since, each.until) for each in found if not each.is_whole), pause=1)
-    return [*whole, *((PARTLY_DOWN, time.start, time.stop) for time in partial if len(time) >= log.witness.patience)]
+def histories_of(overview: Overview) -> list[RequestHistory]:
+    """One for each of the `names_of_strips`."""
+    return [each for own in overview.experiences.values() for each in (own.history, *own.client_histories.values())]
 
 
 def names_of_strips(overview: Overview) -> list[str]:
@@ -165,6 +132,6 @@ def _shortened(command: str, width: int) -> str:
 
 def _coloured(signs: str) -> Text:
     text = Text(signs)
-    for sign, (_, style) in SIGNS.items():
-        text.highlight_regex(f"{sign}+", style)
+    for quality, (sign, _) in SIGNS.items():
+        text.highlight_regex(f"{sign}+", STYLES[quality])
     return text

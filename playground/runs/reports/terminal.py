@@ -9,13 +9,13 @@ import re
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from msgspec.structs import replace
 from rich.console import Console
 from rich.text import Text
 
 from algorithms.machine import counted
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
+from playground.runs.playing.background import without_background
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.scoreboard import COLUMNS
 from playground.runs.reports import timeline
@@ -72,7 +72,7 @@ def print_report(
     command.
     """
     if not verbose:
-        result = _without_background(result)
+        result = without_background(result)
     _print_opening(result, verbose, console)
     for line in _design_lines(result, accepted=False):
         _print_line(Text(line, "yellow"), console)
@@ -98,19 +98,6 @@ def print_report(
     _print_closing(result, verbose, advice, console)
 
 
-def _without_background(result: RunResult) -> RunResult:
-    if result.overview is None or not result.background:
-        return result
-    figures = {name: own for name, own in result.figures.items() if name not in result.background}
-    experiences = {name: result.overview.experiences[name] for name in figures}
-    return replace(
-        result,
-        figures=figures,
-        overview=replace(result.overview, figures=figures, experiences=experiences),
-        sections=tuple(section for section in result.sections if section.service in figures),
-    )
-
-
 def _print_opening(result: RunResult, verbose: bool, console: Console) -> None:
     """The title, and how the run ended if it passes. Otherwise the checks come first."""
     mark, colour = MARKS[result.outcome]
@@ -130,7 +117,7 @@ def _print_opening(result: RunResult, verbose: bool, console: Console) -> None:
 
 def _print_headline(result: RunResult, console: Console) -> None:
     harm = lasting_harm(result)
-    for line in wrapped(headline(result) if result.overview else harm, width_of_tables(console)):
+    for line in wrapped(headline(result), width_of_tables(console)):
         _print_line(Text(line, "yellow" if harm else ""), console)
     for line in assumption_lines(result.assumptions, width_of_tables(console)):
         console.print(Text(f"  {line}"), soft_wrap=True)

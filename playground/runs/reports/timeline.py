@@ -143,6 +143,9 @@ def _counts(reaction: Reaction, has_outage: bool) -> Iterator[str]:
         yield f"{reaction.elected[0].node} is elected at {instant(reaction.elected[0].since)}."
     elif reaction.elected:
         yield f"{len(reaction.elected):,} leaders are elected, the last at {instant(reaction.elected[-1].since)}."
+    if not reaction.has_requests:
+        yield "Its requests are too old to be counted here."
+        return
     # An outage says already that its requests had to wait.
     if not has_outage or figures.failed or reaction.unexplained >= SEVERAL:
         is_error_news = not has_outage or reaction.unexplained >= SEVERAL

@@ -81,5 +81,8 @@ async def _show_run(stored: StoredRun, make_app: MakeApp) -> None:
     if (divergence := compare(stored)) is not None:
         run, ending = applicable(run)
         account = whole_account(stored, divergence, ending)
-    with with_bug(run.plant or None), prepared(recording=run, saved_run=account, make_app=make_app) as screen:
+    with (
+        with_bug(run.plant or None),
+        prepared(recording=run, saved_run=account, origin=stored.origin, make_app=make_app) as screen,
+    ):
         await screen

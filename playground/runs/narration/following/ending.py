@@ -10,7 +10,7 @@ from algorithms.units import SECOND
 from playground.figures.cost import cost_sentence
 from playground.runs.commands.shortfalls import trouble_of
 from playground.runs.narration.story.monitor import Monitor
-from playground.runs.narration.story.outcome import Outcome
+from playground.runs.narration.story.outcome import Sign
 from playground.session.plugin.followed import Step, Tone
 from playground.session.session import Session
 from playground.status.response import Stage
@@ -30,6 +30,7 @@ LONGEST = 10 * SECOND
 LONGEST_AT_WORK = 60 * SECOND
 """The same while the service makes headway, as when it moves many keys."""
 MOST_NAMES = 5
+TONES: dict[Sign, Tone] = {Sign.WELL: "good", Sign.AT_WORK: "waiting", Sign.TROUBLE: "waiting", Sign.FAILURE: "bad"}
 
 
 class Ending:
@@ -75,17 +76,14 @@ class Ending:
         """What the service did, what its clients paid, and which faults go on. `safety` says that nothing was lost."""
         watched = self._watched
         outcome = watched.outcome()
-        harm = watched.harm_words()
-        sentences = [outcome.response.wordings[0]]
+        sentences = [outcome.wordings[0]]
         if outcome.cost is not None:
             goes_on = outcome.is_unwell or outcome.cost.still_waiting > 0 or outcome.response.stage is Stage.WORKING
             sentences.append(cost_sentence(outcome.cost, goes_on))
-        if harm:
-            sentences.append(f"In this run: {harm}.")
-        elif watched.is_checked:
+        if watched.is_checked and not outcome.harm:
             sentences.append(safety)
         sentences.append(self._faults_in_force())
-        return Step(self._world.now, " ".join(sentences), _tone(outcome, harm), is_outcome=True)
+        return Step(self._world.now, " ".join(sentences), TONES[outcome.sign], is_outcome=True)
 
     def _faults_in_force(self) -> str:
         world = self._world
@@ -114,11 +112,3 @@ def _clause(names: list[str], trouble: str) -> str:
         return f"{names[0]} {trouble}"
     plural = {"is": "are", "has": "have"}
     return " ".join((listed(names, MOST_NAMES), *(plural.get(word, word) for word in trouble.split())))
-
-
-def _tone(outcome: Outcome, harm: str) -> Tone:
-    if harm or (outcome.response.stage is Stage.STUCK and outcome.is_suffering):
-        return "bad"
-    if outcome.is_unwell or outcome.response.stage is Stage.WORKING:
-        return "waiting"
-    return "good"

@@ -1,4 +1,4 @@
-"""Tells in the story and on the tile that a service has lost data or served stale data, as soon as that is known."""
+"""Tells in the story that a service has lost data or served stale data, as soon as that is known."""
 
 from __future__ import annotations
 
@@ -6,8 +6,6 @@ from collections import deque
 
 from algorithms.machine import counted
 from playground.checks.harm import Harm
-from playground.figures.cost import Cost
-from playground.status.response import Response, Stage, done
 from playground.status.story import Narrator
 from playground.status.values import Health
 
@@ -16,8 +14,6 @@ GAP = 1_000_000
 ALLOWED_GAP = 5_000_000
 """The same for stale reads that the settings allow. They go on as long as a partition, and would fill the story."""
 MOST_MARKS = 200
-ROW = 36
-"""The characters in one row of a usual tile."""
 
 
 class Losses:
@@ -59,18 +55,6 @@ class Losses:
             self._regained = harm.regained
         if harm.stale > self._stale:
             self._tell_stale_reads(now)
-
-    def with_price(self, response: Response, cost: Cost | None) -> Response:
-        """A service that is at rest first admits the episode's stale reads, if its settings allow them."""
-        if cost is None or not cost.figures.stale_reads or self._harm.alarm or response.stage is not Stage.DONE:
-            return response
-        figures = cost.figures
-        if figures.total_outage or figures.failed:
-            price = "It gave old values."
-        else:
-            price = "It stayed up, but gave old values."
-        both = (f"{price} {wording}" for wording in response.wordings if len(wording) <= ROW)
-        return done(*both, price, "It gave old values.")
 
     def _tell_stale_reads(self, now: int) -> None:
         harm = self._harm

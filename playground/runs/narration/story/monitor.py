@@ -19,19 +19,22 @@ from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watc
 from nodes.world import World
 from playground.checks.harm import Harm
 from playground.figures.cost import Cost
-from playground.figures.history import HistoryRecorder
+from playground.figures.experience import Measurement
 from playground.figures.meter import ServiceMeter
 from playground.figures.outage_words import what_is_down
 from playground.figures.recent import RecentRequests
-from playground.figures.record import Outage
+from playground.figures.record import Outage, ServiceFigures
+from playground.figures.recovery import RecoveryWork
 from playground.figures.trend import Trend
+from playground.runs.commands.halts import Halts
 from playground.runs.commands.no_effect import ends_partition, is_void, worth_telling
 from playground.runs.narration.story.actions import action_line, continues, fired
 from playground.runs.narration.story.episode import Episode
 from playground.runs.narration.story.losses import Losses
-from playground.runs.narration.story.outcome import Account, Outcome
+from playground.runs.narration.story.outcome import Account, Outcome, with_harm
 from playground.session.load import load_of
 from playground.session.plugin.registry import system_of
+from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
@@ -43,6 +46,8 @@ from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Lin
 from playground.status.words import fitted, lasting, listed, they
 
 MAX_LINES = 1_000
+MAX_REQUESTS = 5_000
+"""Of each service, for the counts in its timeline. Its figures and its strip need none of them."""
 
 OUTAGE = "outage"
 
@@ -66,6 +71,10 @@ class Monitor:
         """`watchers` are those of the spec's services, if any observe the world. Only they notice lost writes."""
         self._world, self._spec = world, spec
         self.is_production = spec.production
+        self.skips_start = spec.script_rules
+        self.first_nodes = world.names
+        self.halts: Halts | None = None
+        self.recovery: dict[str, RecoveryWork] = {}
         self._load = load_of(world, spec)
         self._clients = list(spec.clients)
         self._lines: deque[Line] = deque(maxlen=MAX_LINES)
@@ -91,6 +100,16 @@ class Monitor:
         self._world.add_observer(Watch(self._notice, nodes=(), after_faults=self._end_command))
         for name, service in self.services.items():
             self._world.add_observer(Watch(service.observe, name, after_faults=service.after_faults))
+
+    def follow(self, session: Session) -> None:
+        """Also note the crashes and the recovery that an overview needs. After unpickling, call this again."""
+        if self.halts is None:
+            self.halts = Halts(session)
+            self.recovery = {name: RecoveryWork(session, name, each.meter) for name, each in self.services.items()}
+        elif not self.halts.is_attached:
+            self.halts.attach()
+            for work in self.recovery.values():
+                work.attach(session)
 
     def status(self, service: str) -> Status:
         """How the service is doing at this instant."""
@@ -209,12 +228,12 @@ class ServiceMonitor:
         self._world, self._name, self._clients = servers.world, servers.service, servers.clients
         self.timeline, self.system = timeline, system_of(timeline.spec.kind)
         self.narrator = narrator_of(self.system, timeline, monitor.tell)
-        self.meter = ServiceMeter(timeline, workload)
+        self.meter = ServiceMeter(timeline, workload, monitor.skips_start)
         self.requests, self.trend = RecentRequests(self.meter), Trend(self.meter)
-        self.past = HistoryRecorder(self.meter)
         self._monitor = monitor
         self._watcher = watcher
         self.harm: Harm = getattr(watcher, "harm", None) or Harm()
+        self.measurement = Measurement(self.meter, [self.harm] if self.harm.counts_reads else [], MAX_REQUESTS)
         self.losses = Losses(self.harm, self.narrator)
         self.account = Account(self.meter, self.harm, self._world.now)
         self.has_recovered = True
@@ -267,10 +286,9 @@ class ServiceMonitor:
 
     def _measure(self, seen: Observation) -> None:
         stale = self.meter.stale_reads
-        for request in self.meter.observe(seen):
+        for request in self.measurement.take(seen):
             self.requests.add(request)
             self.trend.add(request)
-            self.past.add(request)
         if type(seen) is Turn and type(seen.event) is Asked and not self.meter.is_request(seen.event.command):
             self._monitor.episode.note_action(seen.at)
         if type(seen) is Turn and not self.harm.counts_reads:
@@ -375,7 +393,16 @@ class ServiceMonitor:
             response = self._count(Stage.STUCK if has_stayed_unserved else Stage.DONE)
         cannot_recover = response.stage is Stage.STUCK or has_stayed_unserved
         cost = None if status.is_starting else self._cost()
-        return Outcome(self.losses.with_price(response, cost), cost, is_suffering, cannot_recover)
+        return Outcome(
+            response=response,
+            cost=cost,
+            is_suffering=is_suffering,
+            cannot_recover=cannot_recover,
+            is_unserved=is_unserved,
+            is_down=status.health is Health.DOWN,
+            harm=self.harm_words(),
+            is_harm_earlier=self.account.has_earlier_alarm,
+        )
 
     def _plain_response(self) -> Response:
         """That of a system without words of its own. A late request alone does not show that its servers are stuck."""
@@ -395,7 +422,7 @@ class ServiceMonitor:
         """What the clients get, for when the servers show no reason. A fault in force need not be the reason."""
         now = self._world.now
         tally = self.requests.tally(now, max(now - TALLIED, self._monitor.episode.since or 0))
-        return Response(stage, (tally, "Requests wait or fail."))
+        return Response(stage, (tally, "Requests wait or fail.") if stage is Stage.STUCK else (tally,))
 
     def _note_unserved(self, status: Status) -> None:
         now = self._world.now
@@ -430,9 +457,14 @@ class ServiceMonitor:
         if not self.meter.client_outages and not self.meter.ends:
             return None
         cost = self.account.cost(self._world.now)
-        if cost.figures.lost_writes or self._sees_losses:
-            return cost
-        return replace(cost, figures=replace(cost.figures, lost_writes=None))
+        return replace(cost, figures=self._without_unseen_losses(cost.figures))
+
+    def with_harm(self, figures: ServiceFigures) -> ServiceFigures:
+        """The figures of the whole run, with the lost writes and the stale reads that are known so far."""
+        return self._without_unseen_losses(with_harm(figures, self.meter, self.harm, earlier=Harm()))
+
+    def _without_unseen_losses(self, figures: ServiceFigures) -> ServiceFigures:
+        return figures if figures.lost_writes or self._sees_losses else replace(figures, lost_writes=None)
 
     @property
     def _sees_losses(self) -> bool:

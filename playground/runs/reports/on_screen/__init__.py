@@ -1,5 +1,4 @@
-"""What the screen says when a scenario ends: not whether it went as expected, but whether harm was done.
+"""The report of `playground run`, for the screen at the end of a scenario or of a saved run.
 
-`ending` takes what is needed from the live run. `conclusion` plays the run again with all checks, and puts together the
-`services` and the `first_sentence`. Start with `conclusion`.
+`ending` takes what is needed from the live run. `conclusion` plays it again with all checks, and picks the lines.
 """

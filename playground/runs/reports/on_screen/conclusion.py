@@ -1,342 +1,215 @@
-"""What a scenario comes to, for people: what each service's clients got, what was lost, and which checks failed.
-
-It is made from the run alone, so every scenario has one. A verdict says whether a run went as expected. A conclusion
-says whether harm was done: a write that is lost on purpose is still lost. A chaos script is a test, so its
-conclusion begins with its verdict.
-"""
+"""What the screen shows of a run's report: the same sentence, table and timeline, with what matters most on top."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from msgspec.structs import replace
+from rich.text import Text
 
-from algorithms.machine import counted
 from playground.checks.harm import Harm
-from playground.checks.invariants import INVARIANTS
-from playground.checks.verdict import LINEARIZABLE, CheckResult
-from playground.figures.measures import value_of
-from playground.figures.record import ServiceFigures
-from playground.figures.wording import sentences_of
+from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
-from playground.runs.playing.background import in_background
-from playground.runs.playing.result import LIVENESS, STEPS, outcome_of
+from playground.runs.playing.background import without_background
+from playground.runs.playing.evidence import ProgramWatcher, decided, evidence_of, must_show_work
+from playground.runs.playing.result import LIVENESS, STEPS, RunResult, expected
 from playground.runs.playing.run import Run, allowed_to_fail
-from playground.runs.reports.on_screen import first_sentence
-from playground.runs.reports.on_screen.ending import POINT, Cell, Ending, as_sentence
-from playground.runs.reports.on_screen.first_sentence import Gist
-from playground.runs.reports.on_screen.services import (
-    AtLastStep,
-    ServiceResult,
-    replay_and_measure,
-    service_result,
-    watch_uncounted,
-    with_seen,
-)
-from playground.runs.scenarios.scenario import Scenario
-from playground.session.language.requests import verb_of
+from playground.runs.playing.scoreboard import COLUMNS
+from playground.runs.playing.suspects import with_suspects_tested
+from playground.runs.reports.figure_table import run_rows
+from playground.runs.reports.headline import broken_checks, headline, lasting_harm
+from playground.runs.reports.layout import headed_table, remarks_of, timeline_lines, wrapped
+from playground.runs.reports.on_screen.ending import Ending
+from playground.runs.reports.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
+from playground.runs.reports.timeline import timeline_of
+from playground.runs.steps.line import Claim
+from playground.runs.steps.show import GAP, ReportBlock, WalkBlock
 from playground.session.plugin.followed import Tone
-from playground.session.spec import Spec
-from playground.status.backlog import LONG_UNREAD
-from playground.status.patience import patience_on
-from playground.status.words import listed, they
 
-UNEXPECTED = "not as the scenario expects"
-LATE = " The result includes the final checks: off screen, they end all faults and send more requests."
-VERDICTS = {
-    "pass": Cell("the script passes", "good"),
-    "fail": Cell("the script fails", "bad"),
-    "undecided": Cell("the script is undecided", "waiting"),
-}
-
-FIRST_REMARKS = 4
-FEW_TROUBLES = 4
-FEWEST_FOR_MEDIAN = 10
+LATE = "This includes the final checks: off screen, they end all faults and send more requests."
+STYLES: dict[Tone, str] = {"plain": "", "good": "green", "waiting": "yellow", "bad": "red"}
 
 
-class Row(NamedTuple):
-    """A figure, with one cell for each service."""
+class Cell(NamedTuple):
+    """A text of the result, with the tone that gives it its colour."""
 
-    label: str
-    cells: tuple[Cell, ...]
+    text: str
+    tone: Tone = "plain"
 
 
-class Conclusion(NamedTuple):
-    """The result that the screen shows at the end of a scenario.
+@dataclass
+class Conclusion:
+    """The `result` of a run, for the screen. It begins with the report's `sentence`, and the `notes` follow."""
 
-    `harm` has a few words for each service that lost or falsified data, or broke a check; "" is the run itself.
-    The result begins with `sentence`, and `table` and `notes` add to it without repeating it. `headline` is for a line
-    that is shown without them.
-    """
-
-    headline: Cell
-    services: tuple[str, ...]
-    rows: tuple[Row, ...]
-    harm: dict[str, str]
+    result: RunResult
+    sentence: Cell
     notes: tuple[Cell, ...]
-    sentence: Cell = Cell("")
-    told: tuple[str, ...] = ()
-    """The labels of the rows that the sentence states."""
-    is_late: bool = False
+    harm: dict[str, str]
+    """A few words for each service that lost data or broke a check; "" is the run itself."""
+    is_late: bool
     """Whether some harm may have come only with the final checks. A run that goes on need not meet it."""
+    _lines: dict[int, list[Text]] = field(default_factory=dict)
 
     @property
-    def table(self) -> list[Row]:
-        """The rows that add something to the sentence."""
-        return [row for row in self.rows if row.label not in self.told]
+    def has_violation(self) -> bool:
+        return bool(broken_checks(self.result))
+
+    def lines(self, width: int) -> list[Text]:
+        """All of it, so many columns wide."""
+        if width not in self._lines:
+            self._lines = {width: list(self._laid_out(max(1, width)))}
+        return self._lines[width]
+
+    def _laid_out(self, width: int) -> Iterator[Text]:
+        result = self.result
+        yield from _paragraphs([self.sentence.text], width, f"bold {STYLES[self.sentence.tone]}")
+        for note in self.notes:
+            yield from _paragraphs([note.text], width, STYLES[note.tone])
+        if result.overview is not None:
+            yield from headed_table(run_rows(result.overview), width)
+            yield Text()
+            yield from timeline_lines(timeline_of(result.overview, verbose=True), width)
+            yield from remarks_of(result, width, verbose=True)
+        yield from _paragraphs(brief_lines(result, with_faults=False), width)
+        for block in result.shown:
+            yield from _shown(block, width)
 
 
 def conclude(ending: Ending) -> Conclusion:
     """Play the run again with all checks, let it settle, and sum it up. This takes as long as `playground run`."""
-    scenario, recording = ending.scenario, ending.recording
+    run, result = _played(ending) if ending.is_as_written else _replayed(ending)
+    result = without_background(run.with_overview(result))
+    is_late = _is_late(ending, result)
+    notes = [Cell(LATE)] if is_late else []
+    notes += _own_words(run, result)
+    notes += _complaints(ending, result)
+    return Conclusion(result, Cell(_sentence(result), _tone(result)), tuple(notes), _harm(result), is_late)
+
+
+# ---------------------------------------------------------------- the run
+
+
+def _played(ending: Ending) -> tuple[Run, RunResult]:
+    run = Run(ending.scenario, ending.recording.seed)
+    programs = ProgramWatcher(run)
+    result = run.play().result()
+    if must_show_work(run):
+        result = decided(result, evidence_of(run, result, programs))
+    return run, with_suspects_tested(result, ending.scenario)
+
+
+def _replayed(ending: Ending) -> tuple[Run, RunResult]:
+    """The commands take the place of the steps, whose outcome the ending has."""
+    scenario = ending.scenario
+    recording = ending.recording
     expect = replace(scenario.expect, may_fail=allowed_to_fail(scenario))
     run = Run(replace(scenario, spec=recording.spec, lines=(), chaos=None, expect=expect), recording.seed)
-    uncounted = watch_uncounted(run.session)
-    moved = replay_and_measure(run, recording)
-    before = {name: AtLastStep.of(run, name) for name in run.histories}
-    counting = " ".join(_what_counts(run, uncounted))
-    checks, figures = _final_checks(run, scenario.spec)
-    figures = {name: with_seen(own, ending.seen.get(name, Harm())) for name, own in figures.items()}
-    is_late = _is_late(ending, figures, checks)
-    for name in in_background(scenario, recording.interventions, checks):
-        del figures[name]
-    results = {
-        name: service_result(run.session, name, own, before[name], moved.get(name), checks)
-        for name, own in figures.items()
-    }
-    services, nodes = list(results.values()), run.session.world.names
-
-    harm = _harm_by_service(results, checks)
-    unmet = () if STEPS in (*expect.fails, *expect.may_fail) else ending.unmet
-    if scenario.is_script and not unmet:
-        unmet = _unmet_after_healing(run, scenario)
-    titles = {name: service.title for name, service in results.items() if len(results) > 1}
-    headline, gist = _summed_up(_headline(harm, checks, unmet, ending.remarks, titles), services, checks, ending)
-    if scenario.is_script:
-        headline, gist = _with_verdict(headline, gist, checks, unmet)
-    is_price = not scenario.is_script and not unmet and _is_accepted(harm, results, checks, recording.spec)
-    if is_price:
-        headline = headline._replace(tone="waiting")
-    passes = scenario.is_script and headline.tone == "good"
-    if passes or is_price:  # As during the run, only a lost write marks a tile.
-        harm = {name: words for name, words in harm.items() if name and figures[name].lost_writes}
-    sentence = Cell(as_sentence(gist.text, (*nodes, *figures)) + (LATE if is_late else ""), headline.tone)
-    rows = tuple(_rows(services, patience_on(scenario.spec.network.slowest)))
-
-    # A scenario's own words may be false if the run has gone otherwise.
-    is_as_written = not unmet and not scenario.is_edited
-    because = as_sentence(expect.because.strip(), nodes) if expect.because and is_as_written else ""
-    notes = list(_check_notes(checks, because, is_by_design=scenario.is_script or is_price))
-    if unmet:  # Only the first is told, because later steps build on it.
-        notes.append(Cell(unmet[0], "bad"))
-    if allowed := [service.title for service in services if service.figures.stale_reads and not service.broken]:
-        notes.append(Cell(f"No check forbids the stale reads: {they(allowed, 'does', 'do')} not promise fresh ones."))
-    notes += (Cell(line, "waiting") for line in _troubles(figures))
-    if counting and rows and rows[0].label == first_sentence.ANSWERED:
-        notes.append(Cell(counting))
-    remarks = [*ending.remarks, *(_untold_answers(ending, gist, nodes) if is_as_written else ())]
-    # A long list of remarks must not push the checks off the screen.
-    below = (*remarks, *notes) if len(remarks) <= FIRST_REMARKS else (*notes, *remarks)
-    return Conclusion(headline, tuple(figures), rows, harm, below, sentence, gist.told, is_late)
-
-
-def _troubles(figures: Mapping[str, ServiceFigures]) -> list[str]:
-    """What the services went through. After many faults, all of it would push their pictures off the screen."""
-    lines = [line for name, own in figures.items() for line in sentences_of(name, own)]
-    if len(lines) <= FEW_TROUBLES:
-        return lines
-    return [line for name, own in figures.items() for line in sentences_of(name, own, is_brief=True)]
-
-
-def _what_counts(run: Run, uncounted: set[int]) -> Iterator[str]:
-    """A sentence for where the count of requests differs from what a reader would count."""
-    session = run.session
-    asks = (ask for number, ask in session.answers.requests.items() if number in uncounted)
-    if verbs := list(dict.fromkeys(f'"{verb_of(ask.request).removesuffix(" PATH")}"' for ask in asks)):
-        yield f"Not counted as requests: {listed(verbs, 4)}."
-
-
-def _final_checks(run: Run, spec: Spec) -> tuple[list[CheckResult], dict[str, ServiceFigures]]:
-    """Let the run settle, and return its checks and figures. It is a replay, so the check of its steps is left out."""
+    run.replay(recording.interventions, recording.until)
+    run.script.claims += [Claim(line=0, text="", at=recording.until, held=False, detail=each) for each in ending.unmet]
     # Servers that are played from a transcript cannot go on after its end, and would be blamed for that.
-    can_settle = not any(getattr(service.settings, "transcript", "") for service in spec.services)
+    can_settle = not any(getattr(service.settings, "transcript", "") for service in recording.spec.services)
     if can_settle:
         run.finish()
-    left_out = (STEPS,) if can_settle else (STEPS, LIVENESS)
+        run.reconsider(scenario.lines)
     result = run.result()
-    return [check for check in result.checks if check.name not in left_out], result.figures or run.figures()
+    checks = (check for check in result.checks if can_settle or check.name != LIVENESS)
+    judged = (expected(check, (), ending.allowed) if check.verdict == "fail" else check for check in checks)
+    return run, replace(result, checks=tuple(judged), cluster_line="")
 
 
-def _unmet_after_healing(run: Run, scenario: Scenario) -> tuple[str, ...]:
-    """A write may turn out to be lost only when the faults have ended."""
-    run.reconsider(scenario.lines)
-    return tuple(f'"{claim.text}" fails: {claim.detail}.' for claim in run.script.claims if not claim.held)
-
-
-def _untold_answers(ending: Ending, gist: Gist, nodes: Sequence[str]) -> Iterator[Cell]:
-    """The answers to `show` steps that the opening sentence has left out."""
-    for answer in ending.shown:
-        if first_sentence.SHOWN_AS_FIGURES.get(answer.question, answer.question) not in (*gist.told, POINT):
-            yield Cell(as_sentence(answer.line, nodes))
-
-
-def _is_late(ending: Ending, figures: Mapping[str, ServiceFigures], checks: Sequence[CheckResult]) -> bool:
+def _is_late(ending: Ending, result: RunResult) -> bool:
     """Whether there is more harm than the screen has shown, or a check that fails only after the last step."""
-    for name, seen in ending.seen.items():
-        if (figures[name].lost_writes or 0) > seen.lost or (figures[name].stale_reads or 0) > seen.stale:
+    for name, figures in result.figures.items():
+        seen = ending.seen.get(name)
+        if seen and ((figures.lost_writes or 0) > seen.lost or (figures.stale_reads or 0) > seen.stale):
             return True
-    return any(_is_after(check, ending.recording.until) for check in checks if check.holds is False)
+    return any(_is_after(check, ending.recording.until) for check in broken_checks(result))
 
 
 def _is_after(check: CheckResult, end: int) -> bool:
     return check.name == LIVENESS or all((finding.at or 0) > end for finding in check.violations)
 
 
-def _summed_up(
-    headline: Cell, services: Sequence[ServiceResult], checks: Sequence[CheckResult], ending: Ending
-) -> tuple[Cell, Gist]:
-    """The headline, which a service that serves nobody changes, and the sentence. What is amiss comes first."""
-    if harm := first_sentence.of_harm(services):
-        return headline, harm
-    if failed := [check for check in checks if check.holds is False]:
-        # The scenario knows best who is to blame for a failure that it has arranged.
-        point = first_sentence.of_point(ending.shown) if all(check.is_expected_failure for check in failed) else None
-        blamed = ((service.title, service.broken) for service in services if service.broken)
-        who, broken = next(blamed, ("", (*failed,)))
-        return headline, point or first_sentence.of_broken(who if services[1:] else "", broken)
-    if headline.tone != "good":
-        is_unexpected = headline.text == UNEXPECTED
-        return headline, Gist("the run did not go as the scenario expects" if is_unexpected else headline.text)
-    if refused := [service for service in services if service.figures.error and not service.figures.served]:
-        errors = ((service.title, visible(service.figures.error)) for service in refused)
-        text = "; ".join(f"{title} served no request (one error: {error})" for title, error in errors)
-        return Cell(f"{listed([service.title for service in refused])} served no request", "waiting"), Gist(text)
-    return headline, first_sentence.of_success(
-        services, sum(remark.tone == "good" for remark in ending.remarks), ending.shown
-    )
+# ---------------------------------------------------------------- the words
 
 
-def _with_verdict(headline: Cell, gist: Gist, checks: Sequence[CheckResult], unmet: Sequence[str]) -> tuple[Cell, Gist]:
-    """The headline and the sentence of a script, which begin with the verdict of `playground run`."""
-    verdict = VERDICTS["fail" if unmet else outcome_of(checks)]
-    return Cell(f"{verdict.text}: {headline.text}", verdict.tone), gist._replace(text=f"{verdict.text}: {gist.text}")
+def _sentence(result: RunResult) -> str:
+    """As in the report, the checks come first unless they pass."""
+    checks = verdict_line(result, verbose=True)
+    if result.outcome == "pass":
+        return headline(result) or checks
+    return f"{checks} {lasting_harm(result)}".rstrip()
 
 
-def _harm_by_service(services: Mapping[str, ServiceResult], checks: Sequence[CheckResult]) -> dict[str, str]:
-    harm = {name: words for name, service in services.items() if (words := _harm(service))}
-    if general := [check.name for check in checks if check.holds is False and not check.service]:
-        harm[""] = f"{listed(general)} fails"
+def _tone(result: RunResult) -> Tone:
+    """Green only if nothing is down, lost or stale. A guarantee that is broken on purpose is still broken."""
+    if result.outcome == "fail" or broken_checks(result):
+        return "bad"
+    is_stale = any(figures.stale_reads for figures in result.figures.values())
+    is_harmed = is_stale or result.excused or result.unserved or lasting_harm(result)
+    return "waiting" if is_harmed or result.is_undecided else "good"
+
+
+def _harm(result: RunResult) -> dict[str, str]:
+    """Stale reads that break no check raise no alarm, as during the run."""
+    harm = {}
+    for check in reversed(broken_checks(result)):
+        harm[check.service] = f"the check {check.name.rpartition(':')[2]} fails"
+    for name, figures in result.figures.items():
+        if figures.lost_writes or (figures.stale_reads and name in harm):
+            harm[name] = Harm(figures.lost_writes or 0, figures.stale_reads or 0).words
     return harm
 
 
-def _is_accepted(
-    harm: Mapping[str, str], services: Mapping[str, ServiceResult], checks: Sequence[CheckResult], spec: Spec
-) -> bool:
-    """Whether the only harm is stale reads that the clients accept. The dashboard has raised no alarm for them."""
-    if not harm or "" in harm or outcome_of(checks) != "pass":
-        return False
-    if any(services[name].figures.lost_writes or not services[name].figures.stale_reads for name in harm):
-        return False
-    return all(getattr(spec.work(name), "accepts_stale_reads", False) for name in harm)
+def _own_words(run: Run, result: RunResult) -> Iterator[Cell]:
+    """The scenario's point, and its reason for a failure. They may be false if the run has gone otherwise."""
+    if result.outcome != "pass" or result.failed_steps or run.scenario.is_edited:
+        return
+    names = (*run.session.world.names, *run.session.timelines)
+    points = [line for block in run.script.shown if GAP in block.label for line in block.lines]
+    reasons = [result.because.strip()] if result.because and broken_checks(result) else []
+    yield from (Cell(_as_sentence(clause, names)) for clause in (*points, *reasons))
 
 
-def _harm(service: ServiceResult) -> str:
-    if words := Harm(service.figures.lost_writes or 0, service.figures.stale_reads or 0).words:
-        return words
-    if service.twice:
-        return counted(service.twice, "duplicate write")
-    return f"{_names(service.broken)[0]} fails" if service.broken else ""
+def _as_sentence(clause: str, names: Sequence[str]) -> str:
+    """The clause with a capital and a full stop. One of these `names` keeps its spelling at the beginning."""
+    is_a_name = clause.partition(" ")[0].removesuffix("'s").rstrip(",").replace("=", "_") in names
+    return f"{clause[:1] if is_a_name else clause[:1].upper()}{clause[1:].rstrip('.')}."
 
 
-def _names(checks: Sequence[CheckResult]) -> list[str]:
-    """The checks' names without services. The invariants come last: they fail with most others, and say least."""
-    names = dict.fromkeys(check.name.rpartition(":")[2] for check in checks)
-    return sorted(names, key=lambda name: name == INVARIANTS)
+def _complaints(ending: Ending, result: RunResult) -> Iterator[Cell]:
+    """The first step and the first check that have failed, since later ones build on them, and what is undecided."""
+    if result.unserved:
+        yield Cell(unserved_line(result), "waiting")
+    if any(check.name == STEPS and check.verdict == "fail" for check in result.checks):
+        yield from (Cell(_failed_step(step, ending), "bad") for step in result.failed_steps[:1])
+    for check in broken_checks(result)[:1]:
+        _, violation, *_ = check_lines(check)
+        yield Cell(f"{check.name}: {violation}", "bad")
+    for check in result.checks:
+        if check.verdict != "pass" and check.holds is not False:
+            yield Cell(f"{check.name}: {check_lines(check)[0]}", "waiting")
 
 
-def _headline(
-    harm: dict[str, str],
-    checks: Sequence[CheckResult],
-    unmet: Sequence[str],
-    remarks: Sequence[Cell],
-    titles: dict[str, str],
-) -> Cell:
-    if harm:
-        service, words = next(iter(harm.items()))
-        failed = [check for check in checks if check.holds is False]
-        is_expected = bool(failed) and all(check.is_expected_failure for check in failed)
-        where = f" in {titles[service]}" if service in titles else ""
-        return Cell(f"{words}{where}{', as expected' if is_expected else ''}", "bad")
-    if any(remark.tone == "bad" for remark in remarks):
-        return Cell("a file did not come back", "bad")
-    if unmet or any(check.verdict == "fail" for check in checks):
-        return Cell(UNEXPECTED, "waiting")
-    if any(check.holds is None for check in checks):
-        return Cell("some checks are undecided", "waiting")
-    return Cell("nothing lost", "good")
+def _failed_step(step: Claim, ending: Ending) -> str:
+    """Who has written a script knows its lines. Who watches a scenario has seen only their captions."""
+    if ending.unmet and not (step.line and ending.scenario.is_script):
+        return ending.unmet[0]
+    return f"line {step.line}: {step.text}, at {seconds(step.at)}: {step.detail}"
 
 
-def _rows(services: Sequence[ServiceResult], patience: int) -> Iterator[Row]:
-    """The figures that have something to say."""
-    figures = [service.figures for service in services]
-
-    def counts(label: str, numbers: Sequence[int | None], tone: Tone) -> Iterator[Row]:
-        if any(numbers):
-            yield Row(label, tuple(Cell("-" if n is None else f"{n:,}", tone if n else "plain") for n in numbers))
-
-    def times(label: str, name: str, least: int) -> Iterator[Row]:
-        if any((getattr(own, name) or 0) >= least for own in figures):
-            tones: list[Tone] = ["waiting" if (getattr(own, name) or 0) >= patience else "plain" for own in figures]
-            yield Row(label, tuple(Cell(value_of(own, name), tone) for own, tone in zip(figures, tones, strict=True)))
-
-    if any(own.longest_wait is not None for own in figures):
-        yield Row(first_sentence.ANSWERED, tuple(Cell(f"{own.served:,}") for own in figures))
-    yield from counts("requests that failed", [own.failed for own in figures], "waiting")
-    yield from counts("of those, perhaps done", [own.unknown for own in figures], "waiting")
-    yield from counts("still waiting", [own.waiting for own in figures], "waiting")
-    if any(service.figures.lost_writes or (service.is_cleared and service.unit) for service in services):
-        yield Row(first_sentence.LOST, tuple(map(_lost, services)))
-    yield from counts(first_sentence.STALE, [own.stale_reads for own in figures], "bad")
-    yield from counts(first_sentence.TWICE, [service.twice for service in services], "bad")
-    if any(service.moved for service in services):
-        shares = (Cell("-" if service.moved is None else f"{service.moved:.0%}") for service in services)
-        yield Row(first_sentence.MOVED, tuple(shares))
-    yield from times("longest outage", "longest_outage", 1)
-    yield from times(first_sentence.LONGEST, "longest_wait", 1)
-    if any(own.requests >= FEWEST_FOR_MEDIAN for own in figures):
-        yield from times("latency p50", "latency_p50", 1)
-    yield from times("unread for", "unread_for", LONG_UNREAD)
+def _shown(block: ReportBlock, width: int) -> Iterator[Text]:
+    """The answer to a `show` step. The screen has walks of its own, and the table has a scoreboard's figures."""
+    if isinstance(block, WalkBlock) or block.columns == COLUMNS:
+        return
+    if block.columns:
+        yield Text()
+        yield from _paragraphs([f"{block.label}, as of {seconds(block.at)}:"], width)
+        yield from headed_table([block.columns, *([*map(visible, row)] for row in block.rows)], width)
+    yield from _paragraphs(block.lines, width)
 
 
-def _lost(service: ServiceResult) -> Cell:
-    if lost := service.figures.lost_writes:
-        return Cell(f"{lost:,}", "bad")
-    return Cell("0", "good") if lost == 0 and service.is_cleared else Cell("-")
-
-
-def _glossed(names: Sequence[str]) -> str:
-    """The names as a list, with an explanation of `linearizable`. The others say what they are about."""
-    return listed([f"{name} (acting as one copy)" if name == LINEARIZABLE else name for name in names], 6)
-
-
-def _check_notes(checks: Sequence[CheckResult], because: str, is_by_design: bool) -> Iterator[Cell]:
-    failed = [check for check in checks if check.holds is False]
-    if unexpected := _names([check for check in failed if not check.is_expected_failure]):
-        yield Cell(f"Checks that fail: {_glossed(unexpected)}.", "bad")
-    if expected := [name for name in _names(failed) if name not in (*unexpected, INVARIANTS)]:
-        if is_by_design:
-            yield Cell(f"Checks that fail by design: {_glossed(expected)}.", "waiting")
-        else:
-            yield Cell(f"Checks that fail as expected: {_glossed(expected)}.", "bad")
-    if because and expected:
-        yield Cell(because)
-    if held := _names([check for check in checks if check.expected == "fail" and check.holds]):
-        yield Cell(f"Expected to fail, but held: {listed(held, 6)}.", "waiting")
-    if undecided := _names([check for check in checks if check.holds is None]):
-        yield Cell(f"Not decided: {listed(undecided, 6)}.", "waiting")
-    elif not failed and (idle := _names([check for check in checks if check.saw_nothing])):
-        yield Cell(f"No check fails, but these saw nothing: {listed(idle, 6)}.")
-    elif not failed:
-        passed = f"Off screen, any faults were then ended: all {len(checks)} checks pass."
-        yield Cell("The only check passes." if len(checks) == 1 else passed)
+def _paragraphs(sentences: Sequence[str], width: int, style: str = "") -> Iterator[Text]:
+    return (Text(line, style) for sentence in sentences for line in wrapped(visible(sentence), width))

@@ -1,0 +1,100 @@
+"""For the same time, every part of the screen has the figures, the words and the signs of `playground run`."""
+
+from contextlib import closing
+
+import pytest
+from helpers.drawn_scripts import drawn_script
+from helpers.measured import report, scenario_of
+from helpers.tiers import cases
+
+from playground.debug.stored.saving import Notes
+from playground.figures.cost import main_figures
+from playground.runs.narration.story.so_far import overview_so_far
+from playground.runs.playing.run import played
+from playground.runs.reports.figure_table import run_rows
+from playground.runs.reports.on_screen.conclusion import conclude
+from playground.runs.reports.on_screen.ending import Ending
+from playground.runs.reports.strips import Strips
+from playground.runs.reports.timeline import timeline_of
+from playground.session.recording import read, save
+from tui.live.effects import Aftermath
+from tui.live.pace import UNLIMITED, Pace
+from tui.live.runs import presented
+
+COUNTED = ("requests", "served", "failed", "waiting", "slow", "longest_outage", "total_outage", "peak")
+BEFORE_HEALING = ("served", "longest outage", "latency p50/p99")
+"""The other rows of a report include its settle phase."""
+
+
+def counted(figures):
+    return {name: getattr(figures, name) for name in COUNTED}
+
+
+def rows(overview):
+    return [row for row in run_rows(overview) if row[0] in BEFORE_HEALING]
+
+
+def picture(overview):
+    return [line.plain for line in Strips(overview, 100).lines()]
+
+
+def assert_same_overview(run, overview):
+    live = overview_so_far(run.session, run.monitor, list(overview.figures))
+    assert timeline_of(live, verbose=True) == timeline_of(overview, verbose=True)
+    assert picture(live) == picture(overview)
+    assert rows(live) == rows(overview)
+
+
+def assert_same_on_tiles(run, overview):
+    """The last step of a walk is worded from the tile's cost."""
+    for name, experience in overview.experiences.items():
+        watched = run.monitor.services[name]
+        assert watched.measurement.history(run.now) == experience.history
+        cost = watched.outcome().cost
+        told = experience.summary(cost.since, (run.monitor.episode.until or run.now) + 1)
+        assert counted(cost.figures) == counted(told)
+        down = float(main_figures(cost)[0].cells[0].removesuffix(" s"))
+        assert down == pytest.approx(told.longest_outage / 1e6, abs=0.1)
+        assert (cost.figures.stale_reads or 0) == (told.stale_reads or 0)
+
+
+def assert_same_in_what_if(run, overview):
+    since = run.session.interventions[0].at
+    again = Aftermath.of_branch(run.branches.current, run.session.seed, since, list(overview.figures))
+    again.pass_fault(since)
+    for name, effect in again.after(run.now - since).items():
+        experience = overview.experiences[name]
+        assert counted(effect.figures) == counted(experience.summary(since, run.now + 1))
+        assert effect.history == experience.history
+
+
+def assert_same_result(conclusion, result):
+    assert conclusion.result.figures == result.figures
+    assert conclusion.result.outcome == result.outcome
+    if result.outcome == "pass":
+        below_title = " ".join(report(result).partition("\n")[2].split())
+        assert below_title.startswith(conclusion.sentence.text)
+    is_down = any(period.lasts for figures in result.figures.values() for period in figures.periods)
+    is_lost = any(figures.lost_writes for figures in result.figures.values())
+    assert conclusion.sentence.tone != "good" or not (is_down or is_lost)
+
+
+def assert_one_story(text):
+    scenario = scenario_of(text)
+    notes = Notes(scenario.spec, whole=False)
+    running = played(scenario, notes.observers)
+    result = running.result()
+    with closing(presented(scenario, scenario.seed, Pace(UNLIMITED))) as run:
+        run.run_to(result.overview.until)
+        run.note_branch()
+        assert_same_overview(run, result.overview)
+        assert_same_on_tiles(run, result.overview)
+        assert_same_in_what_if(run, result.overview)
+    assert_same_result(conclude(run.finale.ending), result)
+    saved = read(save(running.recording, notes.origin(running, result)), "run.json")
+    assert_same_result(conclude(Ending.of_recording(*saved)), result)
+
+
+@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 21)))
+def test_tiles_overview_what_if_result_and_a_saved_run_agree_with_the_report(seed):
+    assert_one_story(drawn_script(seed, is_production=seed % 7 == 2))

@@ -1,0 +1,56 @@
+"""The parts of a report, for a run that goes on. They take too long to be made anew for every frame."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+from weakref import WeakKeyDictionary
+
+from rich.text import Text
+
+from playground.debug.travel.keyframes import progress_of
+from playground.figures.history import RequestHistory
+from playground.runs.narration.story.so_far import overview_so_far
+from playground.runs.reports.figure_table import run_rows
+from playground.runs.reports.layout import headed_table, timeline_lines
+from playground.runs.reports.strips import Strips, histories_of, names_of_strips
+from playground.runs.reports.timeline import timeline_of
+from tui.live.live import LiveRun
+
+STAYS = 250_000
+"""While time runs, a report is shown for so long (us)."""
+MOST_LANES = 4
+
+
+class ReportSoFar(NamedTuple):
+    """The `strips` have their names, and begin at the column `margin`, as the lanes of the `faults` do."""
+
+    faults: list[Text]
+    strips: list[tuple[str, RequestHistory]]
+    margin: int
+    timeline: list[Text]
+    table: list[Text]
+
+
+_LATEST: WeakKeyDictionary[LiveRun, tuple[object, ReportSoFar]] = WeakKeyDictionary()
+"""With what it was made for."""
+
+
+def report_so_far(run: LiveRun, services: tuple[str, ...], width: int, column: int) -> ReportSoFar:
+    """The strips are `width` columns wide, and the timeline and the table `column`."""
+    moment = progress_of(run.session) if run.standing else (run.now // STAYS, len(run.session.interventions))
+    wanted = (moment, services, width, column)
+    if run not in _LATEST or _LATEST[run][0] != wanted:
+        _LATEST[run] = wanted, _report(run, services, width, column)
+    return _LATEST[run][1]
+
+
+def _report(run: LiveRun, services: tuple[str, ...], width: int, column: int) -> ReportSoFar:
+    overview = overview_so_far(run.session, run.monitor, services)
+    strips = Strips(overview, width, MOST_LANES)
+    return ReportSoFar(
+        faults=list(strips.fault_lines()),
+        strips=list(zip(names_of_strips(overview), histories_of(overview), strict=True)),
+        margin=strips.margin,
+        timeline=list(timeline_lines(timeline_of(overview, verbose=True), column)),
+        table=headed_table(run_rows(overview), column),
+    )
