@@ -37,8 +37,6 @@ OF_0_7_0 = {
     "playground.runs.results.run_result": "playground.runs.playing.result",
     "playground.runs.results.screen_conclusion": "playground.runs.reports.on_screen.conclusion",
     "playground.runs.results.screen_ending": "playground.runs.reports.on_screen.ending",
-    "playground.runs.results.screen_sentence": "playground.runs.reports.on_screen.first_sentence",
-    "playground.runs.results.screen_services": "playground.runs.reports.on_screen.services",
     "playground.runs.results.service_table": "playground.runs.playing.scoreboard",
     "playground.runs.results.strips": "playground.runs.reports.strips",
     "playground.runs.results.weaknesses": "playground.runs.playing.weaknesses",

@@ -14,7 +14,6 @@ from playground.cli.main import _main
 from playground.io.errors import BadInput
 from playground.runs.reports.on_screen.conclusion import conclude
 from playground.runs.reports.on_screen.ending import Ending
-from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import search_node
 from playground.search.stored_story import save_with_story, story_of
 from playground.search.told import Fact, ToldStep
@@ -115,7 +114,7 @@ def test_the_picture_has_the_attributes_as_they_were_at_each_step(content):
 
 def test_the_dashboard_blames_only_the_real_failure_at_the_end_of_a_found_run(content):
     recording = read(content, "found.json").recording
-    conclusion = conclude(Ending(Scenario.of_spec(recording.spec), recording, (), (), {}))
+    conclusion = conclude(Ending.of_recording(recording))
     said = " ".join(cell.text for cell in (conclusion.sentence, *conclusion.notes))
     assert ("consistency" in said, "no-crash" in said, "liveness" in said) == (True, False, False)
 

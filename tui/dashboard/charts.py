@@ -24,8 +24,10 @@ if TYPE_CHECKING:
     from tui.dashboard.report_so_far import ReportSoFar
 
 NARROWEST = 36
-BESIDE = 56
-"""The least columns of the timeline and of the charts, if they stand side by side."""
+BESIDE = 112
+"""From so many columns on, the timeline stands beside the table and the charts."""
+TABLE = 64
+"""The least columns that those get then."""
 GAP = 2
 
 FIGURE = 9
@@ -72,14 +74,14 @@ CHARTS = (
 
 def draw_charts(canvas: Canvas, picture: Picture) -> None:
     """The strips are on top. A wide screen has the timeline beside the table and the charts, and a narrow one above."""
-    from tui.dashboard.report_so_far import report_so_far  # The first screen needs nothing of the reports.
+    from tui.dashboard.report_so_far import Widths, report_so_far  # The first screen needs nothing of the reports.
 
     run = picture.run
     draw_box(canvas, "the run so far")
     width = max(NARROWEST, canvas.width - 4)
-    is_wide = width >= 2 * BESIDE
-    column = (width - GAP) // 2 if is_wide else width
-    report = report_so_far(run, _in_report(picture), width, column)
+    is_wide = width >= BESIDE
+    column = max(TABLE, width // 2) if is_wide else width
+    report = report_so_far(run, _in_report(picture), Widths(width, width - column - GAP if is_wide else width, column))
     performances = {name: watched.trend.performance(run.now) for name, watched in run.monitor.services.items()}
 
     below_strips = len(report.faults) + len(report.strips) + 2

@@ -21,6 +21,14 @@ STAYS = 250_000
 MOST_LANES = 4
 
 
+class Widths(NamedTuple):
+    """The columns of each part."""
+
+    strips: int
+    timeline: int
+    table: int
+
+
 class ReportSoFar(NamedTuple):
     """The `strips` have their names, and begin at the column `margin`, as the lanes of the `faults` do."""
 
@@ -35,22 +43,22 @@ _LATEST: WeakKeyDictionary[LiveRun, tuple[object, ReportSoFar]] = WeakKeyDiction
 """With what it was made for."""
 
 
-def report_so_far(run: LiveRun, services: tuple[str, ...], width: int, column: int) -> ReportSoFar:
-    """The strips are `width` columns wide, and the timeline and the table `column`."""
+def report_so_far(run: LiveRun, services: tuple[str, ...], widths: Widths) -> ReportSoFar:
+    """The report on these services. It is exact whenever time stands."""
     moment = progress_of(run.session) if run.standing else (run.now // STAYS, len(run.session.interventions))
-    wanted = (moment, services, width, column)
+    wanted = (moment, services, widths)
     if run not in _LATEST or _LATEST[run][0] != wanted:
-        _LATEST[run] = wanted, _report(run, services, width, column)
+        _LATEST[run] = wanted, _report(run, services, widths)
     return _LATEST[run][1]
 
 
-def _report(run: LiveRun, services: tuple[str, ...], width: int, column: int) -> ReportSoFar:
+def _report(run: LiveRun, services: tuple[str, ...], widths: Widths) -> ReportSoFar:
     overview = overview_so_far(run.session, run.monitor, services)
-    strips = Strips(overview, width, MOST_LANES)
+    strips = Strips(overview, widths.strips, MOST_LANES)
     return ReportSoFar(
         faults=list(strips.fault_lines()),
         strips=list(zip(names_of_strips(overview), histories_of(overview), strict=True)),
         margin=strips.margin,
-        timeline=list(timeline_lines(timeline_of(overview, verbose=True), column)),
-        table=headed_table(run_rows(overview), column),
+        timeline=list(timeline_lines(timeline_of(overview, verbose=True), widths.timeline)),
+        table=headed_table(run_rows(overview), widths.table),
     )

@@ -42,20 +42,19 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
     text = "wait 1s\npartition n1 n2 | n3 n4 n5\nwait 2s\n"
     _, result = script(text)
     scenario, steps, monitor = on_the_screen(text)
-    rows = {row.label: [cell.text for cell in row.cells] for row in conclude(Ending.of(scenario, steps)).rows}
+    assert conclude(Ending.of(scenario, steps)).result.figures == result.figures
     in_json, of_diff = json.loads(as_json(result, 1.0))["figures"], measured(scenario)
     in_diff = {(row.service, row.label): row.cells[0].text for row in differences([Column("A", [of_diff])])}
     suite = ElementTree.fromstring(b"".join(junit([suite_of(result, 1.0)])))
     in_junit = {found.get("name"): found.get("value") for found in suite.iter("property")}
-    for place, (service, figures) in enumerate(result.figures.items()):
+    for service, figures in result.figures.items():
         live, outage = monitor.services[service].meter.figures(steps.now), value_of(figures, "longest_outage")
         unchecked = plain(figures) | {"lost_writes": None, "stale_reads": None, "recovery": {}}
         unchecked |= {"never_read": None, "read_twice": None, "misread": []}
         assert plain(live) == unchecked
         assert (in_json[service], of_diff.services[service]) == (json.loads(json.dumps(plain(figures))), figures)
-        assert outage == rows["longest outage"][place] == in_diff[service, "longest outage"]
-        assert rows["requests answered"][place] == in_junit[f"{service}.served"] == str(figures.served)
-        assert rows["stale reads"][place] == value_of(figures, "stale_reads")
+        assert outage == in_diff[service, "longest outage"]
+        assert in_junit[f"{service}.served"] == str(figures.served)
         assert f"{outage}" in report(result)
     tile, broker = monitor.services["broker"].told(), result.figures["broker"]
     extent = f"{len(broker.outage.shards)} of 6 partitions"

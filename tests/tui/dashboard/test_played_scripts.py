@@ -20,7 +20,6 @@ from tui.live.runs import presented
 STALE = 'set services=["ring"]\npartition n1 n2 app2 | *\nwait 2s\n'
 LOST = 'set services=["broker"]\nset broker.client.acks=1\npartition n1 app2 | *\nwait 2s\n'
 NEVER = 'set services=["raft"]\nwhen n1 sends InstallSnapshot kill n1\nwait 1s\n'
-TONES = {"pass": "good", "fail": "bad", "undecided": "waiting"}
 
 
 @pytest.mark.slow
@@ -48,5 +47,8 @@ def test_the_screen_and_the_report_give_one_verdict(text_or_seed):
         while not run.standing:
             run.advance(0.03)
             run.work(5.0)
-    conclusion = conclude(run.finale.ending)
-    assert conclusion.headline.tone == conclusion.sentence.tone == TONES[played(scenario).result().outcome]
+    outcome = played(scenario).result().outcome
+    for ending in (run.finale.ending, run.finale.ending.without_point()):
+        conclusion = conclude(ending)
+        assert conclusion.result.outcome == outcome
+        assert (conclusion.sentence.tone == "bad") == (outcome == "fail")

@@ -15,11 +15,11 @@ from algorithms.ring.commands import Found
 from nodes.observation import Turn
 from playground.debug.stored.saving import origin_of
 from playground.runs.reports.on_screen.conclusion import conclude
+from playground.runs.reports.on_screen.ending import Ending
 from playground.session.session import Session
 from playground.session.variation import varied
 from playground.systems.ring.checks.reads import Reads
 from tui.dashboard.sides import partition_command
-from tui.live.finale import Finale
 
 SECOND = 1_000_000
 SPLIT = "partition n1 n2 app2 | n3 n4 n5 app1"
@@ -107,6 +107,6 @@ def test_the_result_of_a_saved_run_raises_no_alarm_for_them_either():
     with alone("ring") as board:
         board.do(SPLIT, then=3 * SECOND)
         run = board.run
-        conclusion = conclude(Finale.of_recording(run.session.recording(), run.branches.current, run.monitor).ending)
+        conclusion = conclude(Ending.of_recording(run.session.recording()))
     assert "stale read" in conclusion.headline.text
     assert (conclusion.headline.tone, conclusion.harm) == ("waiting", {})

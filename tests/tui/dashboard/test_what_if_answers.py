@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
 from playground.figures.history import RequestHistory
-from playground.figures.record import Outage
+from playground.figures.record import Outage, ServiceFigures
 from playground.io.job import Job
 from playground.runs.narration.story.outcome import Account
 from playground.runs.scenarios.scenario import load
@@ -68,22 +68,23 @@ def test_a_setting_of_one_service_concerns_no_other_and_the_size_concerns_all_ti
 # ---------------------------------------------------------------- the sentence
 
 
-def effect(outage=0, is_open=False, **figures):
-    usual = Effect(0, RequestHistory(6 * SECOND), 100, 0, 0, 9 * MS, None, (), 0, 0, {})
-    return replace(usual, outage=Outage(0, outage * MS, is_open) if outage else None, **figures)
+def effect(outage=0, is_open=False, unread=(), served=100, latency=9 * MS, **figures):
+    down = Outage(0, outage * MS, is_open) if outage else None
+    figures = ServiceFigures(served, served, 100, outage * MS, latency, None, outage=down, peak=down, **figures)
+    return Effect(0, RequestHistory(6 * SECOND), figures, unread)
 
 
 @pytest.mark.parametrize(
     ("old", "new", "words"),
     [
-        (effect(200), effect(1200), "Requests stop for 1.2 s instead of 0.2 s."),
-        (effect(200), effect(6000, is_open=True), "Requests stop for at least 6.0 s instead of 0.2 s."),
-        (effect(900), effect(lost_writes=1), "1 acknowledged write is lost instead of none, but requests go on"),
+        (effect(200), effect(1200), "Down for 1.2 s instead of 0.2 s."),
+        (effect(200), effect(6000, is_open=True), "Down for at least 6.0 s instead of 0.2 s."),
+        (effect(900), effect(lost_writes=1), "1 acknowledged write is lost instead of none, but no outage"),
         (effect(), effect(latency=4 * MS), "A typical request takes 4 ms instead of 9 ms."),
         (effect(unread=[Unread("g", "p0", 0, 800 * MS, False)]), effect(), "Records are read at once instead of lying"),
-        (effect(210), effect(240), "No clear difference: in both runs, requests stop for 0.2 s."),
+        (effect(210), effect(240), "No clear difference: in both runs, the outage lasts 0.2 s."),
         (effect(), effect(slow=2), "No clear difference in 6 s: both runs serve every request."),
-        (effect(6000, is_open=True), effect(3000, is_open=True), "No difference in 6 s: requests stop in both runs"),
+        (effect(6000, is_open=True), effect(3000, is_open=True), "No difference in 6 s: in both runs, the outage"),
         (effect(5000), effect(2000, is_open=True), "Too soon to tell"),
         (effect(served=2), effect(served=2), "Too little to tell"),
     ],
@@ -160,7 +161,7 @@ def test_after_stale_reads_a_strict_quorum_comes_first_and_trades_those_of_the_t
     run.session.run_until(7 * SECOND)
     run.note_branch()
     found = asked(run, offered(run)[0])
-    old, new = found.effects
+    old, new = (effect.figures for effect in found.effects)
     assert found.question.settings == ("ring.sloppy_quorum=false",)
     assert old.stale_reads == run.monitor.services["ring"].harm.stale > new.stale_reads == 0
     assert found.sentence.startswith(f"No read is stale instead of {old.stale_reads}, but {new.failed} requests fail")
@@ -179,10 +180,7 @@ def counted_on_screen(recording, service, effect):
 def assert_true_of_both_runs(found, seed):
     for branch, effect in zip((found.branch, found.repetition.finish()), found.effects, strict=True):
         seen = counted_on_screen(branch.recording(seed), found.service, effect)
-        assert (effect.served, effect.failed, effect.slow) == (seen.served, seen.failed, seen.slow)
-        assert (effect.lost_writes, effect.stale_reads) == (seen.lost_writes, seen.stale_reads or 0)
-        assert effect.unserved == seen.requests - seen.served
-        assert bool(effect.outage) == bool(seen.outage)
+        assert replace(effect.figures, latency_p50=None, recovery={}) == seen
 
 
 @pytest.mark.parametrize("seed", cases(slow=[5], long=range(6, 16)))
@@ -260,7 +258,7 @@ async def test_a_question_leads_to_its_answer_then_to_both_runs_and_then_into_th
         await let_pass(app, pilot, 1_200 * MS)
         answer(app, "kill leader")
         await press(pilot, "W", "enter")
-        stated = re.search(r"Requests stop for (\S+) s instead of (\S+) s\.", shown(app))
+        stated = re.search(r"Down for (\S+) s instead of (\S+) s\.", shown(app))
         assert float(stated[1]) >= 0.4 > float(stated[2])
         await press(pilot, "W", "m", "7", "enter")
         assert "What if nodes were set to 7?" in shown(app)
