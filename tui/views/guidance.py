@@ -39,9 +39,9 @@ ABOUTS = {
         ),
         About(
             layout.CHARTS,
-            "all services",
-            "How each service fared over the whole run, without consumers' polls. A refused request was answered with "
-            "a no, as when it expected another value. A failed one was certainly not done, an unknown one perhaps.",
+            "the run so far",
+            'What "playground run" would report if the run ended now: the faults, what each system did after them, '
+            "and the figures of the whole run. A system without a tile has only its charts until you select it.",
         ),
         About(
             layout.EVENTS,

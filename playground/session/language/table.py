@@ -274,7 +274,7 @@ STEPS: tuple[Form, ...] = (
     Form(
         "show",
         'show QUESTION ["LABEL"]',
-        "add an answer to the report; with {} for the answer, the label instead begins the result on the screen",
+        "add an answer to the report; with {} for the answer, the label instead goes into the result on the screen",
         'show keys(n1) "keys of n1 before"',
     ),
 )
