@@ -22,6 +22,7 @@ MEMBERS = {
     "playground.runs.chaos.choices:Choices": "dice=rng",
     "playground.runs.chaos.subject:ExtraRequests": "deeds=actions",
     "playground.runs.narration.story.outcome:Outcome": "needs_help=is_unwell",
+    "playground.runs.reports.on_screen.conclusion:Conclusion": "headline=sentence",
     "playground.runs.playing.run:CheckedService": "judges=checkers",
     "playground.runs.scenarios.scenario:Scenario": "climate=swarm_draw storm=fault_schedule",
     "playground.runs.steps.script:Script": "storm=schedule add_storm=add_schedule judged=checked_claims",

@@ -11,8 +11,8 @@ Outages take three steps, and no step feeds back into an earlier one:
 2. Explain. `explanation` gives each interval the causes that the diagnoses of its time have.
 3. Word. `outage_words` and `wording` have the sentences, `measures` the labels, and `cost` the words on a tile.
 
-`latencies` has the percentiles. For a report, `experience` keeps the requests and adds what only the checkers know, and
-`recovery` counts the servers' work. For the screen, `recent`, `trend` and `history` keep requests in slices of time.
+`latencies` has the percentiles. `experience` keeps the requests and adds what only the checkers know, `history` has
+their strip, and `recovery` counts the servers' work. For the screen, `recent` and `trend` count slices of time.
 
 Start with `record`, then read `meter`.
 """

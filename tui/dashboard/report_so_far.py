@@ -9,9 +9,9 @@ from rich.text import Text
 
 from playground.debug.travel.keyframes import progress_of
 from playground.figures.history import RequestHistory
-from playground.runs.narration.story.so_far import overview_so_far
 from playground.runs.reports.figure_table import run_rows
 from playground.runs.reports.layout import headed_table, timeline_lines
+from playground.runs.reports.so_far import overview_so_far
 from playground.runs.reports.strips import Strips, histories_of, names_of_strips
 from playground.runs.reports.timeline import timeline_of
 from tui.live.live import LiveRun

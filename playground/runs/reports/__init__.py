@@ -9,7 +9,8 @@
     figure_table   its table, with a column for each service
     strips         its picture of faults and outages over time
     json_report    the report for programs
-    on_screen      what the screen says when a scenario ends
+    so_far         the overview of a run that is on the screen
+    on_screen      the report for the screen, when a scenario ends
 
 Start with `terminal`. Nothing here measures: all figures come from playground/figures. The HTML and JUnit reports are
 in playground/debug/reports.

@@ -148,7 +148,8 @@ def _counts(reaction: Reaction, has_outage: bool) -> Iterator[str]:
         return
     # An outage says already that its requests had to wait.
     if not has_outage or figures.failed or reaction.unexplained >= SEVERAL:
-        is_error_news = not has_outage or reaction.unexplained >= SEVERAL
+        is_explained = has_outage and any(period.phases for period in figures.periods)
+        is_error_news = not is_explained or reaction.unexplained >= SEVERAL
         yield _capital(request_words(figures if is_error_news else replace(figures, error="")))
     if stale := figures.stale_reads:
         yield f"{counted(stale, 'read')} {'is' if stale == 1 else 'are'} stale."

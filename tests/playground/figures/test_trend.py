@@ -56,13 +56,12 @@ def test_memory_is_bounded_and_a_proper_no_is_not_a_failure() -> None:
     assert len(found.stretches) <= MAX_INTERVALS
 
 
-def test_a_service_that_nobody_asks_is_unavailable_in_the_charts_while_it_is_down() -> None:
+def test_a_service_that_nobody_asks_has_no_figure_for_outages_in_the_overview() -> None:
     spec = read_scenario('title = "t"\n[cluster]\nservices = ["redis_server"]', "t", "t.toml").spec
     with closing(Watched(spec)) as board:
         board.do('redis_server: call "PING"', then=1_000_000)
-        assert "%" not in board.text("charts", (120, 20))
         board.do("kill n1", then=board.run.now)
-        assert " 50% " in board.text("charts", (120, 20))
+        assert "longest outage nobody asked" in " ".join(board.text("charts", (120, 20)).split())
         assert board.run.monitor.services["redis_server"].trend.performance(board.run.now).counts == (0, 0, 0, 0, 0, 1)
 
 

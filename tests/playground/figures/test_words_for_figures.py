@@ -199,11 +199,3 @@ def test_a_backlog_is_told_for_all_the_time_in_which_the_group_was_behind():
     assert lagging(longest, behind, at_least=("unread_for",)) == [
         'the group "g" is behind from 1.0 s on, by ≥ 3 s: until 2.0 s, A; then B.'
     ]
-
-
-def test_a_brief_account_has_the_longest_outage_and_those_that_last():
-    ended = Period(4 * SECOND, 5 * SECOND, SECOND, SECOND)
-    lasting = Period(6 * SECOND, 7 * SECOND, SECOND, SECOND, is_open=True, lasts=True)
-    figures = replace(CALM, periods=(PERIOD, ended, lasting))
-    first, _, last = sentences_of("db", figures)
-    assert list(sentences_of("db", figures, is_brief=True)) == [first, last]

@@ -7,19 +7,24 @@ from helpers.drawn_scripts import drawn_script
 from helpers.measured import report, scenario_of
 from helpers.tiers import cases
 
-from playground.debug.stored.saving import Notes
+from algorithms.units import SECOND
+from playground.debug.stored.saving import Notes, stored_run_of
+from playground.debug.travel.keyframes import Keyframes
 from playground.figures.cost import main_figures
-from playground.runs.narration.story.so_far import overview_so_far
+from playground.runs.narration.story import monitor
 from playground.runs.playing.run import played
 from playground.runs.reports.figure_table import run_rows
 from playground.runs.reports.on_screen.conclusion import conclude
 from playground.runs.reports.on_screen.ending import Ending
+from playground.runs.reports.so_far import overview_so_far
 from playground.runs.reports.strips import Strips
 from playground.runs.reports.timeline import timeline_of
 from playground.session.recording import read, save
+from tui.filming.replay import Replay
 from tui.live.effects import Aftermath
 from tui.live.pace import UNLIMITED, Pace
-from tui.live.runs import presented
+from tui.live.runs import fresh, go_to_result, presented
+from tui.screens.comparison import Side
 
 COUNTED = ("requests", "served", "failed", "waiting", "slow", "longest_outage", "total_outage", "peak")
 BEFORE_HEALING = ("served", "longest outage", "latency p50/p99")
@@ -98,3 +103,37 @@ def assert_one_story(text):
 @pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 21)))
 def test_tiles_overview_what_if_result_and_a_saved_run_agree_with_the_report(seed):
     assert_one_story(drawn_script(seed, is_production=seed % 7 == 2))
+
+
+def test_a_saved_run_opens_before_its_final_healing_which_is_still_to_come():
+    recording, origin = stored_run_of(scenario_of('set services=["raft"]\nwait 1s\nkill n1 n2 n3\nwait 1s'))
+    with closing(fresh(recording.spec, recording.seed, Pace(UNLIMITED))) as run:
+        go_to_result(run, recording, origin)
+        assert run.is_at_the_end
+        assert run.monitor.services["raft"].outcome().is_down
+        run.run_to(recording.until)
+        assert run.session.recording() == recording
+
+
+def test_the_overview_goes_on_from_a_keyframe_and_gives_no_count_of_requests_that_it_has_forgotten(monkeypatch):
+    monkeypatch.setattr(monitor, "MAX_REQUESTS", 10)
+    scenario = scenario_of('set services=["ring"]\nwait 1s\ndisk n1 fail\nwait 2s')
+    first = Replay(scenario.spec, scenario.seed)
+    first.session.run_until(SECOND)
+    first.keep()
+    run = Replay(scenario.spec, scenario.seed, start=first.branches.keyframes.kept[0])
+    run.session.do("disk n1 fail")
+    run.session.run_until(3 * SECOND)
+    live = overview_so_far(run.session, run.monitor, ["ring"])
+    whole = played(scenario).result().overview
+    assert (picture(live), rows(live)) == (picture(whole), rows(whole))
+    assert live.figures["ring"].recovery["hints"]
+    assert "too old to be counted" in str(timeline_of(live, verbose=True))
+
+
+@pytest.mark.slow
+def test_a_tile_of_two_runs_side_by_side_has_its_stale_reads():
+    running = played(scenario_of('set services=["ring"]\nwait 1s\npartition n1 n2 app2 | *\nwait 3s'))
+    recording = running.recording_before_settling
+    tile = Side("main", recording, Keyframes()).glimpse(recording.until, "ring").picture.outcome("ring")
+    assert tile.cost.figures.stale_reads == len(running.experiences()["ring"].stale_at) > 0

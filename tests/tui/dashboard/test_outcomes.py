@@ -11,6 +11,7 @@ from helpers.screen.pictures import figures_of, outcome_of
 from helpers.tiers import cases
 
 from algorithms.machine import Unknown
+from algorithms.units import SECOND
 from playground.figures import cost
 from playground.figures.cost import main_figures
 from playground.figures.history import Quality, RequestHistory, Spans
@@ -58,7 +59,7 @@ def test_the_figures_count_from_the_first_fault_to_the_recovery_and_stay_until_t
     outage = board.run.monitor.services["raft"].meter.figures(board.run.now).longest_outage
     new = board.run.session.leader("raft")
     assert said(board) == f"✓ {new} was elected in {old}'s place."
-    assert "░" in board.text("raft", WIDE).splitlines()[-1]
+    assert "_" in board.text("raft", WIDE).splitlines()[-1]
     board.do(f"restart {old}", then=1_000 * MS)
     paid = figures(board)
     assert paid["down"] == f"{outage / 1e6:.1f} s"
@@ -66,7 +67,7 @@ def test_the_figures_count_from_the_first_fault_to_the_recovery_and_stay_until_t
     assert figures(board) == paid
     assert f"since you killed {old} at {killed_at / 1e6:.1f} s, until " in board.text("header", (120, 1))
     board.do(f"kill {old}")
-    assert (figures(board)["down"], figures(board)["failed"]) == ("0 s", "0 of 0")
+    assert (figures(board)["down"], figures(board)["failed"]) == ("-", "0 of 0")
 
 
 def test_keys_that_are_pressed_while_time_stands_are_one_action(board):
@@ -179,7 +180,7 @@ def test_a_page_without_keys_names_none(board):
 
 def test_a_client_that_is_cut_off_is_named_and_gets_help(board):
     board.do("isolate app1", then=3_500 * MS)
-    assert re.search(r"! n\d still leads\. app1 unserved for 3\.\d s", said(board))
+    assert re.search(r"! Requests wait\. n\d still leads\. app1 unserved for 3\.\d s", said(board))
     assert figures(board)["down"] == "0 s"
     assert "H: heal" in border(board)
 
@@ -256,7 +257,7 @@ def times_that_fell(service, seed, actions):
             for _ in range(40):
                 board.do(then=30 * MS)
                 down = main_figures(board.run.monitor.services[service].outcome().cost)[0]
-                time = float(down.cells[0].split()[0])
+                time = float(down.cells[0].split()[0].replace("-", "0"))
                 if time < longest:
                     fallen.append((board.run.now, longest, time))
                 longest = time
@@ -275,3 +276,17 @@ def test_a_duration_only_grows(service, seed, actions):
 def test_a_duration_that_falls_is_noticed(monkeypatch):
     monkeypatch.setattr(cost, "in_tenths", lambda time: f"{time % 300_000 / 1e6:.1f} s")
     assert times_that_fell("broker", 1, 2)
+
+
+def test_a_cross_stands_before_the_loss_and_not_before_what_went_well():
+    with alone("ring") as board:
+        board.do(then=500 * MS)
+        board.do("kill n1 n2 n3 n4 n5", "disk n1 n2 n3 n4 n5 wipe", "restart n1 n2 n3 n4 n5", then=2 * SECOND)
+        assert re.search(r"✕ \d+ (acknowledged writes lost|stale reads)\.", board.text("ring", WIDE))
+
+
+def test_no_outage_is_denied_while_nobody_has_asked():
+    with alone("raft") as board:
+        board.do(then=500 * MS)
+        board.do("kill app1 app2", "kill n1 n2 n3", then=SECOND)
+        assert main_figures(board.run.monitor.services["raft"].outcome().cost)[0].cells == ("-",)

@@ -108,5 +108,5 @@ def test_the_result_of_a_saved_run_raises_no_alarm_for_them_either():
         board.do(SPLIT, then=3 * SECOND)
         run = board.run
         conclusion = conclude(Ending.of_recording(run.session.recording()))
-    assert "stale read" in conclusion.headline.text
-    assert (conclusion.headline.tone, conclusion.harm) == ("waiting", {})
+    assert "stale read" in conclusion.sentence.text
+    assert (conclusion.sentence.tone, conclusion.harm) == ("waiting", {})

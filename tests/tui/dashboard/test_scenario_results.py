@@ -104,12 +104,9 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
         view.pace = run.pace_words()
         seen = parts(board)
         assert words(seen[layout.STORY]).startswith("".join(conclusion.sentence.text.split()))
-        assert conclusion.headline.text not in seen[layout.HEADER]
-        assert conclusion.headline.tone == ("bad" if scenario.expect.fails or conclusion.harm else "good")
-        for row in conclusion.table:
-            lines = [each.strip("│ ") for each in seen[layout.STORY].splitlines()]
-            cells = "".join(each.removeprefix(row.label) for each in lines if each.startswith(f"{row.label} "))
-            assert cells.replace(" ", "") == "".join(cell.text for cell in row.cells).replace(" ", "")
+        assert conclusion.sentence.text not in seen[layout.HEADER]
+        assert conclusion.sentence.tone == "bad" or not scenario.expect.fails
+        assert conclusion.sentence.tone != "good" or not conclusion.harm
         assert [each.text for each in conclusion.notes if not has_whole(seen[layout.STORY], each.text)] == []
         assert "…" not in seen[layout.ABOUT] + seen[layout.STORY]
         tiles = {service_in(part, view): text for part, text in seen.items() if service_in(part, view)}
@@ -118,7 +115,7 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
             harm = conclusion.harm.get(service)
             picture = Board().take(run, view)
             response = picture.outcome(service).response
-            wordings = (picture.offered(service, response.offer), *response.wordings)
+            wordings = (picture.offered(service, response.offer), *picture.outcome(service).wordings)
             assert any(has_whole(text, each) for each in wordings if each)
             assert not (harm and health_of(text) == "✓")
 
@@ -133,10 +130,10 @@ async def test_lost_writes_stay_red_when_the_cluster_runs_on_and_not_before_they
         play(app.main.run)
         await press(pilot, "2")
         assert "✕ see the result" in shown(app).splitlines()[0]
-        assert "Primary-backup lost 1 acknowledged write." in shown(app)
+        assert "Data is lost: 1 acknowledged write" in shown(app)
         answer(app, "go +100ms")
         await press(pilot, "1")
-        assert "Primary-backup lost" not in shown(app)
+        assert "Data is lost" not in shown(app)
         assert "✕ 1 acknowledged write lost" in shown(app).splitlines()[0]
         answer(app, "go 200ms")
         await press(pilot, "1")
@@ -314,7 +311,7 @@ def test_a_scenario_states_its_point_only_if_nobody_has_interfered(typed):
     with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
         board.do(*typed)
         play(board.run)
-        assert ("counted once" in conclude(board.run.finale.ending).sentence.text) == (not typed)
+        assert ("counted once" in str(conclude(board.run.finale.ending).notes)) == (not typed)
 
 
 @pytest.mark.slow
@@ -376,6 +373,6 @@ def test_harm_of_the_final_checks_is_no_fact_of_the_run_that_goes_on():
         play(board.run)
         result = board.run.finale.conclusion = conclude(board.run.finale.ending)
         assert result.harm
-        assert "off screen" in result.sentence.text
+        assert "off screen" in result.notes[0].text
         board.do(then=100_000)
         assert "fail" not in parts(board)[layout.HEADER]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple
 
 from msgspec.structs import replace
 from rich.text import Text
@@ -20,8 +19,8 @@ from playground.runs.playing.scoreboard import COLUMNS
 from playground.runs.playing.suspects import with_suspects_tested
 from playground.runs.reports.figure_table import run_rows
 from playground.runs.reports.headline import broken_checks, headline, lasting_harm
-from playground.runs.reports.layout import headed_table, remarks_of, timeline_lines, wrapped
-from playground.runs.reports.on_screen.ending import Ending
+from playground.runs.reports.layout import assumption_lines, headed_table, remarks_of, timeline_lines, wrapped
+from playground.runs.reports.on_screen.ending import Cell, Ending, as_sentence
 from playground.runs.reports.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
 from playground.runs.reports.timeline import timeline_of
 from playground.runs.steps.line import Claim
@@ -30,13 +29,6 @@ from playground.session.plugin.followed import Tone
 
 LATE = "This includes the final checks: off screen, they end all faults and send more requests."
 STYLES: dict[Tone, str] = {"plain": "", "good": "green", "waiting": "yellow", "bad": "red"}
-
-
-class Cell(NamedTuple):
-    """A text of the result, with the tone that gives it its colour."""
-
-    text: str
-    tone: Tone = "plain"
 
 
 @dataclass
@@ -67,6 +59,7 @@ class Conclusion:
         yield from _paragraphs([self.sentence.text], width, f"bold {STYLES[self.sentence.tone]}")
         for note in self.notes:
             yield from _paragraphs([note.text], width, STYLES[note.tone])
+        yield from _paragraphs(list(assumption_lines(result.assumptions, width)), width, "dim")
         if result.overview is not None:
             yield from headed_table(run_rows(result.overview), width)
             yield Text()
@@ -170,13 +163,7 @@ def _own_words(run: Run, result: RunResult) -> Iterator[Cell]:
     names = (*run.session.world.names, *run.session.timelines)
     points = [line for block in run.script.shown if GAP in block.label for line in block.lines]
     reasons = [result.because.strip()] if result.because and broken_checks(result) else []
-    yield from (Cell(_as_sentence(clause, names)) for clause in (*points, *reasons))
-
-
-def _as_sentence(clause: str, names: Sequence[str]) -> str:
-    """The clause with a capital and a full stop. One of these `names` keeps its spelling at the beginning."""
-    is_a_name = clause.partition(" ")[0].removesuffix("'s").rstrip(",").replace("=", "_") in names
-    return f"{clause[:1] if is_a_name else clause[:1].upper()}{clause[1:].rstrip('.')}."
+    yield from (Cell(as_sentence(clause, names)) for clause in (*points, *reasons))
 
 
 def _complaints(ending: Ending, result: RunResult) -> Iterator[Cell]:

@@ -84,7 +84,7 @@ def test_partitions_below_the_least_isr_end_a_walk_with_the_refused_writes():
     walk, _ = ended("broker", "kill n3 n4")
     walk.assert_told("The controller picks a new leader", "are refused (NOT_ENOUGH_REPLICAS)", "partitions are stuck")
     assert not any("Every partition has a leader" in each for each in walk.texts)
-    assert walk.follower.steps[-1].tone == "bad"
+    assert walk.follower.steps[-1].tone == "waiting", "the other partitions work, so the tile has no cross"
 
 
 @pytest.mark.slow
