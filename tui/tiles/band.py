@@ -137,7 +137,7 @@ def draw_band(
             color, stroke = canvas.colors.vermilion, THIN
         dots = cell.dots[stroke]
         if marks or not canvas.look.glyphs.braille:
-            sign = marks.get(owner, ":o#"[stroke]) if canvas.is_up(owner) else "."
+            sign = marks.get(owner, ":*#"[stroke]) if canvas.is_up(owner) else "."
             width = max(stroke, USUAL)  # In whole cells, a thinner line would fall apart.
             canvas.text(cell.x, cell.y, sign if cell.dots[width].bit_count() > width + 1 else "", color)
         elif dots:

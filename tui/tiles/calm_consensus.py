@@ -95,16 +95,22 @@ def _length(canvas: Canvas, logs: Logs, name: str) -> Length:
     if tail > IN_TRANSIT or (tail and is_in_conflict):
         return Length(log.last, lag, tail, (f"{tail:,} {logs.terms.open}", f"{tail:,} pending"), colors.gold)
     if lag > IN_TRANSIT:
-        return Length(log.last, lag, 0, (f"{lag:,} behind", f"-{lag:,}"), colors.gold)
+        return Length(log.last, lag, 0, (f"{lag:,} behind", f"lag {lag:,}", f"-{lag:,}"), colors.gold)
     if is_in_conflict:
         return Length(log.last, lag, 0, ("differs",), colors.vermilion)
-    return Length(log.last, 0, 0, (counted(log.last, "entry", "entries"), f"{log.last:,}"))
+    return Length(log.last, 0, 0, (counted(log.last, "entry", "entries"), f"log: {log.last:,}", f"{log.last:,}"))
 
 
 def _draw_logs(canvas: Canvas, logs: Logs) -> None:
-    """A row for the logs without news, and one for each kind of news, as far as there is room."""
+    """A row for the logs without news, and one for each kind of news. If room is short, the worst news stays."""
     rows = _alike({name: _length(canvas, logs, name) for name in logs.copies})
     has_heading = canvas.height > len(rows) > 0
+    if len(rows) > canvas.height:
+        rows.sort(key=lambda row: (bool(row[1].color), row[1].missing + row[1].open), reverse=True)
+        if canvas.height > 1 and rows[canvas.height][1].color:
+            others = sum(len(names) for names, length in rows[canvas.height - 1 :] if length.color)
+            canvas.text(0, canvas.height - 1, f"{others} more logs differ", canvas.colors.gold)
+            del rows[canvas.height - 1 :]
     if has_heading:
         canvas.text(0, 0, "copies of the log")
     is_wide = canvas.width > 30

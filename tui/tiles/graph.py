@@ -1,7 +1,7 @@
 """Servers and clients as a graph, with their links and the messages between them.
 
-The servers stand on an ellipse, below the clients. In a partition each side has its own, and they move apart behind a
-wall.
+The servers stand on an ellipse, below the clients. In a partition as few as possible move behind a wall. Where that
+leaves no room, each side gets an ellipse of its own.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
-from itertools import combinations, pairwise
+from itertools import combinations, pairwise, product
 from typing import NamedTuple
 
 from rich.cells import cell_len
@@ -35,6 +35,7 @@ from tui.tiles.member import (
     fitting,
     wall_column,
 )
+from tui.tiles.parting import Floor
 from tui.tiles.remarks import REMARK_ROWS, draw_remarks
 from tui.tiles.traffic import Cell, Traffic, Wording, carried, draw_lane, usual_words
 
@@ -100,10 +101,12 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     is_roomy = canvas.width >= WITH_CLIENTS[0] and canvas.height >= WITH_CLIENTS[1]
     has_corners = scene.is_calm and canvas.width >= CALM_WITH_CLIENTS[0] and canvas.height >= CALM_WITH_CLIENTS[1]
     clients = _clients(scene, graph, is_roomy or has_corners)
-    places = arrange(canvas.width, canvas.height - graph.note_rows, scene.topology, tuple(it.name for it in clients))
+    room = canvas.width, canvas.height - graph.note_rows, scene.topology, tuple(it.name for it in clients)
+    places = parted(*room, may_swap=scene.moment.aim.is_staged) or arrange(*room)
     assert places is not None, "The caller has asked whether the graph fits."
     points = scene.memory.glide.towards(dict(places.points), scene.time.step, (canvas.width, canvas.height))
     members = [as_shown(scene, each) for each in (*graph.members, *clients) if each.name in points]
+    members = _spelled_out(members, places)
     taken: set[Cell] = set()
     traffic = Traffic(scene, points, places.walls, taken)
     dots = _spokes(canvas, scene, graph, points)
@@ -122,16 +125,26 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     links.draw_signs(canvas, taken, has_words=is_roomy or scene.is_calm)
     traffic.draw(canvas, graph.wording if is_roomy and not scene.is_calm else None)
     has_labels = scene.followed is not None and bool(scene.followed.carriers)  # They may need the corners.
-    if not (places.walls or is_roomy or clients or has_labels):
-        _explain(canvas, members)
-
-
-def _explain(canvas: Canvas, members: Sequence[Member]) -> None:
-    """The upper corners of a small graph say what the bars and the short badges are."""
-    if any(member.has_bare_timer for member in members):
+    if has_labels:
+        return
+    if not (places.walls or is_roomy or clients) and any(member.has_bare_timer for member in members):
         canvas.text(0, 0, f"{canvas.look.glyphs.bar_full} timer", canvas.colors.dim)
-    if noun := next((member.badge_noun for member in members if member.short_badge), ""):
-        canvas.right(0, f"{noun[0]}: {noun}")
+    if places.rows <= 2 and (noun := next((member.badge_noun for member in members if member.short_badge), "")):
+        _in_a_corner(canvas, f"{noun[0]}: {noun}", taken)
+
+
+def _spelled_out(members: list[Member], places: Places) -> list[Member]:
+    """With `term 2` in place of `t2`, if all have room for that and for a leader's sign."""
+    if any(len(f" ♛{each.name}  {each.badge}") > places.widths[each.name] for each in members if each.short_badge):
+        return members
+    return [each._replace(short_badge=each.badge, badge_noun="") if each.short_badge else each for each in members]
+
+
+def _in_a_corner(canvas: Canvas, text: str, taken: set[Cell]) -> None:
+    for y, x in product((0, canvas.height - 1), (canvas.width - len(text), 0)):
+        if taken.isdisjoint((column, y) for column in range(x, x + len(text))):
+            canvas.text(x, y, text)
+            return
 
 
 def rows_of_strip(scene: Scene) -> int:
@@ -283,6 +296,24 @@ def arrange(width: int, height: int, topology: Topology, clients: Names = ()) ->
     return next(filter(None, (_arranged(width, height, topology, shown, rows) for shown, rows in tries)), None)
 
 
+@lru_cache(maxsize=64)
+def parted(width: int, height: int, topology: Topology, clients: Names, may_swap: bool) -> Places | None:
+    """The arrangement of two sides that is closest to the one without a partition; None if there is none.
+
+    The first side is on the left, as in the strip of machines. A picture without that strip `may_swap` them.
+    """
+    sides = topology.sides
+    whole = arrange(width, height, Topology((Side(topology.servers),)), clients) if len(sides) == 2 else None
+    if whole is None:
+        return None
+    floor = Floor(whole.points, clients, width, ROOMY_CARD if whole.rows > 2 else CARD, whole.rows)
+    found = floor.parted([sides, sides[::-1]] if may_swap else [sides])
+    if found is None:
+        return None
+    points, wall = found
+    return Places(points, (wall,), whole.rows, _widths(points, clients, [wall], whole.rows, width))
+
+
 def _arranged(width: int, height: int, topology: Topology, clients: Names, rows: int) -> Places | None:
     card = ROOMY_CARD if rows > 2 else CARD
     rooms = _rooms(width, topology.sides, card)
@@ -357,6 +388,11 @@ def _spread(values: list[float], low: int, high: int) -> list[int]:
     return [round(low + (high - low) * ((each - least) / span if span else 0.5)) for each in values]
 
 
+def _beside(x: int, wall: int, width: int) -> int:
+    """The columns of a caption around `x` that leaves the wall whole, even if the graph's edge pushes it inwards."""
+    return min(2 * abs(x - wall) - 1, wall if x < wall else width - wall - 1)
+
+
 def _widths(points: Mapping[str, Point], clients: Names, walls: list[int], rows: int, width: int) -> dict[str, int]:
     """A caption reaches at most half way to a neighbour, and never over a wall. Clients stand above all captions."""
     found = {}
@@ -365,5 +401,5 @@ def _widths(points: Mapping[str, Point], clients: Names, walls: list[int], rows:
             there for other, there in points.items() if other != name and (name in clients or other not in clients)
         )
         gaps = [abs(x - there[0]) - 1 for there in others if abs(y - there[1]) < rows]
-        found[name] = int(min((width, *gaps, *(2 * abs(x - wall) for wall in walls))))
+        found[name] = int(min((width, *gaps, *(_beside(int(x), wall, width) for wall in walls))))
     return found

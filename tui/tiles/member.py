@@ -263,7 +263,7 @@ def wall_row(canvas: Canvas, y: int) -> None:
 def rows_of(scene: Scene, height: int) -> list[str]:
     """The servers that fit into so many rows, side by side of a partition. An empty name stands for a wall.
 
-    If not all fit, the leader and the selected one are among them, and a row is left to count the others.
+    If not all fit, the leader, the selected one and those with a fault come first, and a row counts the others.
     """
     rows: list[str] = []
     for side in scene.topology.sides:
@@ -272,7 +272,8 @@ def rows_of(scene: Scene, height: int) -> list[str]:
         rows = [name for name in rows if name]
     if len(rows) <= height:
         return rows
-    by_rank = sorted(rows, key=lambda name: (name != scene.timeline.leader, name != scene.selected))
+    well = [name for name in scene.topology.sides[0].servers if scene.timeline.servers.runs(name)]
+    by_rank = sorted(rows, key=lambda name: (name != scene.timeline.leader, name != scene.selected, name in well))
     kept = by_rank[: max(0, height - 1)]
     return [name for name in rows if name in kept]
 

@@ -30,7 +30,7 @@ class Cut(NamedTuple):
 
 
 class Topology(NamedTuple):
-    """A healthy network has one side and no cuts. The side that was largest comes first, in every picture."""
+    """A healthy network has one side and no cuts. The side that was largest comes first."""
 
     sides: tuple[Side, ...]
     shared: Names = ()
@@ -39,6 +39,8 @@ class Topology(NamedTuple):
     """Clients that reach no server."""
     cuts: tuple[Cut, ...] = ()
     """Cuts inside a side."""
+    servers: Names = ()
+    """All of them, in their order without a partition."""
 
     @property
     def is_split(self) -> bool:
@@ -110,7 +112,7 @@ def arrange(servers: Names, clients: Names, blocked: frozenset[tuple[str, str]],
     in_touch = (Side(group, tuple(each for each in clients if group in reached[each])) for group in groups)
     cuts = (cut for side in in_touch for cut in _cuts(side, blocked))
     shared = tuple(each for each in clients if len(reached[each]) > 1)
-    return Topology(sides, shared, tuple(each for each in clients if not reached[each]), tuple(cuts))
+    return Topology(sides, shared, tuple(each for each in clients if not reached[each]), tuple(cuts), servers)
 
 
 def _connected(servers: Names, touch: Callable[[str, str], bool]) -> list[Names]:

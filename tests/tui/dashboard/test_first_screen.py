@@ -53,7 +53,7 @@ def test_a_column_of_the_logs_is_one_index_and_a_term_stands_at_its_node():
         grid = grid_of(text)
         assert (max(grid["n1"]) < max(grid["n2"]), len(grid["n2"]) > 5) == (True, True)
         assert ("⋯" in logs, "behind" in logs, "t1" in logs) == (True, True, False)
-        assert re.search("n2 +t1", graph)
+        assert re.search("n2 +term 1", graph)
 
 
 @pytest.mark.slow

@@ -89,7 +89,10 @@ class Wheel:
         self._old, self._new = spread.old if spread.is_moving else spread.new, spread.new
         self._is_crowded = max(len(self._old.bounds), len(self._new.bounds)) * TOKEN > self._oval.length
         self._is_named_outside = bool(self._margin) and spread.is_named
-        self._has_marks = self._is_crowded and canvas.look.monochrome
+        servers = scene.moment.servers
+        are_marks_plain = len({name[-1] for name in servers}) == len(servers) < 10
+        self._has_marks = self._is_crowded and spread.is_striped and canvas.look.monochrome and are_marks_plain
+        """Whether the ring is drawn in the last letters of its owners. Names between those could not be read."""
         self._is_plain = not scene.shows("table")
         """Whether a lesson shows beside the ring what has moved, so that the ring does without those signs."""
         self._cut_off = tuple(name for side in scene.topology.sides[1:] for name in side.servers)
@@ -180,7 +183,7 @@ class Wheel:
         for place in sorted(places, key=order.__getitem__):
             node, sign = owners[place], "+" if place not in old else "-" if place not in new else ""
             is_narrow = self._spread.is_striped and widths[place] * oval.length < TOKEN
-            if self._is_crowded and (node in named or is_narrow):
+            if self._is_crowded and (node in named or is_narrow or self._has_marks):
                 continue
             named.add(node)
             style = ink(canvas.colors.ink, canvas.color_of(node), bold=True)
