@@ -31,7 +31,7 @@ class StaleRead(Record, frozen=True):
     @property
     def instead(self) -> str:
         """What it should have got, in words that follow the `answer`."""
-        return "though deleted" if self.written is None else f"not {self.written}"
+        return "though deleted" if self.written is None else f"not the new {self.written}"
 
 
 class Harm(Struct):

@@ -113,8 +113,9 @@ def _groups(picture: Picture, width: int, troubled: Collection[str]) -> list[Gro
         groups = [Group(side, side_label(state, side.servers)) for side in topology.sides]
     elif (load := load_of(session.world, session.spec)) != 1:
         groups = [Group(topology.sides[0], note=f"clients, load {load:g}x")]
-    has_two_sides = len(topology.sides) == 2
-    shared = "reach both sides" if has_two_sides and width >= WORDY else "on no side"
+    shared = "reach both sides" if width >= WORDY else "reach both"
+    if len(topology.sides) > 2:
+        shared = "cross walls"
     if topology.shared:
         groups.append(Group(Side((), topology.shared), note=shared))
     if topology.stranded:

@@ -206,7 +206,7 @@ def _edges(parts: list[Side], width: int) -> list[int]:
 
 
 def _apart(row: Canvas, sides: Sides) -> None:
-    x = row.text(0, 0, "On no side: " if sides.apart else "", row.colors.text)
+    x = row.text(0, 0, "Reaching every side: " if sides.apart else "", row.colors.text)
     for name in (name for name in sides.clients if name in sides.apart):
         x = row.text(row.chip(x, 0, name) + 1, 0, sides.digits.get(name, ""), row.colors.gold, bold=True) + 2
 

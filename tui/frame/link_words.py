@@ -29,7 +29,7 @@ def disorder(link: Link) -> str:
         *(each.badge(link) for each in NETWORK if each.badge),
         *(f"{kind} {'cut' if own.cut else disorder(own)}" for kind, own in link.kinds.items()),
     )
-    return " ".join(part for part in parts if part)
+    return ", ".join(part for part in parts if part)
 
 
 def trouble(there: Link, back: Link) -> str:

@@ -15,7 +15,6 @@ from playground.io.escaping import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
-from tui.drawing.theme import ink
 from tui.frame.scene import Flight, Scene
 from tui.tiles.calm_consensus import draw_calmly
 from tui.tiles.election import Campaign, Refusal, tell_election
@@ -102,10 +101,6 @@ def _notes(flow: Flow, scene: Scene, consensus: Consensus, table: LogTable) -> N
         tell_election(flow, consensus.campaigns, consensus.refusals)
     if consensus.logs().last:
         table.grid.draw_key(flow.gap(3))
-        if "?=" in flow.canvas.page.plain():
-            flow.line().key(
-                "?=", ink(flow.canvas.colors.text, flow.canvas.ground), "compare-and-set: it may change nothing"
-            )
     name = scene.selected
     if name not in consensus.states or not scene.shows("notes"):
         return
@@ -132,9 +127,9 @@ def payload_words(payload: object, room: int) -> str:
         case ClientCommand(command=kv.Put(key, value)):
             return _assigned(key, "=", value, room)
         case ClientCommand(command=kv.Append(key, value)):
-            return _assigned(key, "+", value, room)
-        case ClientCommand(command=kv.CompareAndSet(key, _, new)):
-            return _assigned(key, "?=", new, room)
+            return _assigned(key, "+=", value, room)
+        case ClientCommand(command=kv.CompareAndSet(key, _, new)):  # It may change nothing.
+            return clip(f"try {_assigned(key, '=', new, room - len('try '))}", room)
         case ClientCommand(command=command):
             return clip(visible(words(command)), room)
         case NoOp():

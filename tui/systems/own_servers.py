@@ -175,8 +175,8 @@ def _logs(cluster: ShownCluster) -> Logs:
 
 
 def _entry_words(payload: object, room: int) -> str:
-    """Writes look as in the built-in logs: `k1=5`, and `k1?=6` for a compare-and-set."""
-    words = re.sub(r"^cas (k\S+) \S+→", r"\1?=", re.sub(r"^write (k\S+) ", r"\1=", str(payload)))
+    """Writes look as in the built-in logs: `k1=5`, and `try k1=6` for a compare-and-set."""
+    words = re.sub(r"^cas (k\S+) \S+→", r"try \1=", re.sub(r"^write (k\S+) ", r"\1=", str(payload)))
     return clip(words, room)
 
 

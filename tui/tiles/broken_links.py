@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Point, between, dotted
-from tui.drawing.paper import clip
 from tui.drawing.theme import mix
+from tui.drawing.wrapping import first_fit
 from tui.frame.link_words import disorder
 from tui.frame.scene import Scene
 from tui.tiles.traffic import Cell, arrow_of
@@ -15,7 +15,7 @@ from tui.tiles.traffic import Cell, arrow_of
 FEW = 4
 """If more links are broken, their lines are thin, and each has only its sign."""
 
-LONGEST_LABEL = 14
+LONGEST_LABEL = 18
 
 SHARES = (0.5, 0.6, 0.4, 0.7, 0.3)
 """The places on a line that its sign tries, until no caption is in the way."""
@@ -55,7 +55,7 @@ class BrokenLinks:
                 color = canvas.colors.gold
                 sign = canvas.look.glyphs.disturbed
                 meaning = "a link with a fault, such as delay or loss"
-                words = clip(self._disturbed[source, target], LONGEST_LABEL)
+                words = first_fit((self._disturbed[source, target], "faulty"), LONGEST_LABEL)
             elif self._cuts[source, target]:
                 sign = arrow_of(start, end)
                 meaning = "a link that is cut in this direction only"
@@ -65,10 +65,10 @@ class BrokenLinks:
                 meaning = "no message crosses here"
                 words = "cut"
             label = f" {words} " if has_words and len(links) <= FEW else ""
-            cell = _free_cell(start, end, 1 + len(label), taken)
+            cell = _free_cell(start, end, 1 + len(label), taken, canvas.width)
             if cell is None:
                 label = ""
-                cell = _free_cell(start, end, 1, taken)
+                cell = _free_cell(start, end, 1, taken, canvas.width)
             if cell is not None:
                 x, y = cell
                 behind = canvas.text(canvas.sign(x, y, sign, color, meaning), y, label, color)
@@ -76,10 +76,10 @@ class BrokenLinks:
                 taken.update((column, y) for column in range(x, behind))
 
 
-def _free_cell(start: Point, end: Point, width: int, taken: set[Cell]) -> Cell | None:
+def _free_cell(start: Point, end: Point, width: int, taken: set[Cell], edge: int) -> Cell | None:
     for share in SHARES:
         x, y = map(int, between(start, end, share))
-        if taken.isdisjoint((column, y) for column in range(x, x + width)):
+        if x + width <= edge and taken.isdisjoint((column, y) for column in range(x, x + width)):
             return x, y
     return None
 

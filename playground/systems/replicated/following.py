@@ -27,7 +27,7 @@ def label_of(command: kv.Command) -> str:
         case kv.Append(key, value):
             return f"{shown(key)}+={shown(value)}"
         case kv.CompareAndSet(key, _, value):
-            return f"{shown(key)}?={shown(value)}"
+            return f"try {shown(key)}={shown(value)}"
         case kv.Put(key, value):
             return f"{shown(key)}={shown(value)}"
     raise AssertionError(f"{command} is no command of a store")

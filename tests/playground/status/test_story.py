@@ -199,7 +199,7 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
         ("partition n1 | n2 n3", "Cut n1 off from n2 and n3."),
         ("partition n1 n2 n3 | n3 n4 n5", "Cut n1 and n2 off from n4 and n5, with n3 as a bridge between them."),
         ("partition n1 | n2 n3 | n4 n5", "Cut the links between 3 groups: n1; n2 and n3; n4 and n5."),
-        ("partition n1 | n2 n3 | n4", "Cut the links between 3 groups: n1; n2 and n3; n4. On no side: n5."),
+        ("partition n1 | n2 n3 | n4", "Cut the links between 3 groups: n1; n2 and n3; n4. Not cut off by this: n5."),
         ("cut n1 -- n4", "Cut the link between n1 and n4."),
         ("cut n1 -- n2 n3", "Cut n1 off from n2 and n3."),
         ("cut n1 -> n2 n3", "Cut the links from n1 to n2 and n3."),

@@ -47,7 +47,7 @@ async def test_the_window_begins_with_the_sides_that_exist_and_moves_only_what_i
         app.main.run.do(fault)
         await press(pilot, "p")
         assert [side.servers for side in app.screen.sides.parts] == [side.servers for side in topology(app).sides]
-        assert "On no side:  c1" in shown(app)
+        assert "Reaching every side:  c1" in shown(app)
         await press(pilot, "5", "enter")
         assert [side.servers for side in topology(app).sides] == [("n1", "n2", "n3", "n5"), ("n4",)]
         assert (topology(app).shared, topology(app).cuts) == (("c1",), ())

@@ -93,14 +93,7 @@ def _member(canvas: Canvas, scene: Scene, ensemble: Ensemble, leading: Mapping[s
         member = Member(name, "read-only", ill=True)
     else:
         member = _following(ensemble, view) if scene.shows("table") else Member(name, CAPTIONS[view.role])
-    if not scene.shows("zxids"):
-        return member.numbered("epoch", view.current_epoch)
-    if not scene.shows("terms"):
-        return member
-    zxid = view.last_committed
-    badge = f"epoch {zxid.epoch} #{zxid.counter}"
-    canvas.explain(badge, canvas.colors.dim, "a node's last committed write; write #8 of epoch 1 has the zxid 1_8")
-    return member._replace(badge=badge)
+    return member.numbered("epoch", view.current_epoch)
 
 
 def _clients(canvas: Canvas, ensemble: Ensemble) -> list[Member]:

@@ -65,8 +65,7 @@ def _member(canvas: Canvas, views: Views, primaries: Mapping[str, Member], name:
         member = primaries[name]._replace(caption="primary", remark="", ill=len(primaries) > 1)
     elif view.primary in primaries and (behind := views[view.primary].version - view.version) > 0:
         member = member._replace(remark=f"{behind} behind", tone="waiting")
-    canvas.explain(f"v{view.version}", canvas.colors.dim, "the version of a node's data: it grows with each write")
-    return member._replace(badge=f"v{view.version}")
+    return member._replace(badge=f"version {view.version}")
 
 
 def _card(scene: Scene, views: Views, member: Member) -> Member:

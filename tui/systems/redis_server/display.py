@@ -15,10 +15,11 @@ DISPLAY = Display(
     picture=draw_tile,
     messages={
         Replicate: Label(
-            lambda each: Kind.APPEND if each.entries else Kind.BEAT, lambda each: f"#{each.offset + len(each.entries)}"
+            lambda each: Kind.APPEND if each.entries else Kind.BEAT,
+            lambda each: f"write {each.offset + len(each.entries)}",
         ),
         FullSync: Label(Kind.SNAPSHOT, "all data"),
-        ReplicaAck: Label(Kind.ACK, lambda each: f"has #{each.offset}"),
+        ReplicaAck: Label(Kind.ACK, lambda each: f"has write {each.offset}"),
         FailoverRequest: Label(Kind.VOTE_REQUEST, lambda each: f"epoch {each.epoch}?"),
         FailoverVote: Label(Kind.VOTE, "vote"),
         Request: Label(Kind.CLIENT, lambda each: each.words[0][:12].decode("ascii", "replace")),

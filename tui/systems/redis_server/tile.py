@@ -88,24 +88,21 @@ def _member(canvas: Canvas, servers: Mapping[str, Server], primaries: Mapping[st
         member = primaries[name]
     elif view.primary in primaries and (behind := servers[view.primary].view.offset - view.offset) > 0:
         member = member._replace(remark=f"{behind} behind", tone="waiting")
-    canvas.explain(f"#{view.offset}", canvas.colors.dim, "the number of writes that a node has")
-    return member._replace(badge=f"#{view.offset}")
+    return member._replace(badge=counted(view.offset, "write"))
 
 
 def _writes(row: Canvas, writes: list[Write]) -> None:
     x, colors = 0, row.colors
     for each in writes:
-        mark, color = "", colors.text
+        text, color = each.text, colors.text
         if each.is_doomed:
-            mark, color = "✕", colors.vermilion
-            row.explain(mark, color, "a write that the newest primary lacks")
+            text, color = f"{text} (new primary lacks it)", colors.vermilion
         elif not each.is_synced:
-            mark, color = "~", colors.gold
-            row.explain(mark, color, "a write that is not synced yet, and that a power loss can undo")
-        if x and x + len(mark + each.text) > row.width:
+            text, color = f"{text} (not on disk)", colors.gold
+        if x and x + len(text) > row.width:
             return
-        row.fitted(x, 0, mark + each.text, color)
-        x += len(mark + each.text) + 3
+        row.fitted(x, 0, text, color)
+        x += len(text) + 3
 
 
 def _tell(flow: Flow, spec: ServiceSpec, primaries: Mapping[str, RedisView]) -> None:

@@ -68,7 +68,9 @@ def _counts(scene: Scene, spread: Spread, is_crowded: bool) -> Wordings:
     held, extra = spread.copies()
     each = min(spread.settings.n, len(spread.new.nodes))
     is_whole = held == each * len(spread.keys) > each
-    copies = copies_of(held) + " online" * any(name in spread.idle for name in spread.new.nodes)
+    copies = copies_of(held)
+    if any(name in spread.idle for name in spread.new.nodes):
+        return (keys, copies, "on running nodes"), (copies, "on live nodes"), *shortest
     if extra:
         return (keys, copies, f"{extra:,} more to delete"), (copies, f"{extra:,} to delete"), *shortest
     if is_whole:

@@ -21,27 +21,32 @@ def stale_read_of(scene: Scene, spread: Spread) -> StaleRead | None:
 
 def stale_wordings(read: StaleRead) -> Wordings:
     """For the middle of the ring."""
-    who = f"{read.client} read {visible(read.key)}"
-    got = visible(read.answer)
-    instead = visible(read.instead)
-    missed = "it was deleted" if read.written is None else f"{visible(read.written)} was written"
+    who = f"{read.client} read {_found(read)}"
+    brief = f"{who},", f"missed {_missed(read)}"
     return (
-        (f"stale read at {read.at / 1e6:.1f} s:", who, f"and got {got},", f"after {missed}"),
-        ("a stale read:", who, f"and got {got},", instead),
-        (who, f"and got {got},", instead),
-        (f"{who},", f"got {got}, {instead}"),
-        (f"{who}:", f"{got}, {instead}"),
+        (f"stale read at {read.at / 1e6:.1f} s:", who, f"and missed {_missed(read)}"),
+        ("a stale read:", *brief),
+        brief,
     )
+
+
+def _found(read: StaleRead) -> str:
+    """With its key, since a bare `v1` would be taken for a version."""
+    return visible(f"{read.key}={read.answer}" if read.got else f"no {read.key}")
+
+
+def _missed(read: StaleRead) -> str:
+    return visible(f"{read.key}'s delete" if read.written is None else f"{read.key}={read.written}")
 
 
 def draw_stale_row(row: Canvas, read: StaleRead) -> bool:
     """For a ring whose middle is too small. Returns whether the read fits into the row."""
-    found = f"{read.key}={'|'.join(read.got)}, {read.instead}"
-    brief = (f"{read.client} read {found}", f"{read.client}: {found}") if read.got else ()
+    value = "a delete" if read.written is None else read.written
     wordings = (
-        f"{read.client} read {read.key} and got {read.answer}, {read.instead}",
-        *brief,
-        f"{read.client} missed {read.key}{'' if read.written is None else f'={read.written}'}",
+        f"{read.client} read {_found(read)} and missed {_missed(read)}",
+        f"{read.client} read {_found(read)}, missed {value}",
+        f"{read.client}: {_found(read)}, missed {value}",
+        f"{read.client} missed {_missed(read)}",
     )
     for text in map(visible, wordings):
         if cell_len(text) <= row.width:

@@ -83,7 +83,7 @@ def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> s
         parts = "groups" if len(names) == len(set(names)) else "groups that overlap"
         unnamed = [name for name in servers if name not in names]
         sides = "; ".join(_side(each, servers) for each in groups)
-        sides += f". On no side: {_side(unnamed, servers)}" if unnamed else ""
+        sides += f". Not cut off by this: {_side(unnamed, servers)}" if unnamed else ""
         return f"Cut the links between {len(groups)} {parts}: {sides}."
     few, many = sorted(groups, key=lambda group: sum(name in servers for name in group))
     if bridges := [name for name in few if name in many]:

@@ -144,7 +144,7 @@ NETWORK = (
             "Held back the messages on {links}.",
         ),
         samples=(faults.Hold(*_LINK),),
-        badge=lambda link: "holds" if link.held else "",
+        badge=lambda link: "held back" if link.held else "",
         undo=by("release"),
     ),
     Description(
@@ -223,7 +223,7 @@ NETWORK = (
         ),
         samples=(faults.Duplicate(*_LINK, 0.3),),
         write=lambda links, share: f"duplicate {links} {write_share(share)}",
-        badge=lambda link: f"×2 {write_share(link.duplicate)}" if link.duplicate else "",
+        badge=lambda link: f"{write_share(link.duplicate)} duplicated" if link.duplicate else "",
         undo=by("duplicate", 0.0),
     ),
     Description(
@@ -243,7 +243,7 @@ NETWORK = (
         ),
         samples=(faults.Reorder(*_LINK, 0.3, 20_000),),
         write=lambda links, share, window: f"reorder {links} {write_share(share)} within {write_duration(window)}",
-        badge=lambda link: f"mix {write_share(link.reorder)}" if link.reorder else "",
+        badge=lambda link: f"{write_share(link.reorder)} reordered" if link.reorder else "",
         undo=lambda _, window: Undo("reorder", (0.0, window)),
     ),
     Description(
@@ -258,7 +258,7 @@ NETWORK = (
         samples=(faults.Limit(*_LINK, 8_000), faults.Limit(*_LINK, 0)),
         write=_write_limit,
         read=lambda bandwidth: bandwidth,
-        badge=lambda link: f"{link.limit:,}B/s" if link.limit else "",
+        badge=lambda link: f"{link.limit:,} B/s" if link.limit else "",
         undo=lambda _, queue: Undo("limit", (0, queue)),
     ),
 )
