@@ -51,4 +51,4 @@ def most_tiles(width: int, height: int) -> int:
 
 def telling_width(width: int, height: int) -> int:
     """The columns of a scenario's description or result."""
-    return width * 11 // 20 if width >= BESIDE and height >= LOW else width
+    return width * 11 // 20 if width >= BESIDE else width

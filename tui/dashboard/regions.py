@@ -46,6 +46,9 @@ SHORTEST_STEPS = 2
 
 TALLEST_TELLING = 18
 
+CRAMPED = 20
+"""In fewer rows, as above the console of a small terminal, the tiles need room more than a scenario's texts."""
+
 ONE_ROW_OF_TABS = 64
 """With fewer columns, the services and the machines have a row each."""
 
@@ -77,6 +80,8 @@ def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
 
 def _rows_of_scenario(height: int, view: Viewpoint) -> int:
     """The rows below a scenario's tiles. They depend on no text: one that is too long for them is scrolled."""
+    if height < CRAMPED:
+        return SHORTEST_TELLING - 1
     if view.zoom:
         return max(SHORTEST_TELLING, height // 6)
     least = SHORTEST_STEPS + SHORTEST_TELLING

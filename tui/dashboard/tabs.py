@@ -26,7 +26,8 @@ def draw_tabs(canvas: Canvas, picture: Picture) -> None:
     while _width(picture, [*sides, elsewhere], is_tight) + len(_more(left_out)) > room and _shorten(picture, sides):
         left_out += 1
     left = max(least, canvas.width - _width(picture, [*sides, elsewhere], is_tight) - len(_more(left_out)))
-    _services(canvas.part(0, 0, left - 1 if is_one_row else canvas.width, 1), picture)
+    if picture.view.is_lesson or not picture.view.shows_several:  # Tiles side by side have their own titles.
+        _services(canvas.part(0, 0, left - 1 if is_one_row else canvas.width, 1), picture)
     x, canvas = left if is_one_row else 0, canvas.part(0, canvas.height - 1, canvas.width, 1)
     for place, side in enumerate(sides):
         if place:

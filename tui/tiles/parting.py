@@ -44,10 +44,14 @@ class Floor:
     def _staying(self, columns: Mapping[str, range]) -> dict[str, Point]:
         return {name: home for name, home in self.homes.items() if int(home[0]) in columns[name]}
 
+    def _servers(self, points: Mapping[str, Point]) -> list[Point]:
+        """Only these decide which place is best, or servers would move when a client first appears."""
+        return [point for name, point in points.items() if name not in self.clients]
+
     def _cost(self, columns: Mapping[str, range], wall: int) -> tuple[int, float]:
         """Of the walls that move equally few, the best leaves most room for the captions beside it."""
         staying = self._staying(columns)
-        nearest = min(abs(x - wall) for x in (0, self.width, *(x for x, _ in staying.values())))
+        nearest = min(abs(x - wall) for x in (0, self.width, *(x for x, _ in self._servers(staying))))
         return len(self.homes) - len(staying), -nearest
 
     def _settled(self, columns: Mapping[str, range]) -> dict[str, Point] | None:
@@ -71,8 +75,9 @@ class Floor:
             spots = [spot for spot in spots if abs(spot[0] - x) > self.card or abs(spot[1] - y) >= rows]
 
         def merit(spot: Point) -> tuple[bool, float, float]:
-            room = min([2 * self.card, *(_distance(spot, each) for each in taken.values())])
-            return spot[1] in levels, room, -_distance(spot, self.homes[name])
+            room = min([2 * self.card, *(_distance(spot, each) for each in self._servers(taken))])
+            is_beside_clients = bool(self.clients) and spot[1] < CLIENT_ROWS
+            return spot[1] in levels and not is_beside_clients, room, -_distance(spot, self.homes[name])
 
         return max(spots, key=merit, default=None)
 

@@ -64,9 +64,9 @@ async def test_healing_names_the_users_key_for_what_it_leaves():
 def test_a_node_without_a_vote_is_offered_the_key_and_without_keys_the_command():
     with closing(Watched()) as board:
         board.do(*add_machine(board.run.session).commands, then=1_000_000)
-        assert 'until the command "members"' in board.text("raft", (100, 20))
+        assert 'until the command "members"' in board.text("raft", (120, 20))
         board.view.keys = {"voter": "J"}
-        assert "n6 has no vote yet. To give it one, select it and press J." in board.text("raft", (100, 20))
+        assert "n6 has no vote yet. To give it one, select it and press J." in board.text("raft", (120, 20))
         assert "select it in Paxos and press J." in board.text("paxos", (100, 20))
         assert "n6 has no vote. To give it one, select it and press J." in board.text("story", (120, 40))
 
