@@ -119,6 +119,8 @@ class Acknowledgement(SocketItem, frozen=True):
 
     expected: int
     early: tuple[int, ...]
+    echo: int | None = None
+    """The timestamp that it echoes, if it does."""
 
 
 @final

@@ -94,9 +94,13 @@ class Node:
         """Drop everything that belongs to a life."""
         self.halted: tuple[str, ...] = ()
         """The services that a full disk has ended, and that nobody has started or stopped since."""
+        self.failed_starts: dict[str, str] = {}
+        """By service: why its process has exited at once (`World.start_checks`)."""
         self.up = False
         self.starts_at: int | None = None
         """While it is down: when the process that is starting will run."""
+        self.exits_at = LONG_AGO
+        """While it shuts down: when the processes of the services that have stopped will be gone."""
         self.paused = False
         self.machines: dict[str, Machine] = {}
         self.refusals: dict[str, Refusal] = {}

@@ -91,6 +91,10 @@ class World(Traffic):
         self.start_time = 0
         """How long a process takes from a restart to its first turn."""
         self.drop_notes = False
+        self.exit_times: dict[str, int] = {}
+        """By service: how long its process outlives its work when the node shuts down."""
+        self.start_checks: dict[tuple[str, str], Callable[[World], str]] = {}
+        """By node and service, until that next runs: gives the reason why its process exits at once, if it does."""
         self._awaited: dict[When, int] = {}
         """Faults that wait for a point, each with the instant at which it was last reached; -1 if it never was."""
         self.firing: When | None = None
@@ -448,10 +452,21 @@ class World(Traffic):
             return
         if reason := node.disk.why_unusable(service):
             self._crash(node, reason)
-        else:
+        elif self._passes_start_check(node, service):
             self._report(Booted(self.now, node.name, node.life))
             node.machines[service] = node.factories[service]()
             self._turn(node, service, Started(node.disk.saved(service)))
+
+    def _passes_start_check(self, node: Node, service: str) -> bool:
+        """A service that fails it is reported as stopped. The node's other services run."""
+        check = self.start_checks.get((node.name, service))
+        if check is not None and (reason := check(self)):
+            node.failed_starts[service] = reason
+            self._report(Injected(self.now, StopService(node.name, service)))
+            return False
+        self.start_checks.pop((node.name, service), None)
+        node.failed_starts.pop(service, None)
+        return True
 
     def _strike(self, node: Node, fault: LifeFault) -> None:
         if not isinstance(fault, Pause | Resume):
@@ -502,8 +517,13 @@ class World(Traffic):
             self.inject(StopService(node.name, service))
         if is_halt:
             node.halted += (service,)
+        if node.is_shutting_down:
+            node.exits_at = max(node.exits_at, self.now + self.exit_times.get(service, 0))
         if node.is_shutting_down and not (service and _handing_over(node)):
-            self.inject(Kill(node.name))
+            if service and node.exits_at > self.now:
+                self.agenda.push(node.exits_at, Exit(node.name, "", node.life))
+            else:
+                self.inject(Kill(node.name))
         self.is_exiting = False
 
     def _launch(self, node: Node) -> None:
@@ -538,9 +558,10 @@ class World(Traffic):
         node.down_reason = ""
         node.booted_at = self.now
         self._report(Booted(self.now, name, node.life))
-        for service, factory in node.factories.items():
-            node.machines[service] = factory()
-        for service in node.factories:
+        services = [service for service in node.factories if self._passes_start_check(node, service)]
+        for service in services:
+            node.machines[service] = node.factories[service]()
+        for service in services:
             if node.up:  # An earlier service's first write may have crashed the node.
                 self._turn(node, service, Started(node.disk.saved(service)))
 

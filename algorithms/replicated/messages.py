@@ -116,6 +116,13 @@ class GoAway(Record, frozen=True):
     """A server is shutting down. It still answers the open requests, and the client is to send it no more (HTTP/2)."""
 
 
+class RequestTimedOut(Record, frozen=True):
+    """A server has given a request up (etcd's `ErrTimeout`). A write may still be committed."""
+
+    client_id: str
+    sequence: int
+
+
 class KeepAlive(Record, frozen=True):
     """With `heartbeat_channel`: a sign of life between a leader and a follower that does not queue behind entries.
 

@@ -13,7 +13,7 @@ from algorithms.machine import CancelTimer, Failed, Outcome, Record, Saved, Send
 from algorithms.replicated.client import LogClient
 from algorithms.replicated.client_request import Request
 from algorithms.replicated.client_settings import LogClientSettings
-from algorithms.replicated.messages import ClientResponse, Connect, Connected, GoAway
+from algorithms.replicated.messages import ClientResponse, Connect, Connected, GoAway, RequestTimedOut
 from algorithms.units import SECOND
 
 RECONNECT = "reconnect"
@@ -26,7 +26,7 @@ CONNECT_TIMEOUT = 20 * SECOND
 REQUESTS = Channel("grpc")
 """The client sends no keep-alives by default, so only Linux ends a silent connection."""
 RESPONSES = Channel(REQUESTS.name, is_reply=True)
-FROM_SERVERS = frozenset((ClientResponse, Connected, GoAway))
+FROM_SERVERS = frozenset((ClientResponse, Connected, GoAway, RequestTimedOut))
 
 
 def grpc_channel(message: Record) -> Channel:
@@ -67,6 +67,8 @@ class GrpcClient(LogClient):
             self._leave(source)
         elif type(message) is Connected:
             self._gain_connection(source, message)
+        elif type(message) is RequestTimedOut:
+            self._time_out(source, message)
         else:
             super()._on_response(source, message)
 
@@ -140,17 +142,22 @@ class GrpcClient(LogClient):
 
     def _abort_requests(self, server: str) -> None:
         for request in tuple(self._requests.values()):
-            if request.server != server or request.backing_off or request.is_change:
-                continue
-            if type(request.command) is kv.Get:
-                self._repeat_read(request)
-            else:
-                self._end(request, Unknown(f"Unavailable: the connection to {server} was closed"))
+            if request.server == server and not request.backing_off and not request.is_change:
+                self._abort(request, f"Unavailable: the connection to {server} was closed")
 
     # ------------------------------------------------------------ tries
 
-    def _repeat_read(self, request: Request) -> None:
-        if request.home:  # That server would refuse it again at once.
+    def _time_out(self, server: str, message: RequestTimedOut) -> None:
+        identity = message.client_id, message.sequence
+        request = self._by_identity.get(identity)
+        if request is not None and request.awaits(server, identity):
+            self._abort(request, f"etcdserver: request timed out on {server}")
+
+    def _abort(self, request: Request, reason: str) -> None:
+        """A try has ended with gRPC's code `Unavailable`, after which only a read is repeated."""
+        if type(request.command) is not kv.Get:
+            self._end(request, Unknown(reason))
+        elif request.home:  # That server would refuse it again at once.
             self._await_connection(request)
         else:
             self._try(request)

@@ -34,6 +34,19 @@ class Segment:
         """Whether the sender takes it for lost, and has not repeated it yet."""
 
 
+def _start_of_round_trip(arrived: list[Segment], ack: Acknowledgement) -> int | None:
+    """When the packet left that caused this acknowledgement; None if nobody can tell (`tcp_ack_update_rtt`).
+
+    Any copy of a repeated segment may have caused it (Karn's rule). Then only a segment behind a gap can be timed, or
+    else the timestamp that the receiver echoes.
+    """
+    sent_once = [segment for segment in arrived if not segment.is_repeated]
+    is_ambiguous = any(segment.is_repeated and segment.packets[-1].sequence < ack.expected for segment in arrived)
+    if is_ambiguous and ack.echo is not None:
+        return next((segment.sent_at for segment in sent_once if segment.packets[-1].sequence > ack.expected), ack.echo)
+    return sent_once[0].sent_at if sent_once else None
+
+
 class Recovery:
     """The sender's side of one direction. A socket has it only while packets can get lost."""
 
@@ -108,8 +121,8 @@ class Recovery:
         ]
         if not arrived:
             return
-        if sampled := [segment for segment in arrived if not segment.is_repeated]:
-            self._measure(now - sampled[0].sent_at)
+        if (sent_at := _start_of_round_trip(arrived, ack)) is not None:
+            self._measure(now - sent_at)
         if arrived[0] is self.unacknowledged[0]:
             self.timeouts = 0
             self.waits_since = self._sent_at = now

@@ -16,9 +16,9 @@ class Socket:
     """It belongs to the operating system, so it works during a pause, and for a while after its process has ended."""
 
     __slots__ = (
-        "acknowledges_at", "attempts", "channel", "deadline", "due", "early", "expected", "has_ended", "is_closed",
-        "is_connected", "is_in_dialogue", "is_muted", "link", "missing", "muting", "number", "opener", "other", "read",
-        "received_at", "recovery", "sent", "service", "unread", "unsent",
+        "acknowledges_at", "attempts", "channel", "deadline", "due", "early", "echo", "expected", "has_ended",
+        "is_closed", "is_connected", "is_in_dialogue", "is_muted", "link", "missing", "muting", "number", "opener",
+        "other", "read", "received_at", "recovery", "sent", "service", "unread", "unsent",
     )  # fmt: skip
 
     other: Socket
@@ -51,6 +51,8 @@ class Socket:
         """The sequence of the next message for its process."""
         self.early: dict[int, Arrival] = {}
         """By sequence: the messages that have arrived behind a gap."""
+        self.echo: int | None = None
+        """The timestamp that its acknowledgements echo (`ts_recent`)."""
         self.read = 0
         """How many messages its process has read."""
         self.muting: dict[int, bool] = {}
@@ -91,6 +93,11 @@ class Socket:
         """Whether a copy of the packet has arrived here."""
         return packet.sequence < self.expected or packet.sequence in self.early
 
+    def note_timestamp(self, packet: Arrival, now: int) -> None:
+        """Remember when a packet left, unless it is behind a gap or an old duplicate (`tcp_replace_ts_recent`)."""
+        if self.expected - 1 <= packet.sequence <= self.expected:
+            self.echo = now - self.other.link.one_way
+
     def put_in_order(self, packet: Arrival) -> list[Arrival]:
         """Take a packet. Returns the messages that the process can read now."""
         if not self.has(packet):
@@ -104,7 +111,8 @@ class Socket:
 
     def acknowledgement(self) -> Acknowledgement:
         """What has arrived here, for the other end."""
-        return Acknowledgement(self.link.target, self.service, self.other.number, self.expected, tuple(self.early))
+        early = tuple(self.early)
+        return Acknowledgement(self.link.target, self.service, self.other.number, self.expected, early, self.echo)
 
     def held_up(self) -> list[Arrival]:
         """The messages that wait at this end, to be sent, to be repeated, or for an earlier one."""

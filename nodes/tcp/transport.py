@@ -65,11 +65,13 @@ class Transport:
         services: Mapping[str, Service],
         clients: Collection[str] = (),
         gateways: Collection[str] = (),
+        has_timestamps: bool = True,
     ) -> None:
         self._world = world
         self.services = services
         self._clients = dict.fromkeys(clients)
         self._gateways = dict.fromkeys(gateways)
+        self._has_timestamps = has_timestamps
         self._count = 0
         self._sockets: dict[int, Socket] = {}
         """By number: the sockets that an operating system knows. The two ends' numbers differ in the last bit."""
@@ -193,6 +195,8 @@ class Transport:
             self._turn_away(packet, socket)
             return ()
         is_in_order = packet.sequence == socket.expected and not socket.early
+        if self._has_timestamps:
+            socket.note_timestamp(packet, self._world.now)
         readable = socket.put_in_order(packet)
         if socket.other.recovery is not None:
             # Linux waits for a reply that can carry the acknowledgement, unless something is amiss.

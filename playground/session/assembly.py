@@ -34,6 +34,8 @@ def build_world(
     if spec.has_tcp:
         _add_tcp(world, spec)
         world.grace = REAL_GRACE
+    if spec.rules.has_exit_times:
+        world.exit_times = {service.name: part.exit_time for service, part in parts_of(spec)}
     if spec.quiet or spec.draws or drawn is not None:
         world.draws = Draws(
             spec.draws, spec.quiet, {each.name: system_of(each.kind).messaging.payload for each in spec.services}
@@ -62,7 +64,7 @@ def _add_tcp(world: World, spec: Spec) -> None:
         for service, part in parts_of(spec)
         if part.channel_of
     }
-    world.transport = Transport(world, services, spec.clients, spec.gateways)
+    world.transport = Transport(world, services, spec.clients, spec.gateways, spec.rules.has_tcp_timestamps)
 
 
 def _as_drawn(spec: Spec, latency: Latency) -> Latency:
@@ -77,9 +79,14 @@ def add_server(world: World, spec: Spec, node: str) -> None:
 
 def reinstall(world: World, spec: Spec, node: str) -> None:
     """Prepare the next boots of a node whose disk was wiped, as its operator would."""
-    for service in () if node in spec.clients else spec.services:
+    if node in spec.clients:
+        return
+    for service in spec.services:
         if factory := system_of(service.kind).machines.after_wipe(world, service.name, node):
             world.node(node).factories[service.name] = factory
+    for service, part in parts_of(spec):
+        if part.guard_start and spec.rules.guards_wiped:
+            part.guard_start(world, service.name, node)
 
 
 def _server(spec: Spec, service: ServiceSpec, node: str, seed: int | str) -> Factory:

@@ -53,6 +53,14 @@ class ProductionRules(NamedTuple):
     """A fault that ends by itself, as with `for`, starts the services again that it has halted."""
     fits_head_start: bool = False
     """The head start grows with what a start waits for, and not with the time that it takes to notice a failure."""
+    has_tcp_timestamps: bool = False
+    """TCP also measures the round trip of a repeated segment, so lost acknowledgements lengthen its timeouts."""
+    has_exit_times: bool = False
+    """A shutdown includes the real server's last wait. Without it, etcd restarts faster than its clients reconnect."""
+    answers_expired: bool = False
+    """etcd answers with an error when it gives a request up."""
+    guards_wiped: bool = False
+    """A server whose disk was wiped does not start if the real one would not."""
 
 
 _OF_0_8 = ProductionRules(release="0.8.0")
@@ -63,6 +71,10 @@ _OF_1_0 = _OF_0_9._replace(
     strikes_in_short_runs=True,
     restarts_halted=True,
     fits_head_start=True,
+    has_tcp_timestamps=True,
+    has_exit_times=True,
+    answers_expired=True,
+    guards_wiped=True,
 )
 PRODUCTION = {1: _OF_0_8, 2: _OF_0_9, 3: _OF_1_0}
 LATEST_PRODUCTION = max(PRODUCTION)

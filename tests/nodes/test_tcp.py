@@ -47,6 +47,15 @@ def test_the_next_packet_reveals_a_loss_before_the_timeout():
     assert last_after(talk, "b") == pytest.approx(0.020 + 3 * 0.001)
 
 
+def test_a_late_acknowledgement_of_a_repeated_segment_lengthens_the_next_timeout():
+    """The last copy of line 1 leaves after 1.6 s, and a reply acknowledges it 1.4 s later. That sample makes the round
+    trip an eighth of it (RFC 6298), so the probe for line 2 waits for two such round trips and 200 ms."""
+    talk = connected().do(Cut("b", "a"), Line(1), 3 * SECOND, Heal(), CUT)
+    talk.world.ask("b", "talk", Send("a", Line(1, BACK)))
+    talk.do(2 * MS, Line(2), Heal(), HOUR)
+    assert last_after(talk, "b") - 3 == pytest.approx(2 * 1.4 / 8 + 0.2, abs=0.01)
+
+
 def test_a_sender_that_gets_no_acknowledgements_falls_silent():
     talk = connected().do(Cut("b", "a"))
     for number in range(1, 20):

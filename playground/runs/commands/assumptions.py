@@ -111,7 +111,8 @@ def untested(played: Played) -> Iterator[Shortfall]:
     if not played.spec.has_tcp and any(kind in LOSING for kind in kinds):
         text = "production_edition=1 has no TCP, so a lost packet costs more than in the real systems"
         yield _remark(UNTESTED, "no-tcp", text)
-    if unknown := [f'"{kind}"' for kind in kinds if kind not in COMPARED]:
+    compared = [(*COMPARED, *part.also_compared) for _, part in parts_of(played.spec)]
+    if unknown := [f'"{kind}"' for kind in kinds if any(kind not in each for each in compared)]:
         verb = "were" if unknown[1:] else "was"
         text = f"{listed(unknown, MOST_NAMED)} {verb} never compared with the real systems"
         yield _remark(UNTESTED, "never-compared", text)

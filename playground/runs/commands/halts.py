@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from nodes import faults
 from nodes.faults import Fault
 from nodes.observation import NO_SERVICE, Booted, Crashed, Injected, Observation, Watch
+from nodes.world import World
 from playground.runs.commands.standing_faults import Part, ended_parts
 from playground.session.language import faults_of, parse
 from playground.session.session import Session
@@ -54,7 +55,7 @@ class Halts:
                 self._end([halt for halt in self._open if halt.node == node and halt.part is None], at)
             case Injected(at, fault):
                 self._end([halt for halt in self._open if halt.part and ended_parts([fault], [halt.part])], at)
-                halt = _halt_by(fault, at)
+                halt = _halt_by(fault, at, self._world)
                 if halt and self._is_running(halt.node) and not self._is_commanded(fault, at):
                     self._begin(halt)
 
@@ -87,7 +88,7 @@ class Halts:
         return any(not command.is_request and fault in faults_of(parse(command.text)) for command in latest)
 
 
-def _halt_by(fault: Fault, at: int) -> Halt | None:
+def _halt_by(fault: Fault, at: int, world: World) -> Halt | None:
     match fault:
         case faults.Kill(node) | faults.Restart(node):
             return Halt(node, f"{node} crashed", at)
@@ -98,5 +99,7 @@ def _halt_by(fault: Fault, at: int) -> Halt | None:
         case faults.Pause(node):
             return Halt(node, f"{node} paused", at, part=(faults.Pause, (node,)))
         case faults.StopService(node, service):
-            return Halt(node, f"{service} stopped on {node}", at, part=(faults.StopService, (node, service)))
+            reason = world.node(node).failed_starts.get(service)
+            label = f"{service} cannot start on {node}: {reason}" if reason else f"{service} stopped on {node}"
+            return Halt(node, label, at, part=(faults.StopService, (node, service)))
     return None

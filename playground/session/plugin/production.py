@@ -13,6 +13,7 @@ from playground.session.plugin.spelling import Spelling
 from playground.session.workload import WorkloadSpec
 
 if TYPE_CHECKING:
+    from nodes.world import World
     from playground.session.spec import ServiceSpec
 
 
@@ -43,6 +44,12 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     """Client machines that only this service uses, with their further settings."""
     channel_of: ChannelOf | None = None
     """Which TCP connection each message takes. `Machines.in_cluster` gives the machines that expect TCP."""
+    also_compared: tuple[str, ...] = ()
+    """The kinds of fault that were applied to this real system, besides those that all have met."""
+    exit_time: int = 0
+    """How long a server that shuts down takes to exit after it has stopped working (us)."""
+    guard_start: Callable[[World, str, str], None] | None = None
+    """Sets `World.start_checks` for a service and a node whose disk was just wiped."""
     derived: Callable[[ServiceSpec, Mapping[str, Any]], Iterable[str]] | None = None
     """Gives the settings that the real system computes from those that a user changes, as `--set` takes them."""
     assumptions: tuple[Assumption, ...] = ()

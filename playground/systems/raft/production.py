@@ -21,6 +21,7 @@ from playground.session.spec import ServiceSpec
 from playground.session.workload import KvWorkload
 from playground.systems.raft.assumptions import ASSUMPTIONS, DIFFERENCES
 from playground.systems.raft.spelling import SPELLING
+from playground.systems.raft.wiped import guard_start
 
 
 def implied_by_election_timeout(service: ServiceSpec, asked: Mapping[str, Any]) -> Iterator[str]:
@@ -76,8 +77,11 @@ PRODUCTION = Production(
     spelling=SPELLING,
     assumptions=ASSUMPTIONS,
     differences=DIFFERENCES,
+    also_compared=("disk wipe",),
     measured_start=60 * MS,
     time_to_start=time_to_start,
+    exit_time=SECOND,  # `Etcd.Close` waits up to this long for the peers' connections, and usually needs all of it.
+    guard_start=guard_start,
     derived=implied_by_election_timeout,
 )
 

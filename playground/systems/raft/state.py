@@ -9,6 +9,7 @@ from algorithms.raft.machine import RaftMachine
 from algorithms.raft.state import State
 from playground.status.elections import ASKING, ElectionState, Voter
 from playground.status.state import Heading, Member
+from playground.status.words import they
 from playground.systems.replicated.lookup import log_state
 from playground.systems.replicated.state import LogSettling
 
@@ -78,7 +79,37 @@ class RaftState(ElectionState):
             choice=state.voted_for,
         )
 
+    @property
+    def wiped(self) -> list[str]:
+        """The voters that cannot start until they are removed."""
+        return [name for name in self.voters if self.service in self.world.node(name).failed_starts]
+
+    @property
+    def needs_force(self) -> bool:
+        """Whether the other voters are too few to remove the `wiped` ones."""
+        return 0 < len(self.voters) - len(self.wiped) <= len(self.wiped)
+
+    @property
+    def removal(self) -> str:
+        """The command that removes the `wiped` voters."""
+        others = " ".join(name for name in self.voters if name not in self.wiped)
+        return f"{self.service}: members {others}{' --force' if self.needs_force else ''}"
+
     def blocked_moves(self) -> tuple[str, ...]:
+        return (*self._blocked_return(), *self._blocked_change())
+
+    def _blocked_return(self) -> tuple[str, ...]:
+        wiped = self.wiped
+        if len(wiped) in (0, len(self.voters)):
+            return ()
+        missing = self.servers.missing([name for name in self.voters if name not in wiped])
+        steps = [self.servers.way_back(missing)] if missing else []
+        steps += [self.removal, f"restart {' '.join(wiped)}", f"{self.service}: members {' '.join(self.voters)}"]
+        commands = ", then ".join(f'"{step}"' for step in steps)
+        subject = they(wiped, "was wiped, and exits", "were wiped, and exit")
+        return (f"{subject} at each start until removed and added again; a few seconds apart, type {commands}",)
+
+    def _blocked_change(self) -> tuple[str, ...]:
         """A joint configuration ends only when a majority of the old voters and one of the new have it (Raft 6)."""
         found = (log_state(self.world, self.service, name) for name in self.members)
         logs = (state.log for state in found if isinstance(state, State))

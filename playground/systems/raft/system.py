@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Any, get_args
 
 from algorithms.connections import Disconnected
 from algorithms.machine import Append, Record, Save, Saved, Trim
+from algorithms.raft.etcd import request_timeout
+from algorithms.raft.expiry import AnswerSent, ExpiringMachine
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.member import MemberMachine
 from algorithms.raft.messages import (
@@ -22,7 +24,7 @@ from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
 from algorithms.raft.settings import RaftSettings
 from algorithms.raft.without_tcp import EtcdMachine, imitates_etcd
 from algorithms.replicated.client import LogClient
-from algorithms.replicated.messages import Connect, Connected, GoAway
+from algorithms.replicated.messages import Connect, Connected, GoAway, RequestTimedOut
 from algorithms.replicated.round_robin import GrpcClient
 from algorithms.replicated.without_tcp import RoundRobinClient
 from algorithms.without_tcp import ConnectionReset
@@ -63,6 +65,7 @@ from playground.systems.replicated.system import (
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
+    from playground.session.plugin.running import Running
     from playground.session.spec import PresetSpec, ServiceSpec, Spec
 
 
@@ -78,6 +81,13 @@ def _last_change(saved: Saved, first: Configuration) -> tuple[tuple[int, int], i
             end = max(end, (entry.term, index))
             change = max(change, index) if isinstance(entry.payload, Configuration) else change
     return end, change
+
+
+def _has_patient_client(service: ServiceSpec, spec: Spec) -> bool:
+    """Whether the deadline of some client comes after a member's own."""
+    settings: Any = service.settings
+    deadlines = (getattr(service.client_settings(client), "request_timeout", 0) for client in spec.clients)
+    return max(deadlines, default=0) > request_timeout(settings.election_timeout_shortest)
 
 
 class RaftMachines(LogMachines):
@@ -108,7 +118,8 @@ class RaftMachines(LogMachines):
         if not isinstance(factory, partial):
             return factory
         if spec.has_tcp and factory.func in (RaftMachine, EtcdMachine):
-            return partial(MemberMachine, *factory.args)
+            expires = spec.rules.answers_expired and _has_patient_client(service, spec)
+            return partial(ExpiringMachine if expires else MemberMachine, *factory.args)
         if factory.func is LogClient:
             *_, settings = factory.args
             if settings.round_robin and getattr(service.settings, "forward_requests", False):
@@ -134,7 +145,11 @@ class RaftMachines(LogMachines):
 
 
 class RaftMessaging(Messaging):
-    types = (*get_args(Message), Connect, Connected, GoAway, OpenStream, LinkHeartbeat, Disconnected, ConnectionReset)
+    types = (
+        *get_args(Message),
+        *(Connect, Connected, GoAway, RequestTimedOut, AnswerSent),
+        *(OpenStream, LinkHeartbeat, Disconnected, ConnectionReset),
+    )
     log = RaftLog
 
     def term_of(self, message: Record) -> int | None:
@@ -171,6 +186,14 @@ class RaftChecking(LogChecking):
             OneCopy(history),
             RaftProtocolInvariants(world, service.name),
         )
+
+    def last_resort(self, session: Running, service: str) -> bool:
+        """If too many members cannot start, the others go on alone, as with etcd's --force-new-cluster."""
+        state = session.state(service)
+        if not (isinstance(state, RaftState) and state.needs_force):
+            return super().last_resort(session, service)
+        session.do(state.removal, "the settle phase")
+        return True
 
     def repair_time(self, world: World, service: str) -> int:
         """Without `fast_backup`, a leader may go back through its whole log, one entry for each round trip."""

@@ -17,7 +17,7 @@ RETRY = 250_000
 
 
 class LogSettling:
-    """Waits until there is a leader, a new write commits, and every voter has applied it."""
+    """Waits until there is a leader, a new write commits, and every voter that can start has applied it."""
 
     def __init__(self, session: Running, service: str) -> None:
         self._session, self._service = session, service
@@ -42,8 +42,9 @@ class LogSettling:
         return False
 
     def _everybody_has_it(self, leader: str) -> bool:
-        views = log_views(self._session.world, self._service)
-        voters = views[leader].voters
+        world = self._session.world
+        views = log_views(world, self._service)
+        voters = [name for name in views[leader].voters if self._service not in world.node(name).failed_starts]
         return bool(voters) and all(name in views and views[name].last_applied >= self._reached for name in voters)
 
     def why_not(self) -> str:

@@ -6,6 +6,7 @@ from helpers.raft.client_talk import ask, outcome, reply, targets
 from helpers.raft.server_talk import THREE, append_entries, fire, hear, put, saved, sends
 
 from algorithms.connections import Disconnected
+from algorithms.kv import Get
 from algorithms.machine import Answer, Asked, Ok, SetTimer, Started, Terminate, Unknown
 from algorithms.raft.member import MemberMachine
 from algorithms.raft.messages import (
@@ -18,7 +19,7 @@ from algorithms.raft.messages import (
 from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
-from algorithms.replicated.messages import Connect, Connected, GoAway
+from algorithms.replicated.messages import Connect, Connected, GoAway, RequestTimedOut
 from algorithms.replicated.round_robin import GrpcClient
 from algorithms.units import MS, SECOND
 
@@ -127,3 +128,11 @@ def test_a_client_that_is_sent_away_closes_after_its_last_answer():
     assert not sends(hear(machine, "n1", GoAway()))
     assert [targets(ask(machine, request_id=number)) for number in range(3)] == [["n2"], ["n3"], ["n2"]]
     assert sends(reply(machine, "n1", "ok")) == [("n1", Disconnected("grpc", "c1"))]
+
+
+def test_after_a_members_timeout_a_write_is_unknown_and_a_read_goes_to_the_next_member():
+    machine = client_with_a_write_at_n1()
+    assert targets(ask(machine, Get("x"), request_id=8)) == ["n2"]
+    assert type(outcome(hear(machine, "n1", RequestTimedOut("c1.1.1", 1)))) is Unknown
+    assert targets(hear(machine, "n2", RequestTimedOut("c1.1.1", 2))) == ["n3"]
+    assert not hear(machine, "n2", RequestTimedOut("c1.1.1", 2))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from algorithms.connections import Disconnected
 from algorithms.machine import Record
+from algorithms.raft.expiry import AnswerSent
 from algorithms.raft.messages import (
     AppendEntries,
     AppendEntriesResponse,
@@ -14,7 +15,7 @@ from algorithms.raft.messages import (
     TimeoutNow,
 )
 from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
-from algorithms.replicated.messages import Connect, Connected, GoAway
+from algorithms.replicated.messages import Connect, Connected, GoAway, RequestTimedOut
 from algorithms.without_tcp import ConnectionReset
 from tui.drawing.glyphs import Kind
 from tui.systems import replicated
@@ -70,6 +71,8 @@ MESSAGES: dict[type[Record], Label] = {
     **replicated.MESSAGES,
     **dict.fromkeys(BETWEEN_SERVERS, Label(raft_kind, raft_words)),
     **dict.fromkeys((Connect, Connected, GoAway, OpenStream, Disconnected, ConnectionReset), Label(Kind.OTHER)),
+    RequestTimedOut: Label(Kind.ANSWER, lambda error: f"timed out {error.sequence}"),
+    AnswerSent: Label(Kind.BEAT, lambda message: "answer sent", True),
     LinkHeartbeat: Label(Kind.BEAT, lambda message: "link alive", True),
 }
 

@@ -169,8 +169,8 @@ class Monitor:
         if type(seen) is Injected and self._world.is_exiting:
             if type(seen.fault) is Kill:
                 self.tell(Line(seen.at, "", f"{seen.fault.node} has shut down.", (seen.fault.node,), actor="node"))
-        elif type(seen) is Injected and type(seen.fault) is StopService and self._is_halt(seen.fault):
-            text = f"The {seen.fault.service} on {seen.fault.node} has halted: its disk is full."
+        elif type(seen) is Injected and type(seen.fault) is StopService and (why := self._why_halted(seen.fault)):
+            text = f"The {seen.fault.service} on {seen.fault.node} has halted: {why}."
             self.tell(Line(seen.at, "", text, (seen.fault.node,), Health.DOWN, actor="node"))
         elif type(seen) is Injected and isinstance(seen.fault, LinkFault) and not self._world.firing:
             self._links.setdefault(seen.fault, is_void(seen.fault, self._world))
@@ -188,8 +188,9 @@ class Monitor:
             text = f"Added the node {seen.node}{', with links to all' * is_cut}."
             self.tell(Line(seen.at, "", text, (seen.node,), kind=LineKind.MACHINE_ADDED))
 
-    def _is_halt(self, fault: StopService) -> bool:
-        return self._world.node(fault.node).must_halt(fault.service)
+    def _why_halted(self, fault: StopService) -> str:
+        node = self._world.node(fault.node)
+        return "its disk is full" if node.must_halt(fault.service) else node.failed_starts.get(fault.service, "")
 
     def _is_action(self, fault: Fault) -> bool:
         """Whether a command changes anything. A needless `heal` must leave the figures on the screen."""

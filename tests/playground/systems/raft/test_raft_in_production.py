@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from algorithms.units import MS, SECOND
@@ -19,10 +21,14 @@ set workload.raft.get=0
 """
 
 
-def figures_of(steps):
+def result_of(steps):
     result = Run(script_scenario(ETCD + steps, "test.chaos", "test.chaos")).play().result()
     assert result.outcome == "pass"
-    return result.figures["raft"]
+    return result
+
+
+def figures_of(steps):
+    return result_of(steps).figures["raft"]
 
 
 @pytest.mark.parametrize(
@@ -44,6 +50,13 @@ def test_loss_short_cuts_and_pauses_make_requests_late_and_fail_none(fault):
 def test_a_member_that_shuts_down_answers_its_open_requests_first():
     figures = figures_of("let old = follower(raft)\nslow old -- rest 200ms\nwait 1s\nshut down old\nwait 2s")
     assert figures.failed + figures.unknown == 0
+
+
+@pytest.mark.parametrize(("edition", "lasts"), [(2, 0), (3, SECOND)])
+def test_a_member_that_shuts_down_exits_a_second_after_it_has_stopped_working(edition, lasts):
+    result = result_of(f"set production_edition={edition}\nshut down follower(raft) for 100ms\nwait 100ms")
+    (span,) = result.overview.faults
+    assert span.until - span.since == pytest.approx(lasts + 100 * MS, abs=50 * MS)
 
 
 def test_a_member_whose_disk_hangs_answers_nothing_until_it_is_mended():
@@ -76,3 +89,72 @@ def test_that_holds_for_a_scenario_in_toml_too():
     source = 'title = "t"\nuse = "production"\nsteps = "wait 1s"\ncluster.raft.election_timeout_shortest = "5s"'
     _, raft, _ = read_scenario(source, "t", "t.toml").spec.services
     assert (raft.settings.election_timeout_longest, raft.client.request_timeout) == (10 * SECOND, 15 * SECOND)
+
+
+# ---------------------------------------------------------------- requests that expire
+
+FEW = "set workload.raft.rate=5\n"
+PATIENT = f"{FEW}set raft.client.request_timeout=9s\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("steps", "seconds"),
+    [
+        ("kill leader(raft)", 7),
+        ("isolate leader(raft)", 7),
+        ("disk follower(raft) slow 10m", 7),
+        ("set raft.election_timeout_shortest=500ms\nisolate follower(raft)", 6),
+        ("pause follower(raft)", 9),
+        ("set production_edition=2\nkill leader(raft)", 9),
+    ],
+)
+def test_a_member_that_runs_gives_a_write_up_after_five_seconds_and_two_election_timeouts(steps, seconds):
+    figures = figures_of(f"{PATIENT}{steps}\nwait 11s")
+    assert figures.longest_wait == pytest.approx(seconds * SECOND, abs=50 * MS)
+
+
+# ---------------------------------------------------------------- wiped members
+
+
+def wiping(nodes):
+    return f"{FEW}kill {nodes}\ndisk {nodes} wipe\nrestart {nodes}\nwait 3s\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "steps",
+    [
+        wiping("n1"),
+        wiping("n3") + "restart n3\nwait 1s\ncalm\nwait 1s\nkill n2\nwait 1s\n",
+        wiping("n2 n3"),
+        "set start_time=1s\n" + wiping("n3"),
+    ],
+)
+def test_a_wiped_member_stays_down_until_the_reports_advice_is_followed(steps):
+    result = result_of(f'{steps}expect health(raft) != "ok"')
+    assert any("already been bootstrapped" in span.command for span in result.overview.faults)
+    assert "never-compared" not in [each.topic for each in result.shortfalls]
+    (advice,) = (each.text for each in result.shortfalls if each.kind == "blocked move")
+    cure = "".join(f"{command}\nwait 3s\n" for command in re.findall(r'"(.+?)"', advice))
+    result_of(f'{steps}{cure}expect voter(n1) and voter(n2) and voter(n3)\nexpect health(raft) == "ok"')
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "steps",
+    [
+        "set production_edition=2\n" + wiping("n3"),
+        "kill all\ndisk all wipe\nrestart n2 n3\nwait 3s\nrestart n1\n",
+        "kill n3\nraft: members n1 n2\ndisk n3 wipe\nrestart n3\nwait 3s\nraft: members n1 n2 n3\n",
+    ],
+)
+def test_it_starts_in_an_older_edition_in_a_new_cluster_and_if_it_is_being_removed(steps):
+    result_of(f"{steps}wait 3s\nexpect voter(n1) and voter(n3) and last(n1) > 0 and last(n3) > 0")
+
+
+@pytest.mark.slow
+def test_the_other_services_of_a_wiped_node_start():
+    script = 'use production\nset services=["raft", "ring"]\nset nodes=3\n' + wiping("n3")
+    run = Run(script_scenario(script, "test.chaos", "test.chaos")).play()
+    assert [*run.session.world.node("n3").machines] == ["ring"]
