@@ -23,6 +23,7 @@ from typing import Any
 
 from figures import Figure
 from real_systems import prediction, store, tables
+from real_systems.accuracy import accuracy
 from real_systems.cluster import Stuck
 from real_systems.comparison import SEEDS, pairs_of
 from real_systems.drawing import draw
@@ -75,7 +76,8 @@ def compare(experiments: list[Experiment], measured: dict[str, Any], chosen: arg
         values = prediction.simulate_all(done, range(1, chosen.seeds + 1), chosen.jobs)
     pairs = [pair for each in done for pair in pairs_of(each, values[each.name], measured[each.name]["figures"])]
     rows = tables.all_values(pairs) if chosen.values else tables.medians(pairs)
-    text = "\n".join([*tables.score(pairs), *failures(values), *gaps(experiments, measured), "", *rows])
+    score = accuracy(done, pairs) if chosen.draw else tables.score(pairs)
+    text = "\n".join([*score, *failures(values), *gaps(experiments, measured), "", *rows])
     print(text)
     if chosen.write:
         write_block("--draw --write" if chosen.draw else "--write", text)

@@ -9,7 +9,9 @@ from helpers.tiers import cases
 
 sys.path.append(str(Path(__file__).parent))  # The benchmarks are scripts, which find `real_systems` beside them.
 
+from beside_real import BLIND, MANUAL
 from real_systems import figures, measuring, network, prediction, running, store
+from real_systems.accuracy import accuracy, interval
 from real_systems.cluster import Stuck
 from real_systems.comparison import REPORTED, SEEDS, Pair, pairs_of
 from real_systems.drawing import FAULTS, draw
@@ -87,6 +89,31 @@ def test_the_score_has_both_shares_of_the_same_values_and_counts_apart_where_not
     assert "| durations | 0 of 1 | 4 | 1 (25%) | 3 (75%) |" in lines
     assert "| counts | 0 of 1 | 4 | 0 (0%) | 4 (100%) |" in lines
     assert "In 1 more, nothing happens on either side." in lines
+
+
+def test_the_accuracy_sets_packet_loss_apart_and_tells_the_direction_of_each_miss(tmp_path):
+    header = 'set services=["raft"]\n'
+    experiments = written({"a": f"{header}cut n1 -> n2", "b": f"{header}at 1s lose n1 -> n2 5% for 1s"}, tmp_path)
+    lines = list(accuracy(experiments, [Pair("a", "p99", [4], [4, 4, 4]), Pair("b", "p99", [4], [1, 9, 20])]))
+    assert "| durations without packet loss | 1 | 3 | 3 (100%) | 0 | 0 | 3 (100%) |" in lines
+    assert "| durations with packet loss | 1 | 3 | 0 (0%) | 2 | 1 | 1 (33%) |" in lines
+
+
+def test_the_interval_is_that_of_as_many_coins_as_there_are_scripts():
+    """Of 10 fair coins, at most 1 shows heads in 1.1% of all throws, and at most 2 in 5.5%."""
+    pairs = [Pair(str(script), figure, [script % 2], [1, 1]) for script in range(10) for figure in ("outage", "p99")]
+    assert interval(pairs) == pytest.approx((0.2, 0.8))
+
+
+@pytest.mark.slow
+def test_the_manual_has_the_accuracy_of_the_stored_predictions():
+    experiments = experiments_in(BLIND)
+    predicted = prediction.read(BLIND)
+    measured = store.read(BLIND / store.MEASURED.name)
+    pairs = [
+        one for each in experiments for one in pairs_of(each, predicted[each.name], measured[each.name]["figures"])
+    ]
+    assert "\n".join(accuracy(experiments, pairs)) in MANUAL.read_text(encoding="utf-8")
 
 
 # ---------------------------------------------------------------- drawing and predicting

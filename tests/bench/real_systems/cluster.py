@@ -121,6 +121,12 @@ class Cluster(ABC):
     def add_consumer(self, name: str) -> None:
         raise SystemExit("Only Kafka has consumers.")
 
+    def wipe(self, server: str) -> None:
+        raise SystemExit("Only a disk of etcd can be wiped.")
+
+    def replace_wiped(self) -> None:  # noqa: B027 - Only etcd's disks are wiped.
+        """Bring back the servers that a restart does not."""
+
     def has_converged(self) -> bool:
         raise SystemExit("Only Cassandra can be asked whether it has converged.")
 
@@ -213,6 +219,7 @@ class Cluster(ABC):
         for name in (*self.servers, *self._clients):
             if not self.is_up(name):
                 self.restart(name)
+        self.replace_wiped()
         if self.IS_REUSED:
             wait_until(network.has_recovered, "the connections to recover")
         wait_until(self.is_healthy, "the cluster to heal")

@@ -36,6 +36,7 @@ COMPARED = {
     "kafka-two-*": ("exactly_those_fail", "first_error_after", "errors"),
     "kafka-consumer-*": ("unread_for", "read_twice"),
     "kafka-rolling-*": ("outage", "errors"),
+    "etcd-long-deadline": ("outage", "p99", "failed"),
     "etcd-*": ("outage", "failed"),
     "cassandra-replica-returns": ("caught_up_after_restart",),
     "cassandra-*": ("dead_for_one_after", "errors_before_dead", "errors_after_dead"),
@@ -99,6 +100,13 @@ class Pair(NamedTuple):
     def predicted_by_us(self) -> int:
         """How many single real values the simulated runs predict."""
         return sum(self._predicts(self.simulated, value) for value in self.real)
+
+    @property
+    def misses(self) -> list[float]:
+        """The simulated median less each real number that it does not predict. Below zero, it is too optimistic."""
+        ours = typical(self.simulated)
+        missed = (value for value in self.real if not self._predicts(self.simulated, value))
+        return [ours - value for value in missed if None not in (ours, value)]
 
     @property
     def predicted_by_others(self) -> int:

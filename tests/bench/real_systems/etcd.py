@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 from real_systems import figures
-from real_systems.cluster import APPLICATION, CLIENTS, Cluster
+from real_systems.cluster import APPLICATION, CLIENTS, Cluster, Setup, wait_until
 from real_systems.experiment import Experiment, milliseconds, real_options
 from real_systems.figures import Figures, Timeline
 from real_systems.network import address_of
@@ -29,6 +29,11 @@ class Etcd(Cluster):
     STARTED = "serving peer traffic"
     PERIOD = 2.0  # Its streams have a heartbeat every 1.7 s, and its leader checks the quorum every second.
     IS_REUSED = False
+
+    def __init__(self, setup: Setup, cache: Path, folder: Path) -> None:
+        super().__init__(setup, cache, folder)
+        self._wiped: set[str] = set()
+        self._cluster_state = "new"
 
     @classmethod
     def check(cls, experiment: Experiment) -> None:
@@ -55,6 +60,7 @@ class Etcd(Cluster):
             str(self.cache / "etcd" / "server"),
             f"--name={server}",
             f"--initial-cluster={members}",
+            f"--initial-cluster-state={self._cluster_state}",
             f"--listen-client-urls={_url(server, 2379)}",
             f"--advertise-client-urls={_url(server, 2379)}",
             f"--listen-peer-urls={_url(server, 2380)}",
@@ -71,6 +77,33 @@ class Etcd(Cluster):
         leaders = [server for server, status in statuses.items() if status["leader"] == status["header"]["member_id"]]
         followers = [server for server in statuses if server not in leaders]
         return {"leader": leaders, "follower": followers}[selector]
+
+    def wipe(self, server: str) -> None:
+        shutil.rmtree(self.folder / f"{server}.etcd", ignore_errors=True)
+        self._wiped.add(server)
+
+    def replace_wiped(self) -> None:
+        """Remove each wiped member and add it again."""
+        self._cluster_state = "existing"
+        for server in sorted(self._wiped):
+            self.kill(server)
+            self.wipe(server)
+            (member,) = (each for each in self._administer("list")["members"] if each.get("name") == server)
+            self._administer("remove", ID=member["ID"])
+            self._administer("add", peerURLs=member["peerURLs"])
+            self.start(server)
+
+    def _administer(self, verb: str, **request: Any) -> dict[str, Any]:
+        """Repeat a request about the members until it succeeds. etcd refuses changes for 5 s after a restart."""
+        answer: dict[str, Any] = {}
+
+        def succeeds() -> bool:
+            for server in [each for each in self.servers if each not in self._wiped][:1]:
+                answer.update(_post(server, f"cluster/member/{verb}", request, timeout=10))
+            return "header" in answer
+
+        wait_until(succeeds, f"`member {verb}`")
+        return answer
 
     def begin_run(self, experiment: Experiment, logs: Path) -> None:
         endpoints = ",".join(_url(server, 2379) for server in self.servers)
@@ -103,9 +136,13 @@ def _url(server: str, port: int) -> str:
 
 def _status_of(server: str) -> dict[str, Any]:
     """What a member says of itself; empty if it does not answer."""
+    return _post(server, "maintenance/status", {}, timeout=1)
+
+
+def _post(server: str, path: str, request: dict[str, Any], timeout: float) -> dict[str, Any]:
     try:
-        with closing(HTTPConnection(address_of(server), 2379, timeout=1)) as connection:
-            connection.request("POST", "/v3/maintenance/status", "{}")
+        with closing(HTTPConnection(address_of(server), 2379, timeout=timeout)) as connection:
+            connection.request("POST", f"/v3/{path}", json.dumps(request))
             return json.load(connection.getresponse())
     except (OSError, HTTPException, ValueError):
         return {}

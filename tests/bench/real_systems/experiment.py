@@ -8,6 +8,8 @@ from typing import Any, NamedTuple
 
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.language import parse_step
+from playground.session.language.steps import commands_in
+from playground.session.language.values import OnLinks
 
 FOLDER = Path(__file__).with_name("experiments")
 SYSTEM_OF = {"raft": "etcd", "broker": "kafka", "ring": "cassandra"}
@@ -31,6 +33,12 @@ class Experiment(NamedTuple):
     @property
     def system(self) -> str:
         return SYSTEM_OF[self.service]
+
+    @property
+    def loses_packets(self) -> bool:
+        """Whether it has the fault `lose`. A cut does not count."""
+        commands = (command for line in self.scenario().lines for command in commands_in(line.step))
+        return any(isinstance(command, OnLinks) and command.fault == "lose" for command in commands)
 
     def scenario(self) -> Scenario:
         """The script as `playground run` reads it, with the waits that it adds before and after."""

@@ -164,6 +164,7 @@ class Player:
             "restart": cluster.restart,
             "pause": cluster.pause,
             "resume": cluster.resume,
+            "disk wipe": cluster.wipe,
         }
         for node in names_in(command.nodes):
             # The application's log of requests would not survive a fault of its process.

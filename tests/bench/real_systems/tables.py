@@ -38,13 +38,19 @@ def score(pairs: Sequence[Pair]) -> Iterator[str]:
         alike = [pair for pair in telling if pair.kind == kind]
         repeated = [pair for pair in alike if len(pair.real) > 1]
         values = sum(len(pair.real) for pair in repeated)
-        ours = _share(sum(pair.predicted_by_us for pair in repeated), values)
-        theirs = _share(sum(pair.predicted_by_others for pair in repeated), values)
+        ours = share(sum(pair.predicted_by_us for pair in repeated), values)
+        theirs = share(sum(pair.predicted_by_others for pair in repeated), values)
         yield f"| {kind} | {_agreeing(alike)} | {values} | {ours} | {theirs} |"
     if errors := [pair for pair in telling if pair.kind == "errors"]:
         yield f"| errors | {_agreeing(errors)} | | | |"
-    experiments = len({pair.experiment for pair in pairs})
     yield ""
+    yield from totals(pairs)
+
+
+def totals(pairs: Sequence[Pair]) -> Iterator[str]:
+    """How many medians agree, and how many figures do not count."""
+    telling = [pair for pair in pairs if not pair.is_trivial]
+    experiments = len({pair.experiment for pair in pairs})
     yield f"{_agreeing(telling)} figures agree, in {experiments} experiments."
     yield f"In {len(pairs) - len(telling)} more, nothing happens on either side."
 
@@ -53,7 +59,7 @@ def _agreeing(pairs: Sequence[Pair]) -> str:
     return f"{sum(pair.agrees for pair in pairs)} of {len(pairs)}"
 
 
-def _share(part: int, whole: int) -> str:
+def share(part: int, whole: int) -> str:
     return f"{part} ({part / whole:.0%})" if whole else "-"
 
 
