@@ -76,10 +76,12 @@ class EachFault(Comparison):
 
     def _take_shortcuts(self) -> None:
         super()._take_shortcuts()
-        if self.scenarios[0].is_lean and may_end_early(self.scenarios[0]):
+        if not self.scenarios[0].is_lean:
+            return
+        # The zone's run stands for its server's, since only it says what is assumed of zones.
+        self._played = {typed: fault.widest(self._spec) for typed, fault in self._faults.items()}
+        if may_end_early(self.scenarios[0]):
             self.scenarios = [replace(each, brief_fault=self._faults[each.typed]) for each in self.scenarios]
-        if self.scenarios[0].is_lean:
-            self._played = {typed: fault.simplest(self._spec) for typed, fault in self._faults.items()}
 
     def _distinct(self) -> list[Scenario]:
         return [each for each in self.scenarios if self._played[each.typed] == self._faults[each.typed]]

@@ -2,6 +2,7 @@
 
     run             ties the steps, the random faults and the checkers together
     settling        the last phase: all faults are healed, and every service must make progress
+    shortcuts       what the runs of a comparison may leave out
     evidence        whether a run has seen enough for a pass
     result          what a run comes to, with the checks as its scenario expects them
     background      the services that a brief report leaves out

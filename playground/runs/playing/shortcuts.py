@@ -37,7 +37,7 @@ def needs_invariants(scenario: Scenario) -> bool:
 
 
 def _weaknesses(scenario: Scenario) -> Iterator[tuple[str, Weakness]]:
-    """Those that its steps can expose, by service. Only a power loss leaves the evidence that some need."""
+    """The weaknesses that its steps can expose, by service. Some need evidence that only a power loss leaves."""
     commands = [command for line in scenario.lines for command in commands_in(line.step)]
     for service, weakness in weaknesses_of(scenario.spec, commands):
         if not weakness.needs_evidence or injects(commands, "power-loss"):

@@ -60,10 +60,10 @@ class SingleFault(NamedTuple):
         """The servers that it hits."""
         return nodes_in(spec, self.target, spec.nodes) if self.is_zone else (self.target,)
 
-    def simplest(self, spec: Spec) -> SingleFault:
-        """The fault that has the same run: a zone with nothing but one server fails as that server does."""
-        servers = self.servers(spec)
-        return SingleFault(self.kind, servers[0]) if len(servers) == 1 and not spec.client_zones else self
+    def widest(self, spec: Spec) -> SingleFault:
+        """The fault of a zone that has nothing but its server, or else itself. Both have the same run."""
+        zones = (SingleFault(self.kind, zone, is_zone=True) for zone in zone_names(spec) if not spec.client_zones)
+        return next((zone for zone in zones if zone.servers(spec) == self.servers(spec)), self)
 
 
 NO_FAULT = SingleFault("none")

@@ -32,7 +32,6 @@ from playground.search.each_fault.table import (
     outages_in_words,
     row_of,
     rows_of,
-    targets_in_words,
     worst_of,
 )
 from playground.session.language import write_step
@@ -145,7 +144,8 @@ class FaultReport:
             fault, run = next(iter(survey.failed.items()))
             yield visible(f"{faults_in_words([fault], survey.tried)}: {run.details.run.complaints[0]}")
         if spared := survey.spared(Work.WRITES) or survey.spared(Work.READS):
-            yield f"Only the placement of replicas spares {targets_in_words(spared, survey.tried)}."
+            places = list(dict.fromkeys(fault.place for fault in spared))
+            yield f"Only the placement of replicas spares {listed(places)}."
 
     def _remarks(self) -> Iterator[str]:
         """The cure, and what the table does not cover."""

@@ -146,7 +146,7 @@ def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
         yield f"down for {time}" if (time := outages_in_words(recovered)) else "no outage"
     yield from lasting_troubles(effects)
     if any(failed := [effect.figures.failed for effect in effects if not effect.fault.is_silent]):
-        yield f"{_range(failed)} {'request fails' if max(failed) == 1 else 'requests fail'}"
+        yield f"{_range(failed)} {'request fails' if {*failed} == {1} else 'requests fail'}"
     if any(stale := [each.stale_reads or 0 for each in figures]):
         yield f"{_range(stale)} stale {'read' if max(stale) == 1 else 'reads'}"
 

@@ -29,7 +29,7 @@ def row_and_time(scenario, fault):
     return (result.details.run.outcome, result.complaint, row), result.details.virtual_time
 
 
-@pytest.mark.parametrize("seed", cases(slow=IN_CI, long=[seed for seed in range(150) if seed not in IN_CI]))
+@pytest.mark.parametrize("seed", cases(slow=IN_CI, long=[seed for seed in range(170) if seed not in IN_CI]))
 def test_a_run_that_ends_early_has_the_verdict_and_the_row_of_the_whole_run(seed):
     scenario, fault = drawn_row(seed)
     brief = replace(scenario, is_lean=True, brief_fault=fault if may_end_early(scenario) else None)
@@ -86,5 +86,5 @@ def test_a_zone_has_the_run_of_its_only_server_unless_clients_have_zones(kind):
     zone = SingleFault(kind, "b", is_zone=True)
     for lines in ("set zones=3", 'set zones=3\nset client_zones=["app1=b"]'):
         server = SingleFault(kind, "n2")
-        is_shared = zone.simplest(production("raft", lines).spec) == server
+        is_shared = server.widest(production("raft", lines).spec) == zone
         assert is_shared == (digest(lines, zone) == digest(lines, server))
