@@ -16,11 +16,20 @@ from itertools import islice
 from algorithms.ring import rules
 from algorithms.ring.exchange import Exchange, Purpose
 from algorithms.ring.merkle import LEAVES, ROOT, SMALL, Tree, children
-from algorithms.ring.messages import Compare, Differ, FetchKeys, KeysFetched
+from algorithms.ring.messages import (
+    UNAVAILABLE,
+    Compare,
+    Differ,
+    FetchKeys,
+    KeysFetched,
+    RepairRequest,
+    RingResponse,
+    StartRepair,
+)
 from algorithms.ring.ownership import tree_of
 from algorithms.ring.state import State
 from algorithms.ring.table import Span
-from algorithms.ring.versions import Versions, weight
+from algorithms.ring.versions import NOTHING, Versions, weight
 from algorithms.units import SECOND
 
 MAX_KEYS = 500
@@ -69,6 +78,37 @@ def round(state: State) -> None:
         if state.is_alive(peer):
             begin(state, peer, None, REPAIR)
             return
+
+
+# ---------------------------------------------------------------- an operator's repair
+
+
+class RequestedRepair(Repair):
+    """The purpose of a comparison that no round would make up for."""
+
+    def failed(self, state: State, exchange: Exchange[State], reason: str) -> None:
+        """Begin again: Cassandra's repair outlasts lost packets, and fails when the peer is convicted."""
+        if exchange.peer in state.partners and state.is_alive(exchange.peer):
+            begin(state, exchange.peer, None, self)
+
+
+def repair_request(state: State, source: str, message: RepairRequest) -> None:
+    """Start a repair on the named members. Like `nodetool repair`, it is refused while a replica counts as dead."""
+    members = state.ring.names
+    if dead := [name for name in members if not state.is_alive(name)]:
+        status, reason = "refused", f"{UNAVAILABLE}: a repair needs every replica, and {dead[0]} does not answer"
+    else:
+        status, reason = "ok", ""
+        for node in members:
+            if node in message.nodes:
+                state.send(node, StartRepair())
+    state.send(source, RingResponse(message.client_id, message.sequence, status, NOTHING, reason, state.ring.everyone))
+
+
+def start_repair(state: State, source: str, message: StartRepair) -> None:
+    """Compare with all peers that share ranges with this node."""
+    for peer in state.partners:
+        begin(state, peer, None, RequestedRepair())
 
 
 # ---------------------------------------------------------------- the node that asks

@@ -42,6 +42,7 @@ from algorithms.ring.messages import (
     ReadRequest,
     Reconnect,
     Reconnected,
+    RepairRequest,
     Status,
     Store,
     WriteRequest,
@@ -61,7 +62,7 @@ SHUTDOWN_ANNOUNCE = 2 * SECOND
 SHUTTING_DOWN = f"{OVERLOADED}: the server is shutting down"
 
 Phase = Literal["starting", "serving", "draining", "stopping"]
-FROM_CLIENTS = frozenset((ReadRequest, WriteRequest, ChangeRequest, ClientPing, ListKeys))
+FROM_CLIENTS = frozenset((ReadRequest, WriteRequest, ChangeRequest, RepairRequest, ClientPing, ListKeys))
 PROBES = frozenset((Ping, PingRequest, Ack))
 
 

@@ -38,6 +38,7 @@ from algorithms.ring.commands import (
     Quorum,
     Read,
     RemoveNode,
+    RepairNodes,
     RingCommand,
     SetWeight,
     Write,
@@ -52,6 +53,7 @@ from algorithms.ring.messages import (
     ClientAck,
     NodeUp,
     ReadRequest,
+    RepairRequest,
     RingResponse,
     WriteRequest,
 )
@@ -69,7 +71,7 @@ TOO_FEW_NODES = "but the ring has only"
 ABOUT_CONNECTIONS = (Disconnected, NodeUp, ConnectionReset)
 NEVER_SEEN = VectorClock()
 
-Message = ReadRequest | WriteRequest | ChangeRequest
+Message = ReadRequest | WriteRequest | ChangeRequest | RepairRequest
 
 
 class Request:
@@ -106,8 +108,8 @@ class Request:
 
     @property
     def is_change(self) -> bool:
-        """Whether it is a change of members."""
-        return isinstance(self.message, ChangeRequest)
+        """Whether it comes from an operator: a change of members, or a repair."""
+        return isinstance(self.message, ChangeRequest | RepairRequest)
 
     @property
     def perhaps_done(self) -> bool:
@@ -201,6 +203,8 @@ class RingClient(Client, WallClock):
                 return WriteRequest(self._client_id, sequence, key, version, self._replaced_by(version, key), quorum)
             case PutFile() | GetFile():
                 raise AssertionError("a file is many requests")
+            case RepairNodes(nodes):
+                return RepairRequest(self._client_id, sequence, nodes)
             case change:
                 return ChangeRequest(self._client_id, sequence, change)
 
@@ -326,7 +330,7 @@ class RingClient(Client, WallClock):
                 rests_on_ring = isinstance(change, RemoveNode) or change.weight > 0
             case WriteRequest():
                 rests_on_ring = TOO_FEW_NODES in reason
-            case ReadRequest():
+            case ReadRequest() | RepairRequest():
                 rests_on_ring = False
         is_uncertain = rests_on_ring or self._is_uncertain(request)
         self._keep_account(request, reason)
@@ -417,6 +421,8 @@ def words(command: RingCommand) -> Words:
             return rules.REMOVE_NODE.words(peer=node)
         case SetWeight(node, weight):
             return rules.SET_WEIGHT.words(peer=node, weight=weight)
+        case RepairNodes():
+            return rules.REPAIR_NODES.words()
         case PutFile(name):
             return rules.PUT_FILE.words(file=name)
         case GetFile(name):

@@ -65,6 +65,12 @@ class SetWeight(Record, frozen=True):
     weight: float
 
 
+class RepairNodes(Record, frozen=True):
+    """Let each of `nodes` compare its keys with their other replicas. Success means only that this has begun."""
+
+    nodes: tuple[str, ...]
+
+
 class PutFile(Record, frozen=True):
     """Write a file: its chunks as `file/NAME/000000` and so on, then its manifest as `file/NAME`."""
 
@@ -80,7 +86,7 @@ class GetFile(Record, frozen=True):
     quorum: Quorum = Quorum()
 
 
-RingCommand = Read | Write | Delete | AddNode | RemoveNode | SetWeight | PutFile | GetFile
+RingCommand = Read | Write | Delete | AddNode | RemoveNode | SetWeight | RepairNodes | PutFile | GetFile
 
 
 class Found(Record, frozen=True):

@@ -15,7 +15,7 @@ from algorithms.placement.ring import HashRing
 from algorithms.ring import rules
 from algorithms.ring.client import Request, RingClient, words
 from algorithms.ring.client_settings import RingClientSettings
-from algorithms.ring.messages import UNAVAILABLE, ChangeRequest
+from algorithms.ring.messages import UNAVAILABLE, ReadRequest, WriteRequest
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Owners, first_ring, placement
 from algorithms.units import MS
@@ -104,7 +104,7 @@ class DriverPolicies(RingClient):
         return replicas + self._in_turn([node for node in nodes if node not in replicas])
 
     def _replicas(self, request: Request) -> Owners:
-        assert not isinstance(request.message, ChangeRequest), "a change of members has no key"
+        assert isinstance(request.message, ReadRequest | WriteRequest), "only reads and writes have a key"
         return _token_map(self._servers, self._store).homes(request.message.key, self._store.n)
 
     def _in_turn(self, nodes: list[str]) -> list[str]:

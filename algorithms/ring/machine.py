@@ -181,6 +181,8 @@ HANDLERS = handlers(
     coordinator.stored,
     coordinator.fetched,
     anti_entropy.differ,
+    anti_entropy.repair_request,
+    anti_entropy.start_repair,
     keys_fetched,
     tombstones.still_kept,
     swim.ping,

@@ -56,6 +56,18 @@ class ChangeRequest(Record, frozen=True):
     change: AddNode | RemoveNode | SetWeight
 
 
+class RepairRequest(Record, frozen=True):
+    """Start a repair on these nodes."""
+
+    client_id: str
+    sequence: int
+    nodes: tuple[str, ...]
+
+
+class StartRepair(Record, frozen=True):
+    """Compare your keys with all their other replicas."""
+
+
 UNAVAILABLE, READ_TIMEOUT, WRITE_TIMEOUT = "UnavailableException", "ReadTimeoutException", "WriteTimeoutException"
 """Cassandra's errors. The `reason` of a response begins with one of them and a colon, if one applies."""
 OVERLOADED = "OverloadedException"
@@ -386,6 +398,8 @@ Message = (
     ReadRequest
     | WriteRequest
     | ChangeRequest
+    | RepairRequest
+    | StartRepair
     | ClientPing
     | Store
     | Stored

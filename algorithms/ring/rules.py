@@ -48,6 +48,7 @@ DELETE = OUTCOME.worded("deletion of {key}{flags}")
 ADD_NODE = OUTCOME.worded("request to add {peer} to the ring")
 REMOVE_NODE = OUTCOME.worded("request to remove {peer} from the ring")
 SET_WEIGHT = OUTCOME.worded("request to set the weight of {peer} to {weight:g}")
+REPAIR_NODES = OUTCOME.worded("request for a repair")
 PUT_FILE = OUTCOME.worded("upload of {file}")
 GET_FILE = OUTCOME.worded("download of {file}")
 FORMER_OWNER = Rule(

@@ -46,25 +46,29 @@ def read_zones(table: Table, nodes: tuple[str, ...]) -> tuple[str, ...]:
 
 def read_client_zones(table: Table, spec: Spec) -> tuple[str, ...]:
     """Read `client_zones`: one zone for all clients, or entries such as `app1=a`. Raises BadInput."""
+    known = zone_names(spec)
     if isinstance(table.values.get("client_zones"), str):
         named = dict.fromkeys(spec.clients, table.text("client_zones"))
+    elif len(entries := table.texts("client_zones", ())) == 1 and entries[0] in known:
+        named = dict.fromkeys(spec.clients, entries[0])
     else:
-        named = _pairs(table, "client_zones", table.texts("client_zones", ()), "client", spec.clients)
-    known = zone_names(spec)
+        named = _pairs(table, "client_zones", entries, "client", spec.clients, known)
     for zone in named.values():
         if zone not in known:
             raise table.wrong("client_zones", f'"client_zones": {no_such_zone(zone, known)}')
     return tuple(f"{client}={zone}" for client, zone in named.items())
 
 
-def _pairs(table: Table, key: str, entries: tuple[str, ...], what: str, known: tuple[str, ...]) -> dict[str, str]:
+def _pairs(
+    table: Table, key: str, entries: tuple[str, ...], what: str, known: tuple[str, ...], zones: tuple[str, ...] = ()
+) -> dict[str, str]:
     named: dict[str, str] = {}
     for entry in entries:
         name, _, zone = entry.partition("=")
         if not zone:
-            raise table.wrong(
-                key, f'"{key}": write a {what} with its zone, like "{name or what}=a", not {written(entry)}'
-            )
+            node = name if name in known else next(iter(known), what)
+            zone = name if name in zones else next(iter(zones), "a")
+            raise table.wrong(key, f'"{key}": write a {what} with its zone, like "{node}={zone}", not {written(entry)}')
         if name not in known:
             raise table.wrong(key, f'"{key}": {no_such(what, name, known, known)}')
         if named.setdefault(name, zone) != zone:

@@ -37,6 +37,8 @@ EXAMPLES = (
 """By how a line begins. Other lines get the examples of their topic, or else `FIRST_LINES`."""
 FIRST_LINES = ("kill leader", "wait 2s", "partition n1 n2 | n3 n4 n5")
 MOST_EXAMPLES = 3
+CLIENT_WORDS = {r"(?:consumer|reader)(?:\(\w*\))?": "consumer", r"(?:producer|client|app)": "client"}
+"""What people write in place of a client's name, and the part of `intents` that has one."""
 CONDITION = re.compile(r"(expect|assert|check|wait) ")
 
 _WITHOUT_ARGUMENTS = [name for name, question in FIGURES.items() if question.least == 0]
@@ -103,6 +105,10 @@ def _meanings(situation: Situation, line: str, problem: Problem, names: Names) -
         if (request := re.sub(rf"(?: on| in| to| from)? {re.escape(service)}(?= |$)", "", line, count=1)) != line:
             yield f"{service}: {request}"
     yield from (hinted, line)
+    for parts in parts_of(situation, line):
+        for pattern, part in CLIENT_WORDS.items():
+            if part in parts:
+                yield re.sub(rf"(?<= )(?:an? |one )?{pattern}(?= |$)", parts[part], line)
     intent = intent_of(situation, line)
     for _, offer in intent.offers if intent else ():
         for parts in parts_of(situation, line):

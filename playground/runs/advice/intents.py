@@ -78,6 +78,11 @@ INTENTS = (
     Intent(r"^(un-?(kill|crash)|resurrect|respawn|boot|wake|bring|power[ -]?on|turn on|up)\b", _RESTART),
     Intent(r"^(fix|repair|restore|recover|revive|cure)\b",
            (*_RESTART, ("restore the links of {nodes}", "heal {nodes}"), ("end all faults", "calm"))),
+    # Cassandra's tool
+    Intent(r"^nodetool\b.*\brepair\b", (("repair {nodes}", "repair {nodes}"), ("repair all replicas", "repair"))),
+    Intent(r"^nodetool\b.*\b(decommission|removenode)\b", (("take {node} out of the ring", "remove node {node}"),)),
+    Intent(r"^nodetool\b.*\bassassinate\b", (("remove {node} by force", "remove node {node} --force"),)),
+    Intent(r"^nodetool\b.*\b(drain|stopdaemon)\b", (("stop {node} in good order", "shut down {node}"),)),
     # Leaders
     Intent(r"^(elect|promote|vote|choose|make|set|new|change|leader|transfer|campaign)\b.*\bNODE\b", _LEAD),
     Intent(r"^(time ?out)\b", (("let {one}'s election timer run out", "fire election on {one}"), *_ELECT)),
@@ -94,7 +99,7 @@ INTENTS = (
            (("take {one} out of {title}", "{service}: remove node {one}"), ("stop the node", "kill {one}"))),
     # Faults
     Intent(rf"{_STOPS}( a| the| one)? (consumer|reader)s?$",
-           (("kill a consumer", "kill {consumer}"), ("let one leave in good order", "remove consumer")),
+           (("{verb} a consumer", "{verb} {consumer}"), ("let one leave in good order", "remove consumer")),
            "A node is called by its name"),
     Intent(rf"{_STOPS}( a| the| one)? (client|producer|app)s?$", (("{verb} a client", "{verb} {client}"),),
            "A node is called by its name"),

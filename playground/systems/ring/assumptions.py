@@ -60,5 +60,5 @@ ASSUMPTIONS = (
         "power loss can lose writes",
         lambda run: run.hit_by("power-loss", "disk slow"),
     ),
-    data_size(lambda run: run.of_kind("add node", "remove node", "weight", "repair")),
+    data_size(lambda run: run.of_kind("add node", "remove node", "weight")),
 )

@@ -22,6 +22,7 @@ from algorithms.ring.messages import (
     FetchKeys,
     KeysFetched,
     ReadRequest,
+    RepairRequest,
     RingIs,
     RingResponse,
     Store,
@@ -100,7 +101,7 @@ class RingLog(ServiceNotes):
 
     chapters = (RING, GATEWAYS)
     routine_under_load = (rules.READ, rules.WRITE, rules.ANTI_ENTROPY)
-    requests = (ReadRequest, WriteRequest, ChangeRequest)
+    requests = (ReadRequest, WriteRequest, ChangeRequest, RepairRequest)
     responses = (RingResponse,)
     notes = dict.fromkeys((rules.SUSPECTED, rules.DEAD, rules.ALIVE), Sort.SUSPICION)
 

@@ -20,16 +20,16 @@ from nodes.random_streams import RandomStream
 from nodes.world import World
 from playground.io.errors import BadInput, nearest
 from playground.session.language.requests import verb_of
-from playground.session.language.values import Ask, PlaceSelector, name_of
+from playground.session.language.values import Ask, PlaceSelector, name_of, names_in
 from playground.systems.ring.language.spool import spool_of
-from playground.systems.ring.language.verbs import AddNode, Delete, GetFile, PutFile, RemoveNode, SetWeight
+from playground.systems.ring.language.verbs import AddNode, Delete, GetFile, PutFile, RemoveNode, RepairNodes, SetWeight
 from playground.systems.ring.lookup import alive, newest, table
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
     from playground.session.spec import ServiceSpec
 
-VERBS = ("put", "get", "delete", "add node", "remove node", "weight", "file put", "file get")
+VERBS = ("put", "get", "delete", "add node", "remove node", "weight", "repair", "file put", "file get")
 
 WHY = {
     "cas": "without a leader no server can compare and set in one step",
@@ -65,6 +65,8 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
             _leaves(name_of(who), ring)
         case SetWeight(who):
             _member(name_of(who), ring)
+        case RepairNodes(nodes):
+            _can_repair(names_in(nodes), ring, world)
         case GetFile(name):
             _file(name, service.name, world)
         case kv.Get():
@@ -81,6 +83,14 @@ def _names(members: tuple[Member, ...]) -> tuple[str, ...]:
 def _member(node: str, ring: Ring) -> None:
     if node not in _names(ring.goal):
         raise BadInput(f"{node} is not a member of the ring; members are {', '.join(_names(ring.goal))}")
+
+
+def _can_repair(nodes: tuple[str, ...], ring: Ring, world: World) -> None:
+    """`all` may include nodes that have left the ring."""
+    if not any(node in ring.names for node in nodes):
+        _member(nodes[0], ring)
+    if down := next((node for node in nodes if node in ring.names and not world.node(node).up), None):
+        raise BadInput(f'{down} is down, so it cannot compare its replicas; "restart {down}" starts it')
 
 
 def _leaves(node: str, ring: Ring) -> None:
@@ -148,6 +158,8 @@ def request(ask: Ask, session: Running) -> Record:
             return commands.RemoveNode(name_of(who), force)
         case SetWeight(who, weight):
             return commands.SetWeight(name_of(who), weight)
+        case RepairNodes(nodes):
+            return commands.RepairNodes(names_in(nodes))
         case PutFile(_, name, sha256):
             return commands.PutFile(name, spool_of(session).manifest(sha256))
         case GetFile(name):

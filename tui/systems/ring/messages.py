@@ -30,8 +30,10 @@ from algorithms.ring.messages import (
     ReadRequest,
     Reconnect,
     Reconnected,
+    RepairRequest,
     RingIs,
     RingResponse,
+    StartRepair,
     StillKept,
     Store,
     Stored,
@@ -48,7 +50,7 @@ KINDS: dict[type[Record], Kind] = {
     ReadRequest: Kind.CLIENT, WriteRequest: Kind.CLIENT, ChangeRequest: Kind.CLIENT, RingResponse: Kind.ANSWER,
     Store: Kind.STORE, Stored: Kind.STORED, Fetch: Kind.FETCH, Fetched: Kind.FETCHED,
     Compare: Kind.COMPARE, Differ: Kind.COMPARE, FetchKeys: Kind.KEYS, KeysFetched: Kind.KEYS,
-    MayForget: Kind.COMPARE, StillKept: Kind.COMPARE,
+    MayForget: Kind.COMPARE, StillKept: Kind.COMPARE, RepairRequest: Kind.CLIENT, StartRepair: Kind.COMPARE,
     RingIs: Kind.TABLE, WhichRing: Kind.TABLE, RangesHeld: Kind.TABLE, HintsKept: Kind.TABLE,
     WhoIsDead: Kind.TABLE, DeadNodes: Kind.TABLE,
     Prepare: Kind.PROPOSAL, Accept: Kind.PROPOSAL, Promise: Kind.AGREEMENT, Accepted: Kind.AGREEMENT,
@@ -100,6 +102,8 @@ def ring_words(message: Record) -> str:
 def _range_words(message: Record) -> str:
     """Messages with which two nodes compare their data."""
     match message:
+        case RepairRequest() | StartRepair():
+            return "repair"
         case Compare(paths=paths):
             return f"compare {counted(len(paths), 'digest')}"
         case Differ(paths=paths, keys=keys):

@@ -11,6 +11,7 @@ from algorithms.ring.commands import (
     PutFile,
     Read,
     RemoveNode,
+    RepairNodes,
     RingCommand,
     SetWeight,
     Write,
@@ -55,6 +56,8 @@ def command_words(command: RingCommand) -> str:
             return f"remove node {node}" + (" --force" if force else "")
         case SetWeight(node, weight):
             return f"weight {node} {weight:g}"
+        case RepairNodes(nodes):
+            return f"repair {' '.join(nodes)}"
         case PutFile(name):
             return f"file put {name}"
         case GetFile(name):

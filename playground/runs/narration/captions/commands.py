@@ -44,6 +44,7 @@ REQUESTS = {
     "add node": "adds {nodes} as a member",
     "remove node": "removes the member {nodes}",
     "weight": "gives {nodes} the weight {last}",
+    "repair": "starts a repair on {nodes}",
     "file put": 'stores a file as "{last}"',
     "file get": 'reads the file "{2}" back',
     "topic create": "creates the topic {2}",

@@ -42,7 +42,8 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
     if waits_for_an_operator(settings):
         explanation = "a replica that misses a write and its hint stays behind until a read or an operator repairs it"
         checks = ("replicas-converge", "replicas-placed")
-        yield Weakness(checks, explanation, "anti_entropy=true", real_remedy="run `nodetool repair` regularly")
+        remedy = 'once it is back, the line "repair" does what `nodetool repair` does'
+        yield Weakness(checks, explanation, "anti_entropy=true", real_remedy=remedy)
     if erases_disks(commands):
         yield Weakness((*LOSS, "durable-copies"), "a quorum's copies are gone if disks lose synced data")
     if settings.membership == "gossip":

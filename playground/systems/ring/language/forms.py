@@ -48,6 +48,13 @@ FORMS = Forms(
             grammar='"weight" node number -> set_weight',
         ),
         Form(
+            "repair",
+            "[SERVICE:] repair [NODES]",
+            "let these members of a ring, or all, begin to compare their replicas, as `nodetool repair` does",
+            "repair n1",
+            grammar='"repair" [nodes] -> repair',
+        ),
+        Form(
             "file",
             "[SERVICE:] file put PATH [as NAME]",
             "store a local file on the ring, in chunks; `input` is the file named by --input",

@@ -11,9 +11,9 @@ from playground.io.ranges import Range
 from playground.session.language.quoting import quote, write_key, write_number
 from playground.session.language.requests import Request
 from playground.session.language.resolve import Resolution
-from playground.session.language.values import Reach, Who
+from playground.session.language.values import Choice, Group, Reach, Some, Who
 from playground.session.language.words import GrammarError, Words
-from playground.session.language.write import write_who
+from playground.session.language.write import write_group, write_who
 from playground.systems.store.language.verbs import Flags, read_reach
 
 if TYPE_CHECKING:
@@ -52,6 +52,12 @@ class SetWeight(Record, frozen=True):
     weight: float
 
 
+class RepairNodes(Record, frozen=True):
+    """Let `nodes` compare their keys with the other replicas."""
+
+    nodes: Group
+
+
 class PutFile(Record, frozen=True):
     """Store the file at `path` (on this machine; empty for the run's input file) under `name`.
 
@@ -88,6 +94,9 @@ class Verbs(Words):
 
     def set_weight(self, node: Who, weight: Token) -> Record:
         return SetWeight(node, _weight(weight))
+
+    def repair(self, nodes: Group | None) -> Record:
+        return RepairNodes(nodes or (Some(Choice.ALL),))
 
     def put_file(self, path: str, name: str | None, sha256: Token | None) -> Record:
         return PutFile(path, name or "", sha256.split()[1] if sha256 else "")
@@ -180,6 +189,12 @@ REQUESTS = {
         "node",
         lambda request, nodes: SetWeight(nodes.named(request.node), request.weight),
         is_about_nodes=True,
+    ),
+    RepairNodes: Request(
+        "repair",
+        lambda request: f"repair {write_group(request.nodes)}",
+        "nodes",
+        lambda request, nodes: RepairNodes(nodes.servers_only(nodes.group(request.nodes))),
     ),
     PutFile: Request(
         "file put", _put_file, read_in=_read_in, needs_input=lambda request: not request.path, check_input=_check_input
