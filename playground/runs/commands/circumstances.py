@@ -59,12 +59,13 @@ class Played:
             requests=[ask.request for ask in self._asks if ask.service == service.name],
             hits=self.hits,
             lacks=set(_lacks(figures)) if figures else (),
+            ends_down=bool(figures and figures.outage and figures.outage.is_open),
             is_harmed=bool(figures and (figures.slow or figures.failed or figures.waiting or figures.lost_writes)),
         )
 
     def _stated(self, service: ServiceSpec, part: Production) -> dict[str, Any]:
         """A TOML file or a recording does not tell what was given, but a value that is not production's must be."""
-        stated = {}
+        stated: dict[str, Any] = {}
         for table, record, defaults in (("", service.settings, part.settings), (CLIENT, service.client, part.client)):
             usual = asdict(type(record)()) | values_of(defaults)
             stated |= {table + name: value for name, value in asdict(record).items() if value != usual[name]}

@@ -244,7 +244,8 @@ def _left_outside(session: Session) -> Iterator[Shortfall]:
         text, remedy = inspection.left_outside(session.world, service.name, added, removed)
         if text:
             kind = ASSUMED if session.spec.production else "not added"
-            yield Shortfall(0, session.world.now, kind, text, "change that, go on with", remedy, "no-vote")
+            purpose = 'change that, put after the last "add node"'
+            yield Shortfall(0, session.world.now, kind, text, purpose, remedy, "no-vote")
 
 
 def kept_by(session: Session, node: str) -> Iterator[Shortfall]:

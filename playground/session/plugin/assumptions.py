@@ -45,6 +45,8 @@ class Circumstances(NamedTuple):
     hits: Sequence[Hit]
     lacks: Collection[Lack]
     """What the servers have lacked at some time."""
+    ends_down: bool
+    """Whether its longest outage has lasted until the last step."""
     is_harmed: bool
     """Whether requests were slow, have failed or still wait, or writes were lost."""
 

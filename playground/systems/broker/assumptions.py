@@ -12,7 +12,7 @@ from playground.status.stoppage import Lack
 
 
 def _topic_commands(run: Circumstances) -> list[CreateTopic | AlterTopic]:
-    """Those for the topic under load, whose own settings overrule the brokers'."""
+    """The commands for the topic under load, whose own settings overrule the brokers'."""
     commands = (each for each in run.requests if isinstance(each, CreateTopic | AlterTopic))
     return [each for each in commands if run.workload is None or each.topic == run.workload.topic]
 

@@ -15,7 +15,7 @@ def _outlasts_keep_alive(run: Circumstances) -> bool:
     """A member that is only cut off from its peers answers pings, and a killed one closes its connections."""
     silences = [*run.of_kind("pause", "power-loss"), *(hit for hit in run.of_kind(*CUTS) if hit.clients)]
     long = [hit for hit in silences if hit.is_open or hit.length > KEEP_ALIVE]
-    return run.is_harmed and any(0 < len(hit.servers) < len(run.servers) for hit in long)
+    return run.is_harmed and not run.ends_down and any(0 < len(hit.servers) < len(run.servers) / 2 for hit in long)
 
 
 def _returns_after_long_silence(run: Circumstances) -> bool:

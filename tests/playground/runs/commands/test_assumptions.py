@@ -52,6 +52,7 @@ def is_down(result):
         (ETCD + "kill leader", ""),
         (ETCD + "pause follower", "keep-alive"),
         (ETCD + "cut n1 -- *", "keep-alive"),
+        (ETCD + "partition n1 app1 app2 | n2 n3", ""),
         (ETCD + "pause follower for 2s", ""),
         (ETCD + "pause follower for 6s", "etcd-cut"),
         (ETCD + "isolate follower", "client-links"),
