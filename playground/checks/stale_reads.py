@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
+from typing import NamedTuple
 
 import msgspec
 from msgspec import Struct, field
@@ -18,8 +19,11 @@ KEPT = 500
 """Values of one key. A read of an older one is not noticed."""
 
 
-class _Value(Struct):
-    """The writes of one value to one key. Times are positions in the order of all beginnings and ends."""
+class _Value(NamedTuple):
+    """The writes of one value to one key. Times are positions in the order of all beginnings and ends.
+
+    It cannot change, so that the keyframes of a long run share it.
+    """
 
     unsure: int = 0
     """How many are under way or have an unknown outcome. They may take effect at any time."""
@@ -52,7 +56,8 @@ class StaleReads:
         """An operation begins. `name` tells it from the others that are under way."""
         self._position += 1
         if f in WRITES and (register := self._register(key)).is_plain:
-            register.values.setdefault(argument, _Value()).unsure += 1
+            unsure, written = register.values.get(argument, (0, 0))
+            register.values[argument] = _Value(unsure + 1, written)
             self._open[name] = f, register, argument, self._position
             if len(register.values) > 2 * KEPT:
                 _forget_old(register)
@@ -73,13 +78,14 @@ class StaleReads:
         f, register, argument, position = self._open.pop(name)
         if f in READS:
             return outcome == "ok" and register.is_plain and _is_replaced(register, result, position)
-        value = register.values[argument]
+        unsure, written = register.values[argument]
         if outcome in ("ok", "fail"):
-            value.unsure -= 1
+            unsure -= 1
         if outcome == "ok":
             # Whatever changes a znode comes after its creation, even if the two requests overlap.
-            value.written = max(value.written, position if f == "create" else self._position)
+            written = max(written, position if f == "create" else self._position)
             register.newest = max(register.newest, position)
+        register.values[argument] = _Value(unsure, written)
         return False
 
 

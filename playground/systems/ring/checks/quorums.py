@@ -29,11 +29,11 @@ class Quorums:
         self.evidence = evidence
         self.found = Findings(evidence.world)
         self.count = 0
-        self._heard: dict[tuple[str, int], dict[str, None]] = {}
-        """By coordinator and operation: the nodes that have answered."""
-        self._stand_ins: dict[tuple[str, int], dict[str, str]] = {}
+        self._heard: dict[tuple[str, int], tuple[str, ...]] = {}
+        """By coordinator and operation: the nodes that have answered. Keyframes share tuples, but copy each dict."""
+        self._stand_ins: dict[tuple[str, int], tuple[tuple[str, str], ...]] = {}
         """By coordinator and operation: the home node for which each stand-in received a hint."""
-        self._behind: dict[tuple[str, int], dict[str, None]] = {}
+        self._behind: dict[tuple[str, int], tuple[str, ...]] = {}
         """By client and request: the nodes on whose answers the latest report of success rests."""
 
     def behind(self, response: RingResponse) -> tuple[str, ...]:
@@ -42,11 +42,14 @@ class Quorums:
 
     def answered(self, node: str, source: str, message: Stored | Fetched) -> None:
         """A coordinator receives an answer from a replica."""
-        _open(self._heard, (node, message.operation))[source] = None
+        heard = self._heard.get((node, message.operation), ())
+        if source not in heard:
+            _keep(self._heard, (node, message.operation), (*heard, source))
 
     def hinted(self, node: str, target: str, message: Store) -> None:
         """A coordinator sends a hint to a stand-in."""
-        _open(self._stand_ins, (node, message.operation))[target] = message.hint_for
+        earlier = self._stand_ins.get((node, message.operation), ())
+        _keep(self._stand_ins, (node, message.operation), (*earlier, (target, message.hint_for)))
 
     def told(self, turn: Turn, response: RingResponse) -> None:
         """A coordinator reports success. The event that caused this identifies the operation."""
@@ -55,10 +58,12 @@ class Quorums:
         if asking is None or operation is None:
             return
         self.count += 1
-        heard = tuple(self._heard.get((turn.node, operation), ()))
+        heard = self._heard.get((turn.node, operation), ())
         self._behind.pop((response.client_id, response.sequence), None)
-        _open(self._behind, (response.client_id, response.sequence)).update(dict.fromkeys(heard))
-        stand_ins = self._stand_ins.get((turn.node, operation), {}) if self.evidence.settings.sloppy_quorum else {}
+        _keep(self._behind, (response.client_id, response.sequence), heard)
+        stand_ins = (
+            dict(self._stand_ins.get((turn.node, operation), ())) if self.evidence.settings.sloppy_quorum else {}
+        )
         quorum = self.evidence.ledger.quorum(asking.request.quorum)
         is_write = isinstance(asking.request, WriteRequest)
         homes = self.evidence.tables.homes_for(turn.node, asking.key, quorum.n)
@@ -78,12 +83,10 @@ class Quorums:
         return self.found.result(DISTINCT_REPLICAS, size)
 
 
-def _open(books: dict[tuple[str, int], dict[str, Value]], name: tuple[str, int]) -> dict[str, Value]:
-    if name not in books:
-        books[name] = {}
-        if len(books) > OPEN:
-            del books[next(iter(books))]
-    return books[name]
+def _keep(books: dict[tuple[str, int], Value], name: tuple[str, int], value: Value) -> None:
+    books[name] = value
+    if len(books) > OPEN:
+        del books[next(iter(books))]
 
 
 def _operation(event: Event) -> int | None:
