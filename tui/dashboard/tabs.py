@@ -84,8 +84,9 @@ def _machines(canvas: Canvas, x: int, picture: Picture, names: Names, is_tight: 
 
 def _services(canvas: Canvas, picture: Picture) -> None:
     monitor, selected, colors = picture.run.monitor, picture.view.service, canvas.colors
-    key = picture.view.keys.get("service") if len(monitor.services) > 1 else None
-    hint = f" {key}: next" if key else ""
+    names_key = len(monitor.services) > 1 and not picture.view.is_upright  # On a phone, the tabs are tapped.
+    key = picture.view.keys.get("service") if names_key else None
+    hint = f"  {key}: next" if key else ""
     names = list(picture.shown)
     while len(names) > 1 and sum(len(picture.called(name)) + 4 for name in names) + len(hint) >= canvas.width:
         names.pop(0 if names[-1] == selected else -1)
@@ -99,9 +100,12 @@ def _services(canvas: Canvas, picture: Picture) -> None:
         canvas.target(start, 0, x - start, "service", name)
     every = list(monitor.services)
     others = [name for name in (*every[every.index(selected) :], *every) if name not in names]
-    more = f" +{len(set(others))} more "
+    more = f" +{len(set(others))} more"
     if others and x + len(more + hint) <= canvas.width:
         canvas.target(x, 0, len(more), "service", others[0])
         x = canvas.text(x, 0, more)
+    elif others:
+        hint = f"{key}: {len(set(others))} more"
     if key and x + len(hint) <= canvas.width:
         canvas.target(x, 0, canvas.text(x, 0, hint) - x, "key", key)
+        canvas.text(x + hint.index(key), 0, key, colors.gold, bold=True)

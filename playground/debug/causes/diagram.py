@@ -94,7 +94,7 @@ class Diagram:
 
     @cached_property
     def _silent_clients(self) -> set[str]:
-        """Those that are not asked for, and have no message in this stretch. Starting alone earns them no row."""
+        """The clients that are not asked for, and have no message here. Starting alone earns them no row."""
         ends = (end for each in self.flights for end in (each.sender.node, each.target))
         return set(self.graph.recording.spec.clients).difference(ends, self._words)
 

@@ -250,14 +250,14 @@ def test_in_a_scenario_the_users_command_is_told_apart_from_a_step():
 def test_requests_in_the_instant_of_a_fault_are_told_in_the_order_of_the_commands(board):
     board.do("raft: put x 1", "kill n1", "add consumer")
     text = board.text("story", (120, 14))
-    assert text.index("put x 1") < text.index("Killed n1.") < text.index("Added the consumer c3.")
+    assert text.index("writes x = 1") < text.index("Killed n1.") < text.index("Added the consumer c3.")
 
 
 def test_a_new_machine_hides_only_the_requests_that_make_room_for_it(board):
     board.do(*add_machine(board.run.session).commands, "add consumer")
     text = board.text("story", (120, 14))
     assert text.index("Added the node n6.") < text.index("Added the consumer c3.")
-    assert "Ran" not in text
+    assert " moves orders/" not in text
 
 
 def test_the_strip_says_what_hinders_a_machine_that_runs_until_that_ends(board):

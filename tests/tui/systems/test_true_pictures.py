@@ -299,7 +299,7 @@ def test_a_request_of_a_scenario_names_its_machine():
     with played("leaders-shut-down") as board:
         board.do(then=2_000 * MS)
         told = [line.text for line in lines_of(board.run, ())][::-1]
-        assert told[-2:] == ["c1 shuts n5 down in an orderly way.", "Stopped keeper on n5."]
+        assert told[-2:] == ["c1 shuts n5 down in an orderly way (in the keeper).", "Stopped keeper on n5."]
 
 
 def test_a_torn_entry_does_not_count_and_a_wiped_disk_shows_at_once():
