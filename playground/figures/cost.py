@@ -94,7 +94,9 @@ def outage_time(time: Outage | Unread) -> str:
 
 
 def _partial_extent(figures: ServiceFigures) -> Outage | None:
-    return figures.peak if figures.total_outage and figures.peak and figures.peak.is_partial else None
+    """The extent of the longest outage, unless everything was down at its worst."""
+    peak = figures.peak
+    return peak if figures.total_outage and peak and (peak.shards or peak.only) else None
 
 
 def _failed(figures: ServiceFigures) -> Figure:

@@ -41,7 +41,7 @@ class Experience(NamedTuple):
     """The leaders after the first, in a service whose clients talk to one."""
     history: RequestHistory = RequestHistory()
     client_histories: Mapping[str, RequestHistory] = {}
-    """Those of the clients that were `cut_off`."""
+    """For each client that was `cut_off`."""
     forgotten_until: int = 0
     """The screen keeps only its latest requests. Some that ended before this instant are missing."""
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from playground.figures.history import Quality
 from playground.figures.measures import written
+from playground.figures.meter import ServiceMeter
 from playground.figures.trend import Performance, Stretch
 from playground.session.events.happening import Sort
 from tui.dashboard.picture import Picture, draw_box, draw_scrolled, outcome_badge
@@ -28,9 +29,9 @@ BESIDE = 112
 """From so many columns on, the timeline stands beside the table and the charts."""
 TABLE = 64
 """The least columns that those get then."""
-GAP = 2
+GAP = 3
 
-FIGURE = 9
+FIGURE = 10
 """Columns after a chart, for the figure of the whole run."""
 
 TALLEST = 4
@@ -45,29 +46,25 @@ class Chart(NamedTuple):
     title: str
     meaning: str
     value: Callable[[Stretch], float]
-    words: Callable[[float], str]
+    percent: int = 0
+    """Which percentile of the latency it shows; 0 for the rate."""
     join: Callable[[Sequence[float]], float] = max
-
-
-def _latency(time: float) -> str:
-    return written("latency_p50", time)
 
 
 RATE = Chart(
     "served",
     "the requests that were served, per second",
     lambda each: each.rate,
-    lambda rate: f"{rate:.1f}/s" if rate < 10 else f"{rate:.0f}/s",
-    lambda rates: sum(rates) / len(rates),
+    join=lambda rates: sum(rates) / len(rates),
 )
 CHARTS = (
     RATE,
-    Chart("latency p50", "the median time that requests took or have waited", lambda each: each.p50, _latency),
+    Chart("latency p50", "the median time that requests took or have waited", lambda each: each.p50, 50),
     Chart(
         "latency p99",
         "the time that 1 of 100 requests exceeds, with those that waited in vain",
         lambda each: each.p99,
-        _latency,
+        99,
     ),
 )
 
@@ -96,6 +93,8 @@ def draw_charts(canvas: Canvas, picture: Picture) -> None:
 
     _strips(page, report)
     draw_report_lines(page, report.timeline, below_strips)
+    for y in range(below_strips, page.height) if is_wide else ():
+        page.text(width - column - 2, y, "│", canvas.colors.line)
     draw_report_lines(right, report.table, table_top)
     label = max(len("faults"), *map(len, map(picture.called, performances))) + 3
     _charts(right.part(0, charts_top, column, page.height), picture, performances, label, tall)
@@ -140,17 +139,28 @@ def _charts(canvas: Canvas, picture: Picture, performances: Mapping[str, Perform
         for at, sort, _ in picture.run.log.faults:
             if sort in FAULTS and at > 0:
                 canvas.text(x + at * cells // (now + 1), 1, FAULTS[sort], colors.bright, bold=True)
-        for place, performance in enumerate(performances.values()):
-            _chart(canvas.part(x, 2 + place * tall, cells + FIGURE, tall), chart, performance, now, cells)
+        for place, (service, performance) in enumerate(performances.items()):
+            figure = _overall(chart, performance, picture.run.monitor.services[service].meter, now)
+            _chart(canvas.part(x, 2 + place * tall, cells + FIGURE, tall), chart, performance, now, figure)
 
 
-def _chart(canvas: Canvas, chart: Chart, performance: Performance, now: int, cells: int) -> None:
-    color, whole = canvas.colors.mint if chart is RATE else canvas.colors.sky, chart.value(performance.whole)
+def _overall(chart: Chart, performance: Performance, meter: ServiceMeter, now: int) -> str:
+    """The figure of the whole run, written as in the table."""
+    if not chart.percent:
+        rate = performance.whole.rate
+        return f"{rate:.1f}/s" if rate < 10 else f"{rate:.0f}/s"
+    found = meter.percentiles(now, chart.percent)
+    return written(f"latency_p{chart.percent}", found[0].value, found[0].is_lower_bound) if found else "-"
+
+
+def _chart(canvas: Canvas, chart: Chart, performance: Performance, now: int, figure: str) -> None:
+    cells = max(1, canvas.width - FIGURE)
+    color = canvas.colors.mint if chart is RATE else canvas.colors.sky
     values = [chart.value(each) for each in performance.stretches]
     # An interval belongs to the cell in which it ends, so that no effect is drawn before its cause.
     edges = [*(now * cell // cells // performance.width for cell in range(cells)), len(values)]
     heights = [chart.join(values[begin : max(end, begin + 1)] or [0]) for begin, end in pairwise(edges)]
-    _bars(canvas, [each / (max(heights) or 1) for each in heights], color, chart.words(whole) if whole else "-")
+    _bars(canvas, [each / (max(heights) or 1) for each in heights], color, figure)
 
 
 def _bars(canvas: Canvas, heights: Sequence[float], color: str, figure: str) -> None:

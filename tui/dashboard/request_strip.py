@@ -22,7 +22,7 @@ CALM = 0.45
 TO_COME = 0.5
 """After going back, the future has this share of its colour."""
 
-DOWN_GROUND = 0.45
+DOWN_GROUND = 0.6
 """The sign of an outage is only a line, so its whole cell gets this share of its colour."""
 
 

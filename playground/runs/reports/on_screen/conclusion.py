@@ -108,8 +108,8 @@ def _replayed(ending: Ending) -> tuple[Run, RunResult]:
         run.reconsider(scenario.lines)
     result = run.result()
     checks = (check for check in result.checks if can_settle or check.name != LIVENESS)
-    judged = (expected(check, (), ending.allowed) if check.verdict == "fail" else check for check in checks)
-    return run, replace(result, checks=tuple(judged), cluster_line="")
+    adjusted = (expected(check, (), ending.allowed) if check.verdict == "fail" else check for check in checks)
+    return run, replace(result, checks=tuple(adjusted), cluster_line="")
 
 
 def _is_late(ending: Ending, result: RunResult) -> bool:
