@@ -97,9 +97,10 @@ class ConsoleControl:
         lines = (f"{name}: {watched.told().sentence}" for name, watched in monitor.services.items())
         return None if rest else "\n".join(lines)
 
-    def _wait(self, time: str) -> str | None:
-        """As in a script. A wait for a condition is left to the advice."""
-        return self.answer(f"go +{time}") if time[:1].isdigit() else None
+    def _wait(self, time: str) -> str:
+        if not time[:1].isdigit():
+            raise BadInput('write a time, as in "wait 2s"; "break when CONDITION" and "continue" wait for a condition')
+        return self.answer(f"go +{time}")
 
     def action_console(self, text: str = "") -> None:
         """Open the console, with `text` already typed."""

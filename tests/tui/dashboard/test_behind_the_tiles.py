@@ -84,6 +84,7 @@ async def test_wait_in_the_console_lets_that_time_pass():
         answer(app, "wait 200ms")
         app.main.run.arrive(within=SECOND)
         assert app.main.run.now == began + 200_000
+        assert "break when" in answer(app, "wait until leader(raft)")
 
 
 @pytest.mark.slow
