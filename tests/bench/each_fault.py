@@ -16,10 +16,10 @@ from statistics import median
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-sys.path.append(str(Path(__file__).parents[1]))
+sys.path.append(str(Path(__file__).parents[1] / "helpers"))
 
+from drawn_designs import SERVICES, drawn_design
 from figures import Figure
-from helpers.drawn_designs import SERVICES, drawn_design
 
 TREE = Path(__file__).resolve().parents[2]
 KAFKA = 'use production\nset services=["broker"]\nset nodes=3\n'
