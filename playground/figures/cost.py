@@ -74,8 +74,9 @@ def main_figures(cost: Cost) -> tuple[Figure, ...]:
 
 def _down(cost: Cost) -> Figure:
     figures = cost.figures
-    if figures.outage is None or not figures.total_outage:
-        return Figure(Weight.NOTHING, (), "down", ("0 s" if figures.requests else "-",))
+    is_rest_of_start = cost.since > 0 and not figures.total_outage
+    if figures.outage is None or is_rest_of_start:
+        return Figure(Weight.NOTHING, (), "down", ("-" if figures.longest_outage is None else "0 s",))
     time = outage_time(figures.outage)
     cells = (time, f"{figures.outage.length // SECOND} s")
     if not (extent := _partial_extent(figures)):

@@ -96,14 +96,12 @@ def _spans(picture: Picture) -> list[str]:
     episode = run.monitor.episode
     if episode.since is None or picture.view.hidden & {"status", "captions"}:
         return []
-    if picture.view.zoom not in ("", TILE):  # These show other figures.
+    if run.is_at_the_end or picture.view.zoom not in ("", TILE):  # These count the whole run.
         return []
     if all(picture.outcome(service).cost is None for service in picture.view.tiles):
         return []
     since = f"{episode.since / 1e6:.1f} s"
     until = "" if episode.until is None else f", until {episode.until / 1e6:.1f} s"
-    if picture.view.telling == RESULT:  # Its figures are of the whole run.
-        return [f"the tiles count from {since}{until}", f"tiles count from {since}", f"tiles: since {since}"]
     spans = [f"figures since {since}{until}", f"figures since {since}", f"since {since}"]
     line = action_at(run, given_at(run, episode.since))
     if line is not None and is_action(line) and actor_of(run, line) == "you":

@@ -210,13 +210,16 @@ class Picture(Struct, frozen=True):
         return self.outcomes[service]
 
     def _with_result(self, service: str, outcome: Outcome) -> Outcome:
-        """The checks of a scenario's result may have found harm that no watcher sees."""
-        found = self.conclusion.harm.get(service) if self.conclusion is not None else None
-        if not found or found == outcome.harm:
+        """Above a result, a tile has its figures. Its checks may also have found harm that no watcher sees."""
+        if (conclusion := self.conclusion) is None:
             return outcome
-        if self.run.monitor.services[service].harm.alarm and not self.run.is_at_the_end:
-            return outcome
-        return replace(outcome, harm=found, is_harm_earlier=True)
+        found = conclusion.harm.get(service, "")
+        if not self.run.is_at_the_end:
+            is_news = found and not self.run.monitor.services[service].harm.alarm
+            return replace(outcome, harm=found, is_harm_earlier=True) if is_news else outcome
+        if outcome.cost is not None and (figures := conclusion.result.figures.get(service)):
+            outcome = replace(outcome, cost=replace(outcome.cost, since=0, figures=figures), is_harm_earlier=False)
+        return replace(outcome, harm=found or outcome.harm)
 
     def offered(self, service: str, offer: Offer | None) -> str:
         """The offer's sentence with the user's key; empty if no key does that here, as on an exported page."""

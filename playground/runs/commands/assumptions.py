@@ -12,6 +12,7 @@ from playground.runs.commands.circumstances import Played
 from playground.runs.commands.shortfalls import ASSUMED, UNTESTED, Shortfall
 from playground.session.language import write_duration
 from playground.session.plugin.assumptions import CUTS, Assumption, Circumstances
+from playground.session.plugin.production import Production
 from playground.session.production import parts_of
 from playground.session.variation import as_options
 from playground.status.words import lasting, listed
@@ -64,7 +65,7 @@ def assumptions(played: Played, figures: Mapping[str, ServiceFigures]) -> tuple[
         *_instant_start(played),
         *(remark for part, run in runs for remark in _remarks(ASSUMED, part.assumptions, run)),
         *(remark for _, run in runs for remark in _remarks(ASSUMED, SHARED, run)),
-        *(remark for part, run in runs for remark in _remarks(UNTESTED, part.differences, run)),
+        *(remark for part, run in runs for remark in _differences(part, run)),
         *untested(played),
     )
     return tuple(first_of_each_topic(found))
@@ -84,6 +85,12 @@ def _remarks(kind: str, candidates: Iterable[Assumption], run: Circumstances) ->
             options = as_options([setting.format_map(values) for setting in each.settings])
             remedy = options.strip() or each.command.format_map(values)
             yield _remark(kind, each.topic, each.text.format_map(values), each.purpose, remedy)
+
+
+def _differences(part: Production, run: Circumstances) -> Iterator[Shortfall]:
+    if not isinstance(part.differences, Mapping):
+        return _remarks(UNTESTED, part.differences, run)
+    return (_remark(UNTESTED, clause, clause) for kind, clause in part.differences.items() if run.of_kind(kind))
 
 
 def _remark(kind: str, topic: str, text: str, purpose: str = "", remedy: str = "") -> Shortfall:

@@ -54,8 +54,8 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     """Gives the settings that the real system computes from those that a user changes, as `--set` takes them."""
     assumptions: tuple[Assumption, ...] = ()
     """What a user's cluster may have otherwise, the weightiest first."""
-    differences: tuple[Assumption, ...] = ()
-    """How the real system was measured to differ."""
+    differences: tuple[Assumption, ...] | Mapping[str, str] = ()
+    """How the real system was measured to differ. A plug-in may give just a clause for each kind of fault."""
     measured_start: int = 0
     """How long a real server took to start in `tests/bench/beside_real.py` (us)."""
     design: Callable[[Any, tuple[str, ...]], str] | None = None

@@ -117,6 +117,8 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
             response = picture.outcome(service).response
             wordings = (picture.offered(service, response.offer), *picture.outcome(service).wordings)
             assert any(has_whole(text, each) for each in wordings if each)
+            cost, figures = picture.outcome(service).cost, conclusion.result.figures.get(service)
+            assert not (cost and figures) or cost.figures == figures
             assert not (harm and health_of(text) == "✓")
 
 
@@ -373,6 +375,6 @@ def test_harm_of_the_final_checks_is_no_fact_of_the_run_that_goes_on():
         play(board.run)
         result = board.run.finale.conclusion = conclude(board.run.finale.ending)
         assert result.harm
-        assert "off screen" in result.notes[0].text
+        assert "off screen" in result.notes[-1].text
         board.do(then=100_000)
         assert "fail" not in parts(board)[layout.HEADER]

@@ -75,9 +75,9 @@ def conclude(ending: Ending) -> Conclusion:
     run, result = _played(ending) if ending.is_as_written else _replayed(ending)
     result = without_background(run.with_overview(result))
     is_late = _is_late(ending, result)
-    notes = [Cell(LATE)] if is_late else []
-    notes += _own_words(run, result)
-    notes += _complaints(ending, result)
+    notes = [*_own_words(run, result), *_complaints(ending, result)]
+    if is_late:
+        notes.append(Cell(LATE))
     return Conclusion(result, Cell(_sentence(result), _tone(result)), tuple(notes), _harm(result), is_late)
 
 

@@ -4,11 +4,14 @@ import shlex
 
 import pytest
 from helpers.releases import playground
+from msgspec.structs import replace
 
+from playground.runs.commands import assumptions
 from playground.runs.playing.run import played
 from playground.runs.reports.layout import assumption_lines
 from playground.runs.scenarios.scenario import read_scenario, script_scenario
 from playground.runs.scenarios.what_if import edited
+from playground.systems.raft.production import PRODUCTION
 
 KAFKA, ETCD, CASSANDRA = (f'set services=["{name}"]; set nodes=3; ' for name in ("broker", "raft", "ring"))
 RF3 = KAFKA + "set replication.factor=3; "
@@ -158,3 +161,9 @@ def test_every_form_of_an_answer_says_an_assumption(steps, options, tmp_path):
     assert done.out.count("without keep-alive") == 1
     assert page.read_text(encoding="utf-8").count("without keep-alive") == 1
     assert "without keep-alive" in facts.read_text(encoding="utf-8")
+
+
+def test_a_plug_in_may_give_its_differences_by_kind_of_fault(monkeypatch):
+    part = replace(PRODUCTION, differences={"kill": "ours dies faster", "pause": "ours sleeps deeper"})
+    monkeypatch.setattr(assumptions, "parts_of", lambda spec: [(spec.services[0], part)])
+    assert [each.text for each in run(ETCD + "kill n1").assumptions] == ["ours dies faster"]
