@@ -37,7 +37,7 @@ FIGURE = 10
 TALLEST = 4
 """Rows of a chart."""
 
-FAULTS = {Sort.DOWN: "✕", Sort.TROUBLE: "╳", Sort.UP: "↑", Sort.HEALED: "↺"}
+FAULTS = (Sort.DOWN, Sort.TROUBLE)
 
 
 class Chart(NamedTuple):
@@ -138,7 +138,7 @@ def _charts(canvas: Canvas, picture: Picture, performances: Mapping[str, Perform
         canvas.text(canvas.text(x, 1, "─" * cells, colors.line), 1, " overall")
         for at, sort, _ in picture.run.log.faults:
             if sort in FAULTS and at > 0:
-                canvas.text(x + at * cells // (now + 1), 1, FAULTS[sort], colors.bright, bold=True)
+                canvas.text(x + at * cells // (now + 1), 1, "✕", colors.bright, bold=True)
         for place, (service, performance) in enumerate(performances.items()):
             figure = _overall(chart, performance, picture.run.monitor.services[service].meter, now)
             _chart(canvas.part(x, 2 + place * tall, cells + FIGURE, tall), chart, performance, now, figure)

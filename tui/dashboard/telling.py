@@ -69,11 +69,12 @@ def _draw_in_part(canvas: Canvas, view: Viewpoint, rows: int, draw: Callable[[Ca
     whole = Canvas.blank(canvas.width, max(rows, canvas.height), canvas.look, canvas.machines)
     draw(whole)
     hidden = whole.height - canvas.height
-    view.rows_read = max(0, min(view.rows_read, hidden))
+    can_scroll = view.zoom in ("", layout.TILE)  # The charts and the event log take the keys for that.
+    view.rows_read = max(0, min(view.rows_read, hidden)) if can_scroll else 0
     canvas.copy(whole, y=view.rows_read)
     canvas.part(0, 0, canvas.width, 1).copy(whole)
     canvas.part(0, canvas.height - 1, canvas.width, 1).copy(whole, y=whole.height - 1)
-    if hidden and view.keys and view.zoom in ("", layout.TILE):  # The charts and the event log take these keys.
+    if hidden and view.keys and can_scroll:
         below = hidden - view.rows_read
         hint = f"PgDn: {counted(below, 'more row')}" if below else "PgUp: back"
         draw_hint(canvas, canvas.height - 1, hint, after=len(view.message) + 2)

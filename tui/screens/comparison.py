@@ -136,6 +136,12 @@ class BothRuns(Sheet):
         self.at = glimpses[0].picture.run.now
         self.service = glimpses[0].picture.view.service
 
+    def draw_header(self, header: Canvas) -> None:
+        """The dashboard's clock would be that of another moment."""
+        x = header.text(1, 0, f"{header.look.glyphs.logo} ", header.colors.gold, bold=True)
+        header.text(x, 0, "two runs, side by side", header.colors.bright, bold=True)
+        header.right(0, f"tiles at {self.instant} ", header.colors.text)
+
     def _go(self, at: int, service: str = "") -> None:
         self.work_out("playing both runs", lambda: glimpses(self.sides, at, service or self.service), self._show)
 

@@ -61,3 +61,10 @@ def test_a_crowded_ring_without_colours_runs_no_names_together():
         names = re.findall(r"\w*n\d\w*", text)
         assert names
         assert {*names} <= {*board.run.session.spec.nodes}
+
+
+def test_a_server_that_has_not_learnt_of_its_removal_is_drawn_as_removed():
+    with alone("raft") as board:
+        gone = next(name for name in SERVERS if name != board.run.session.timelines["raft"].leader)
+        board.do(f"isolate {gone}", f"members {' '.join(name for name in SERVERS if name != gone)}", then=1_000_000)
+        assert "removed" in drawn(board, "raft", (60, 20), is_calm=True).page.plain()

@@ -17,6 +17,7 @@ from playground.systems.balancer.report import imbalance
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip
+from tui.drawing.wrapping import first_fit
 from tui.frame.moment import Moment
 from tui.frame.scene import Scene
 from tui.tiles.member import draw_dim_chip
@@ -132,7 +133,8 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         _scores(canvas.part(0, min(canvas.height - scores, pitch * len(queues) + 2), canvas.width, scores), pool)
     else:
         _, p50, p99, *_ = next(score for score in pool.scores if score[0] == pool.service)
-        canvas.fitted(0, canvas.height - 1, "" if p50 == "-" else f"balancer: median {p50}, p99 {p99} ms", colors.text)
+        wordings = (f"workers' answers: median {p50} ms, p99 {p99} ms", f"workers take {p50} ms")
+        canvas.fitted(0, canvas.height - 1, "" if p50 == "-" else first_fit(wordings, canvas.width), colors.text)
 
 
 def _clients(canvas: Canvas, names: tuple[str, ...]) -> None:

@@ -114,7 +114,9 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
     elif known.is_shutting_down:
         member = Member(name, "hands over", loud=True)
     if any(each.node == name for each in state.leaders):
-        caption = "no quorum" if name != state.leader and state.servers.runs(name) else "controller"
+        caption = "old controller" if state.leader and name != state.leader else "controller"
+        if name != state.leader and state.servers.runs(name):
+            caption = "no quorum"
         sign, meaning = canvas.look.glyphs.landed, "the controller, which chooses the partitions' leaders"
         return Member(name, caption, sign, meaning, loud=True, ill=name != state.leader)
     return member._replace(remark="campaigns", tone="waiting") if broker.raft.role == "candidate" else member

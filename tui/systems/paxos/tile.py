@@ -184,7 +184,7 @@ def _member(
         noun = "pre-votes" if state.preparation is None else "promises"
         member = candidate(canvas, name, tally.words(noun), tally)
     elif timer is None or not state.may_count():
-        member = Member(name, "acceptor" if state.may_count() else "no vote")
+        member = Member(name, "acceptor" if state.may_count() else "non-voter")
     elif (asker := states.get(promised.proposer)) and _is_preparing(asker) and asker.preparation is not None:
         member = voting(Member(name, timer=timer.fraction), f"promised {asker.name}", _tally(asker))
     else:

@@ -182,12 +182,20 @@ def _member(
         member = _leader(scene, leading[name], state)
     elif state.role == "follower":
         member = _follower(scene, states, state)
+    elif state.role == "pre_candidate" and _is_removed(scene, states, name):
+        member = Member(name, "removed")
     elif state.role == "pre_candidate" and not scene.shows("pre-votes"):
         member = Member(name, "timed out")
     else:
         tally = _tally(state)
         member = candidate(canvas, name, tally.words("votes" if state.role == "candidate" else "pre-votes"), tally)
     return member.numbered("term", state.current_term)
+
+
+def _is_removed(scene: Scene, states: Mapping[str, State], name: str) -> bool:
+    """A server that has not learnt of its removal asks for votes for ever. Its tally would count the old voters."""
+    leader = states.get(scene.timeline.leader)
+    return leader is not None and not is_voter(leader.configuration, name)
 
 
 def _leader(scene: Scene, member: Member, state: State) -> Member:
@@ -205,7 +213,7 @@ def _follower(scene: Scene, states: Mapping[str, State], state: State) -> Member
         return Member(name, "learner")
     timer = timer_of(scene.world.now, scene.world.node(name), scene.spec.name, "election")
     if timer is None or not is_voter(state.configuration, name):
-        return Member(name, "follower" if is_voter(state.configuration, name) else "no vote")
+        return Member(name, "follower" if is_voter(state.configuration, name) else "non-voter")
     # A vote stays on the disk after its election is over.
     chosen = states.get(state.voted_for or name, state)
     won_at = scene.timeline.elected[-1].since if scene.timeline.elected else 0

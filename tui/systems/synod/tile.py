@@ -78,7 +78,9 @@ def _member(canvas: Canvas, views: Mapping[str, SynodView], name: str) -> Member
         return member._replace(badge=str(view.ballot), meaning="a proposer")
     if view.chosen is not None:
         return Member(name, f"knows {clip(visible(view.chosen), 8)}", loud=True)
-    return Member(name, "backs off" if view.phase == "waiting" else "acceptor" if name in view.acceptors else "no vote")
+    return Member(
+        name, "backs off" if view.phase == "waiting" else "acceptor" if name in view.acceptors else "non-voter"
+    )
 
 
 def _words(flight: Flight) -> str:

@@ -65,7 +65,8 @@ class Conclusion:
             yield Text()
             yield from timeline_lines(timeline_of(result.overview, verbose=True), width)
             yield from remarks_of(result, width, verbose=True)
-        yield from _paragraphs(brief_lines(result, with_faults=False), width)
+        # The sections describe the servers after the final healing, which the picture does not show.
+        yield from _paragraphs(brief_lines(replace(result, sections=()), with_faults=False), width)
         for block in result.shown:
             yield from _shown(block, width)
 

@@ -59,7 +59,8 @@ class Reads:
         # The settle phase repeats its own read until the ring has recovered, which a sloppy quorum need not have yet.
         if asking.key == PROBE_KEY and self.evidence.calm_since is not None and self.evidence.settings.sloppy_quorum:
             return
-        self.stale += is_stale
+        # A delete counts as covered once its tombstone is gone, but the value that it replaced is still an old one.
+        self.stale += is_stale or any(self._misses(versions, written) for written in asking.frontier)
         if missed:
             strict = [written for written in missed if self._is_strict(asking, written)]
             for check, writes in ((FRESH_READS, missed), (STRICT_READS, strict)):

@@ -86,7 +86,8 @@ def test_a_file_that_did_not_come_back_is_not_green():
 
 
 @pytest.mark.parametrize(
-    "name", ["keeper-stale-read-and-sync", "raft-deposed-leader-read", "ring-sloppy-quorum-stale-read"]
+    "name",
+    ["keeper-stale-read-and-sync", "raft-deposed-leader-read", "ring-sloppy-quorum-stale-read", "ring-resurrection"],
 )
 def test_a_stale_read_is_never_green_whether_or_not_a_check_forbids_it(name):
     assert of(name).sentence.tone != "good"
