@@ -85,7 +85,9 @@ class Notes:
             events = PackedLines.of([json_lines([each]) for each in lines], wanted)
         programs = fingerprint_of(running.session.spec)
         origin = Origin(this_release(), *verdict_of(checks), self._checkpoints.up_to(end), history, events, *programs)
-        return replace(origin, settles_from=running.settles_from)
+        given = len(result.faults) + len(result.requests)
+        has_settled = result.digest == running.digest and given < len(running.session.interventions)
+        return replace(origin, settles_from=given) if has_settled else origin
 
 
 def origin_of(recording: Recording, result: RunResult | None = None, whole: bool = True) -> Origin:

@@ -144,13 +144,8 @@ class CheckedSession:
         """When the settle phase began; the present time until then."""
         return self._last_step[1] if self._last_step else self._now
 
-    @property
-    def settles_from(self) -> int | None:
-        """How many commands came before the settle phase; None until that has begun."""
-        return self._last_step[0] if self._last_step else None
-
     def _before_settling(self) -> list[Intervention]:
-        return self.session.interventions[: self.settles_from]
+        return self.session.interventions[: self._last_step[0] if self._last_step else None]
 
     # ------------------------------------------------------------ checking
 

@@ -15,7 +15,6 @@ from helpers.tiers import cases
 from nodes.faults import Kill, Pause, PowerLoss, Restart
 from nodes.observation import Injected
 from playground.checks.stale_reads import stale_reads
-from playground.figures.cost import Cost
 from playground.figures.meter import ServiceMeter
 from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.commands.standing_faults import StandingFaults
@@ -112,25 +111,29 @@ class Audit:
 
     def _check_down(self, service, tile, requests, since, until):
         """A history does not name the shards of failed requests, so it only bounds the time. The report has it."""
-        down = float(figures_of(tile)["down"].split()[0]) * 1e6
-        now = self._board.run.now
-        times = self._checked.measurements[service].meter.log(now).times(0, now)
-        reported = sum(max(0, time.stop - max(time.start, since)) for time in times)
-        self._claim("down as reported", abs(down - reported) <= ROUNDING, service, down, reported)
+        down = float(figures_of(tile)["down"].split()[0].replace("-", "0")) * 1e6
+        told = self._checked.experiences(service)[service].summary(since, self._board.run.now + 1)
+        reported = told.longest_outage or 0
+        is_rounded_down = told.outage is not None and told.outage.is_open and reported >= 2 * ROUNDING
+        middle = down + ROUNDING if is_rounded_down else down
+        self._claim("down as reported", abs(middle - reported) <= ROUNDING, service, down, reported)
+        words = outcome_of(tile)
+        if found := re.search(r"outages \(([\d.]+) s in all", words):
+            self._claim("total as reported", abs(float(found[1]) * 1e6 - told.total_outage) <= ROUNDING, service, words)
+        is_partial = told.peak is not None and bool(told.peak.shards or told.peak.only)
+        self._claim("partial as reported", is_partial == bool(re.search(r"\boutage\b", words)), service, words)
         successes = sorted(end for _, end, outcome in requests if outcome in ("ok", "refused") and end > since)
         silent = []
         for begin, end in pairwise((since, *successes, until)):
             asked = [began for began, _, _ in requests if begin <= began < end]
             if asked and end - begin >= PATIENCE:
                 silent.append((end - begin, max(asked) - min(asked), len(asked)))
-        busy = sum(asking for _, asking, count in silent if asking >= 1_000 * MS and count >= asking / (100 * MS))
-        self._claim("down while all ask in vain", down >= busy - ROUNDING, service, down, busy)
-        words = outcome_of(tile)
-        wholly = 0 if "outage" in words else 0.9 * down
-        if found := re.search(r"wholly down \D*([\d.]+) s", words):
-            wholly = float(found[1]) * 1e6
+        busy = [asking for _, asking, count in silent if asking >= 1_000 * MS and count >= asking / (100 * MS)]
+        self._claim("down while all ask in vain", middle >= max(busy, default=0) - ROUNDING, service, down, busy)
+        outages = self._board.run.monitor.services[service].measurement.history(self._board.run.now).outages
+        wholly = sum(max(0, min(until, end) - max(since, begin)) for begin, end in outages)
         unserved = sum(length for length, _, _ in silent)
-        self._claim("wholly down only without a success", wholly <= unserved + 2 * PATIENCE, service, words, unserved)
+        self._claim("wholly down only without a success", wholly <= unserved + 2 * PATIENCE, service, wholly, unserved)
 
     def _check_harm(self, service, shown, since):
         """A history has no vector clocks, so it shows only some of a ring's stale reads. The checkers know all."""
@@ -168,5 +171,5 @@ def test_figures_that_include_the_time_before_the_episode_are_noticed(monkeypatc
 
 @pytest.mark.slow
 def test_a_partial_outage_that_is_shown_as_a_full_one_is_noticed(monkeypatch):
-    monkeypatch.setattr(Cost, "is_partial", False)
-    assert is_noticed("broker", "wholly down only without a success")
+    monkeypatch.setattr("playground.figures.cost._partial_extent", lambda figures: None)
+    assert is_noticed("broker", "partial as reported")

@@ -97,7 +97,7 @@ async def test_going_back_leaves_the_future_in_the_strip():
         before = tile.plain.splitlines()[-1]
         answer(app, "go -600ms")
         after = tile.plain.splitlines()[-1]
-        assert "░" in after
+        assert "_" in after
         assert sum(one != other for one, other in zip(before, after, strict=True)) == 1, "It marks the moment shown."
         await press(pilot, "z")
-        assert "░" not in tile.plain.splitlines()[-1], "Another branch has another future."
+        assert "_" not in tile.plain.splitlines()[-1], "Another branch has another future."
