@@ -100,9 +100,9 @@ def _rows_of_detail(inner: Canvas, picture: Picture) -> int:
 
 
 def _detail(canvas: Canvas, picture: Picture, service: str) -> None:
-    response = picture.outcome(service).response
+    outcome = picture.outcome(service)
     status = picture.status(service)
-    if status.sentence not in response.wordings and not picture.offered(service, response.offer):
+    if status.sentence not in outcome.wordings and not picture.offered(service, outcome.response.offer):
         lines = wrapped(status.sentence, canvas.width, canvas.height)
         for y, line in enumerate(lines, canvas.height - len(lines)):
             canvas.text(0, y, line)

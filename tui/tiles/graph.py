@@ -35,7 +35,7 @@ from tui.tiles.member import (
     fitting,
     wall_column,
 )
-from tui.tiles.parting import Floor
+from tui.tiles.parting import CLIENT_ROWS, Floor
 from tui.tiles.remarks import REMARK_ROWS, draw_remarks
 from tui.tiles.traffic import Cell, Traffic, Wording, carried, draw_lane, usual_words
 
@@ -400,6 +400,7 @@ def _widths(points: Mapping[str, Point], clients: Names, walls: list[int], rows:
         others = (
             there for other, there in points.items() if other != name and (name in clients or other not in clients)
         )
-        gaps = [abs(x - there[0]) - 1 for there in others if abs(y - there[1]) < rows]
+        height = min(rows, CLIENT_ROWS) if name in clients else rows
+        gaps = [abs(x - there[0]) - 1 for there in others if abs(y - there[1]) < height]
         found[name] = int(min((width, *gaps, *(_beside(int(x), wall, width) for wall in walls))))
     return found

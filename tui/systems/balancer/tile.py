@@ -133,7 +133,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         _scores(canvas.part(0, min(canvas.height - scores, pitch * len(queues) + 2), canvas.width, scores), pool)
     else:
         _, p50, p99, *_ = next(score for score in pool.scores if score[0] == pool.service)
-        wordings = (f"recent successes: median {p50} ms, p99 {p99} ms", f"a success takes {p50} ms")
+        wordings = (f"recent successes: median {p50} ms, p99 {p99} ms", f"recent median: {p50} ms")
         canvas.fitted(0, canvas.height - 1, "" if p50 == "-" else first_fit(wordings, canvas.width), colors.text)
 
 
