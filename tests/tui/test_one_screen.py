@@ -58,7 +58,7 @@ async def test_each_zoom_keeps_the_header_and_the_story_and_escape_returns(size)
         await let_pass(app, pilot, 300_000)
         view, before = app.main.view, shown(app)
         around = view.parts[layout.STORY].plain
-        for key, words in (("enter", " Raft "), ("o", "unavailable"), ("E", "events of Raft")):
+        for key, words in (("enter", " Raft "), ("o", "the run so far"), ("E", "events of Raft")):
             await press(pilot, key)
             assert words in "".join(shown(app).splitlines()[2:])
             assert "╭ nodes " not in shown(app)

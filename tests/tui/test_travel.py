@@ -43,7 +43,7 @@ def state(run: LiveRun) -> object:
     """What a person can see now, and the digest of the next 200 ms."""
     world, digest = run.session.world, Digest()
     views = [world.view(node, service.name) for node in world.names for service in run.session.spec.services]
-    seen = world.turns, views, world.in_flight(), list(run.log.lines), run.log.changes.previous, run.verdict
+    seen = world.turns, views, world.in_flight(), list(run.log.lines), dict(run.log.changes.previous), run.verdict
     world.add_observer(digest.observe)
     run.run_to(run.now + 200_000)
     world.remove_observer(digest.observe)

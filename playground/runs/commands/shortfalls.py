@@ -60,6 +60,8 @@ class Shortfall(Record, frozen=True):
     """The command that would serve the `purpose`, or the options."""
     topic: str = ""
     """Which assumption it is."""
+    service: str = ""
+    """The service that has left an added node outside."""
 
     @property
     def is_assumption(self) -> bool:
@@ -245,7 +247,7 @@ def _left_outside(session: Session) -> Iterator[Shortfall]:
         if text:
             kind = ASSUMED if session.spec.production else "not added"
             purpose = 'change that, put after the last "add node"'
-            yield Shortfall(0, session.world.now, kind, text, purpose, remedy, "no-vote")
+            yield Shortfall(0, session.world.now, kind, text, purpose, remedy, topic="no-vote", service=service.name)
 
 
 def kept_by(session: Session, node: str) -> Iterator[Shortfall]:

@@ -44,5 +44,6 @@ def without_background(result: RunResult) -> RunResult:
         result,
         figures=figures,
         overview=replace(result.overview, figures=figures, experiences=experiences),
+        shortfalls=tuple(each for each in result.shortfalls if each.service not in result.background),
         sections=tuple(section for section in result.sections if section.service in figures),
     )
