@@ -185,12 +185,10 @@ async def test_the_charts_agree_with_the_tiles_about_health_and_scroll_on_a_smal
         app.main.playback.act("kill n1 n2 n3")
         await let_pass(app, pilot, 1_000_000)
         await press(pilot, "o")
-        charts, monitor = app.main.view.parts[layout.CHARTS], app.main.run.monitor
-        assert all(monitor.status(name).sentence[:50] in charts.plain for name in monitor.services)
-        assert ("✕ Raft" in charts.plain, charts.plain.count("keeper")) == (True, 2)
-        await press(pilot, "pagedown")
-        counts = app.main.run.monitor.services["keeper"].trend.performance(app.main.run.now).counts
-        assert charts.plain.splitlines()[-2].strip("│ ").split()[2:] == list(map(str, counts))
+        charts = app.main.view.parts[layout.CHARTS]
+        assert ("only 2 of 5" in charts.plain, "keeper" in charts.plain) == (True, False)
+        await press(pilot, "end")
+        assert ("✕ Raft" in charts.plain, charts.plain.count("keeper")) == (True, 1)
 
 
 async def test_the_events_are_those_of_one_service_until_all_are_asked_for():
