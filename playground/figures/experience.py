@@ -203,7 +203,7 @@ class Measurement:
     def _until(self, now: int) -> Experience:
         meter = self.meter
         figures = self.meter.figures(now)
-        log = meter.log(now)
+        log = meter.final_log(now)
         is_full = len(self._requests) == self._requests.maxlen
         return Experience(
             figures=figures,

@@ -18,7 +18,7 @@ from nodes.faults import Kill, LinkFault, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Observer, Turn, Watch
 from playground.checks.stale_reads import READS, WRITES, StaleReads
 from playground.figures.cost import Cost
-from playground.figures.diagnosis import Diagnosis
+from playground.figures.diagnosis import Diagnosis, diagnose
 from playground.figures.explanation import explained, is_further
 from playground.figures.intervals import within
 from playground.figures.latencies import Latencies, Percentile
@@ -380,6 +380,15 @@ class ServiceMeter:
             forgotten=self.outages.forgotten,
         )
 
+    def final_log(self, now: int) -> OutageLog:
+        """The `log` for a report. A script often ends as a leader is elected, before the next look at the servers."""
+        log = self.log(now)
+        if not any(each.is_open for each in log.unasked):
+            return log
+        present = diagnose(self._timeline.state())
+        unasked = [each if present.of_servers(*each.part) else replace(each, is_open=False) for each in log.unasked]
+        return log._replace(unasked=unasked)
+
     def present_outage(self, now: int) -> Outage | None:
         """What is down now, and since when all of that has been. None if nothing is, or if nobody asks any more."""
         return present_outage(self.outages.all(now, now - SILENCE), len(self.outages.sent))
@@ -425,7 +434,7 @@ class ServiceMeter:
 
     def figures(self, now: int) -> ServiceFigures:
         """What the clients have got until now. Lost writes, stale reads and recovery are for the run to add."""
-        log = self.log(now)
+        log = self.final_log(now)
         counts = self._figures_since(Mark(at=0, ends=Counter(), slow=0), log)
         outages = self.outages
         overdue = self.overdue(now)

@@ -18,6 +18,8 @@ from tui.live.live import LiveRun
 
 STAYS = 250_000
 """While time runs, a report is shown for so long (us)."""
+FEW_COMMANDS = 20
+"""For each so many commands it stays that much longer, because each fault adds to its cost."""
 MOST_LANES = 4
 
 
@@ -45,7 +47,9 @@ _LATEST: WeakKeyDictionary[LiveRun, tuple[object, ReportSoFar]] = WeakKeyDiction
 
 def report_so_far(run: LiveRun, services: tuple[str, ...], widths: Widths) -> ReportSoFar:
     """The report on these services. It is exact whenever time stands."""
-    moment = progress_of(run.session) if run.standing else (run.now // STAYS, len(run.session.interventions))
+    commands = len(run.session.interventions)
+    stays = STAYS * (1 + commands // FEW_COMMANDS)
+    moment = progress_of(run.session) if run.standing else (run.now // stays, min(commands, FEW_COMMANDS))
     wanted = (moment, services, widths)
     if run not in _LATEST or _LATEST[run][0] != wanted:
         _LATEST[run] = wanted, _report(run, services, widths)

@@ -267,3 +267,8 @@ def test_a_request_is_still_waiting_once_it_is_slow():
     rest = '[cluster]\nservices = ["balancer"]\n[workload]\nrate = 100'
     assert figure(of_steps("wait 1s", rest), "waiting") == ["0"]
     assert int(figure(of_steps("wait 1s\npause n1\nwait 250ms", rest), "waiting")[0]) >= 15
+
+
+@pytest.mark.parametrize(("last", "tone"), [("wait 1ms", "waiting"), ("wait until leader(raft) within 3s", "good")])
+def test_a_service_that_nobody_asks_is_up_as_soon_as_it_has_a_leader(last, tone):
+    assert of_steps(f"put x 1\nwait 1s\nkill all\nwait 1s\nrestart all\n{last}").sentence.tone == tone
