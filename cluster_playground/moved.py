@@ -481,7 +481,6 @@ MOVED = {
         "playground.figures.recovery"
     ),
     "playground.runs.statistics:percentile": "playground.figures.latencies",
-    "playground.runs.results.screen_figures": "playground.runs.results.screen_services",
     "playground.systems.broker.lookup:lag": "cluster_playground.earlier_figures",
     "playground.runs.results.fault_spans:ENDED_BY": "playground.runs.standing_faults",
     "playground.runs.results.fault_spans:Place": "playground.runs.standing_faults",
