@@ -89,7 +89,7 @@ class Experience(NamedTuple):
         return _times_behind(self.unread, self.log)
 
     def was_asked_in(self, times: Iterable[range]) -> bool:
-        """Whether a request was under way in any of these times. Where some are forgotten, they were many."""
+        """Whether a request was under way in any of these times. That is assumed once some are forgotten."""
         if self.forgotten_until:
             return True
         return any(one.began < time.stop and one.ended > time.start for time in times for one in self.requests)

@@ -131,15 +131,10 @@ def _waiting(old: Effect, new: Effect) -> Iterator[Difference]:
         yield Difference(Topic.WAITING, clause, new.figures.failed > old.figures.failed)
     if _last_differently(old.outage, new.outage, LEAST_OUTAGE):
         yield _outage(old, new)
-    if _differ(_unserved(old), _unserved(new), LEAST_COUNT):
-        clause = _so_many(_unserved(old), _unserved(new), "request", "left unserved")
-        yield Difference(Topic.WAITING, clause, _unserved(new) > _unserved(old))
-    if _differ(old.figures.slow, new.figures.slow, LEAST_COUNT):
-        yield Difference(
-            Topic.WAITING,
-            _so_many(old.figures.slow, new.figures.slow, "request", "slow"),
-            new.figures.slow > old.figures.slow,
-        )
+    counts = ((_unserved(old), _unserved(new), "left unserved"), (old.figures.slow, new.figures.slow, "slow"))
+    for before, after, state in counts:
+        if _differ(before, after, LEAST_COUNT):
+            yield Difference(Topic.WAITING, _so_many(before, after, "request", state), after > before)
 
 
 def _outage(old: Effect, new: Effect) -> Difference:

@@ -13,7 +13,7 @@ from playground.session.session import Session
 
 
 def overview_so_far(session: Session, monitor: Monitor, services: Sequence[str]) -> Overview:
-    """Of these services. A report adds the losses and the recovery that show only once the faults are healed."""
+    """The overview of these services, without the losses and the recovery that show only after the healing."""
     now = session.world.now
     halts = monitor.halts.found if monitor.halts else ()
     faults = fault_spans(session.interventions, now, monitor.first_nodes, halts)

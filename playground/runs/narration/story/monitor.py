@@ -47,7 +47,7 @@ from playground.status.words import fitted, lasting, listed, they
 
 MAX_LINES = 1_000
 MAX_REQUESTS = 5_000
-"""Of each service, for the counts in its timeline. Its figures and its strip need none of them."""
+"""How many requests of a service are kept for the counts in its timeline. Its figures and its strip need none."""
 
 OUTAGE = "outage"
 

@@ -60,7 +60,8 @@ class Outcome(Record, frozen=True):
             return Sign.FAILURE
         if stage is Stage.WORKING:
             return Sign.AT_WORK
-        return Sign.TROUBLE if stage is Stage.STUCK or self._worst_fact() else Sign.WELL
+        have_clients_paid = self.cost is not None and (self.is_suffering or self.cost.figures.stale_reads)
+        return Sign.TROUBLE if stage is Stage.STUCK or have_clients_paid else Sign.WELL
 
     @property
     def wordings(self) -> tuple[str, ...]:
