@@ -103,17 +103,27 @@ def test_the_last_puzzle_leads_to_the_labs():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("key", "name"), [("enter", "clocks-lie"), ("N", "repair"), ("Z", "hunt-missing-copy")])
+@pytest.mark.parametrize(("key", "name"), [("enter", "clocks-lie"), ("Y", "repair"), ("Z", "hunt-missing-copy")])
 async def test_the_screen_has_a_key_for_each_offer(key, name):
     async with reading(one_page_of("quorums-and-hints"), (80, 24)) as reader:
         await reader.press("n")
-        assert "enter Next lesson N Deeper Z Puzzle" in reader.footer
+        assert "enter Next lesson Y Deeper Z Puzzle" in reader.footer
         await reader.press(key)
         assert reader.screen.lesson.sitting.name == name
 
 
 @pytest.mark.slow
-async def test_the_released_key_for_the_whole_course_goes_on_where_no_lesson_is_deeper():
-    async with reading(one_page_of("keeper-tree"), (80, 24)) as reader:
+@pytest.mark.parametrize(
+    ("ended", "opened"),
+    [
+        ("first-look", "nodes-and-components"),
+        ("file-on-three-nodes", "hot-keys"),
+        ("partitions-and-order", "losing-data-on-purpose"),
+        ("keeper-tree", "keeper-tree"),
+        ("quorums-and-hints", "quorums-and-hints"),
+    ],
+)
+async def test_the_key_for_the_next_lesson_by_number_opens_what_it_did_in_its_release(ended, opened):
+    async with reading(one_page_of(ended), (80, 24)) as reader:
         await reader.press("n", "N")
-        assert reader.screen.lesson.sitting.name == "zab"
+        assert reader.screen.lesson.sitting.name == opened

@@ -150,7 +150,8 @@ LESSON_KEYS: tuple[Key, ...] = (
     Key("read(-9999)", "home", "home", "Top", "Show the page's first scene."),
     Key("read(9999)", "end", "end", "End", "Show the page's last scene."),
     Key("practice", "Q", "Q", "Practice", "Answer questions on fresh cases of the lesson's system.", True),
-    Key("hunt", "Z", "Z", "Puzzle", "At the end of a lesson: open its bug hunt. N opens the deeper lesson."),
+    Key("deeper", "Y", "Y", "Deeper", "At the end of a lesson: open the deeper lesson that builds on it."),
+    Key("hunt", "Z", "Z", "Puzzle", "At the end of a lesson: open its bug hunt."),
 )
 """Keys that exist only in a lesson, or mean something else there."""
 

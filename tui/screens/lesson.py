@@ -35,7 +35,7 @@ OTHER_MEANINGS = {key.action: (key.label, key.help) for key in LESSON_KEYS} | {
     "leave": ("Leave", "Leave the lesson."),
 }
 """By action: its label and its help in a lesson."""
-ONLY_HERE = tuple(key for key in LESSON_KEYS if key.action in ("commands", "hunt"))
+ONLY_HERE = tuple(key for key in LESSON_KEYS if key.action in ("commands", "deeper", "hunt"))
 """The keys that a lesson adds to the help and the palette."""
 REFUSED = ("jump_back", "jump_forth", "compare", "present", "what_if")
 

@@ -15,7 +15,6 @@ from textual.message import Message
 from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
 from playground.session.language.table import STEPS
-from playground.teaching.first_steps import SHORT_PATH
 from playground.teaching.lessons import Stage
 from playground.teaching.lessons.lesson import ENGLISH, Cover
 from playground.teaching.lessons.onward import GO_DEEPER, HUNT, Offer
@@ -42,7 +41,7 @@ GIVE_WAY = ("leave", "back")
 """The words of the buttons that a full footer leaves out, the first one first."""
 FOR_A_GOAL = ("pause", "forth", "heal", "links", "partition", "grow", "kill")
 """The dashboard's actions that the footer can offer for a goal. They give way next, in this order."""
-DETOUR_ACTIONS = {GO_DEEPER: "shrink", HUNT: "hunt"}
+DETOUR_ACTIONS = {GO_DEEPER: "deeper", HUNT: "hunt"}
 """The actions whose keys take these offers at the end of a lesson."""
 
 
@@ -260,17 +259,22 @@ class LessonControl:
         self._move(lambda: self._go_on("grow"))
 
     def action_shrink(self) -> None:
-        """At the end of a lesson, open the deeper one. A lesson of the two hours without one opens the next."""
-        offer = self._detours.get("shrink")
-        if offer is None and self.sitting.key in SHORT_PATH and self.view.is_reading:
-            offer = next(iter(self._offers), None)
-        if offer is None:
+        """At the end of some lessons, open the next by number. Elsewhere the key is the dashboard's."""
+        cover = self.sitting.following_by_number() if self._offers and self.view.is_reading else None
+        if cover is None:
             raise SkipAction
-        self._move(lambda: self._take(offer.cover))
+        self._move(lambda: self._take(cover))
+
+    def action_deeper(self) -> None:
+        """At the end of a lesson, open the deeper one that builds on it."""
+        self._take_detour("deeper")
 
     def action_hunt(self) -> None:
         """At the end of a lesson, open its bug hunt."""
-        offer = self._detours.get("hunt")
+        self._take_detour("hunt")
+
+    def _take_detour(self, action: str) -> None:
+        offer = self._detours.get(action)
         if offer is None:
             raise SkipAction
         self._move(lambda: self._take(offer.cover))

@@ -6,7 +6,7 @@ simply goes on in its order.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence, Set
+from collections.abc import Sequence, Set
 from typing import NamedTuple
 
 from playground.teaching.first_steps import DEEPER, FIRST_HOUR, HUNTS, MERGED, SECOND_HOUR, SHORT_PATH, WHOLE_COURSE
@@ -20,6 +20,9 @@ GO_DEEPER = "go-deeper"
 HUNT = "go-hunt"
 DETOURS = {GO_DEEPER: DEEPER, HUNT: HUNTS}
 """The phrases of the offers that leave the course's order, each with the lessons from which it chooses."""
+
+LEAD_ON_BY_NUMBER = FIRST_HOUR.keys() - {"keeper-tree", "zab"}
+"""The lessons at whose end 0.9.0 offers the next by number. Its key still works there."""
 
 
 class Offer(NamedTuple):
@@ -40,13 +43,24 @@ def next_to_take(course: Course, done: Set[str]) -> Cover | None:
     return course.upcoming(done)
 
 
+def next_by_number(course: Course, key: str, done: Set[str]) -> Cover | None:
+    """The next unfinished lesson by number, if this one leads there. It is no offer: it may skip a prerequisite."""
+    if course.folder != HOME or key not in LEAD_ON_BY_NUMBER:
+        return None
+    place = [cover.name for cover in course.covers].index(key)
+    listed = (cover for cover in course.covers[place + 1 :] if cover.name not in MERGED)
+    return next((cover for cover in listed if cover.name not in done), None)
+
+
 def offers_after(course: Course, key: str, done: Set[str] = frozenset()) -> list[Offer]:
     """The unfinished lessons to which this one leads: the next, then a deeper lesson and a hunt that build on it."""
     finished = {*done, key}
-    following = course.upcoming(finished, _start_of_detour(course, key, done))
+    start = _start_of_detour(course, key, done)
+    following = course.upcoming(finished, start)
     offers = [Offer(_phrase(key, following.name), following)] if following else []
+    within_reach = _building_on(course, key, finished, start)
     for phrase, names in DETOURS.items():
-        detour = _building_on(course, key, finished, names)
+        detour = next((cover for cover in within_reach if cover.name in names), None)
         if detour is not None and detour != following:
             offers.append(Offer(phrase, detour))
     return offers
@@ -72,14 +86,13 @@ def _phrase(key: str, following: str) -> str:
     return "next-lesson"
 
 
-def _building_on(course: Course, key: str, done: Set[str], names: Collection[str]) -> Cover | None:
-    """The first unfinished one of `names` that requires this lesson, and none that the course has yet to bring."""
+def _building_on(course: Course, key: str, done: Set[str], start: str) -> list[Cover]:
+    """The unfinished lessons that require this one, and none that the course has yet to bring after `start`."""
     if key not in WHOLE_COURSE:
-        return None
-    place = WHOLE_COURSE.index(_start_of_detour(course, key, done))
-    to_come = set(WHOLE_COURSE[place:]) - done
-    unfinished = (cover for cover in course.listed.values() if cover.name in names and cover.name not in done)
-    return next((cover for cover in unfinished if key in cover.requires and to_come.isdisjoint(cover.requires)), None)
+        return []
+    to_come = set(WHOLE_COURSE[WHOLE_COURSE.index(start) :]) - done
+    unfinished = (cover for cover in course.listed.values() if cover.name not in done)
+    return [cover for cover in unfinished if key in cover.requires and to_come.isdisjoint(cover.requires)]
 
 
 def practice_after(course: Course, lesson: Lesson) -> tuple[str, ...]:

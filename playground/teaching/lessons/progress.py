@@ -28,7 +28,7 @@ from playground.teaching.lessons.attempt import Attempt, Score, read_attempt
 from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.lesson import Cover, Lesson
 from playground.teaching.lessons.library import Course, continued
-from playground.teaching.lessons.onward import Offer, offers_after, practice_after
+from playground.teaching.lessons.onward import Offer, next_by_number, offers_after, practice_after
 from playground.teaching.lessons.player import LessonPlayer
 
 SCHEMA = "CREATE TABLE IF NOT EXISTS attempts (lesson TEXT PRIMARY KEY, standing TEXT NOT NULL, attempt TEXT NOT NULL)"
@@ -188,6 +188,10 @@ class Sitting:
     def following(self) -> Cover | None:
         """The lesson that is offered first."""
         return next((offer.cover for offer in self.offers()), None)
+
+    def following_by_number(self) -> Cover | None:
+        """See `next_by_number`."""
+        return next_by_number(self.course, self.key, self._done)
 
     @cached_property
     def practice(self) -> tuple[str, ...]:
