@@ -42,11 +42,12 @@ def _missed(read: StaleRead) -> str:
 def draw_stale_row(row: Canvas, read: StaleRead) -> bool:
     """For a ring whose middle is too small. Returns whether the read fits into the row."""
     value = "a delete" if read.written is None else read.written
+    instead = "but deleted" if read.written is None else f"not {read.written}"
     wordings = (
         f"{read.client} read {_found(read)} and missed {_missed(read)}",
         f"{read.client} read {_found(read)}, missed {value}",
         f"{read.client}: {_found(read)}, missed {value}",
-        f"{read.client}: {_found(read)}, not {value}",
+        f"{read.client}: {_found(read)}, {instead}",
         f"{read.client} missed {_missed(read)}",
     )
     for text in map(visible, wordings):
