@@ -84,7 +84,7 @@ def test_progress_in_a_released_lesson_still_counts(release: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["sloppy-quorums", "why-a-majority", "multi-paxos"])
-def test_a_deeper_lesson_follows_a_write(name: str) -> None:
+def test_a_released_lesson_still_follows_a_write(name: str) -> None:
     followed = next(page.task for page in as_released(name, "cdfbf4b6").pages if page.focus.follows)
     assert re.search(r"^(put|create|produce) ", preview(followed), re.MULTILINE)
 
