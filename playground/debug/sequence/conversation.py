@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from nodes.faults import FireTimer
 from playground.debug.causes.graph import Flight, Graph
 from playground.debug.causes.summary import is_routine
 from playground.debug.sequence.arranging import arranged, everything
@@ -129,7 +130,8 @@ class Conversation:
             if point.number < self._first or (point.is_boot and point.at <= 0):
                 continue
             if note is None:
-                is_node_fault = point.node in column_of and not point.command.startswith("fire ")
+                is_timer = any(type(fault) is FireTimer for fault in point.faults)
+                is_node_fault = point.node in column_of and not is_timer
                 is_drawn = point.turn is None and (is_node_fault or not self.selection.drawn)
             elif self.selection.drawn:
                 is_drawn = point.node in column_of and self.selection.of_note(note) is not None
