@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from algorithms.machine import counted
-from playground.status.causes import Cause, Missing, Reason
+from playground.status.causes import OUT_OF_SYNC, Cause, Missing, Reason
 from playground.status.faults import together
 from playground.status.words import are_needed, listed
 
@@ -69,5 +69,6 @@ def _states(missing: Iterable[Missing], joint: str = "") -> list[str]:
     clauses = []
     for (state, peers), nodes in alike.items():
         clause = f"{listed(nodes)}{joint} {'is' if len(nodes) == 1 else 'are'} {state}"
-        clauses.append(f"{clause} from {listed(peers)}" if peers else clause)
+        preposition = "with" if state == OUT_OF_SYNC else "from"
+        clauses.append(f"{clause} {preposition} {listed(peers)}" if peers else clause)
     return clauses

@@ -70,7 +70,7 @@ class Missing(Record, frozen=True, order=True):
     node: str
     state: str
     peers: tuple[str, ...] = ()
-    """If it is cut off, but not from all: the nodes that it would have to reach."""
+    """If it is cut off, but not from all: the nodes that it would have to reach. If it is out of sync: its leaders."""
 
 
 class Cause(Record, frozen=True):

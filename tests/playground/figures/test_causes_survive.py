@@ -81,6 +81,12 @@ def test_a_slow_broker_is_named_by_its_queue(seed):
 
 
 @pytest.mark.slow
+def test_followers_that_are_out_of_sync_are_named_with_their_leader():
+    _, result = script("slow n4 -- * 300ms\nwait 3s", BROKER)
+    assert "are out of sync with n4, so fewer than 2 replicas are in sync" in flowing(result)
+
+
+@pytest.mark.slow
 def test_each_partition_has_its_own_cause():
     _, result = script("set nodes=6\nset zones=3\nkill n4 n5 n6\nwait 2s", BROKER)
     lasting = {each.phases[-1].cause.reason: each.shards for each in result.figures["broker"].periods if each.lasts}

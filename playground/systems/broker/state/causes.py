@@ -71,7 +71,9 @@ def _unusable(state: PartitionState, brokers: Iterable[str], partner: str, if_in
         elif partner and not servers.talk(partner, name):
             found += missing_among(servers, [name], [partner])
         else:
-            found.append(Missing(name, if_in_reach))
+            # A follower also falls out of sync if the fault is its leader's, so the cause names both.
+            peers = (partner,) if if_in_reach == OUT_OF_SYNC else ()
+            found.append(Missing(name, if_in_reach, peers))
     return tuple(found)
 
 
