@@ -196,6 +196,8 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
     tried = _tried(examination)
     if decision.outcome == "pass":
         covered = coverage.in_words(examination.checked, evidence)
+        if examination.is_short_of_seeds:
+            covered += f"; the time ended after {counted(examination.sweep.tried, 'seed')}"
         narrowing = (choice.sentence for choice in examination.experiment.plan.choices if choice.narrows)
         risk = "".join(f" {remark.sentence}" for remark in evidence.remarks if remark.kind == THIN)
         lines = (*narrowing, f"No check failed in {tried}.{risk}", *_real_time_lines(examination))

@@ -246,10 +246,10 @@ class Examination:
 
         def on_failure(failure: FailedRun, looks_on: bool) -> None:
             progress.hide()
-            fails, check = f"Seed {failure.run.seed} fails", failure.check
-            if looks_on or is_real_time:  # Its report is a long way off.
-                tell(f"{fails} {check.name}: {summary(check.findings[0].sentence if check.findings else check.detail)}")
-            tell(LOOKING if looks_on else f"{fails} after {span(progress.elapsed)}. Shrinking it...")
+            check = failure.check
+            what = summary(check.findings[0].sentence if check.findings else check.detail)
+            tell(f"Seed {failure.run.seed} fails {check.name}: {what}")
+            tell(LOOKING if looks_on else "Shrinking it...")
             self._doing = "" if looks_on else "Shrinking"
 
         jobs = limits.real_time_jobs if is_real_time else limits.jobs
@@ -363,6 +363,13 @@ class Examination:
         has_elections = setup.promises.get("consensus") or setup.promises.get("leader")
         if setup.is_cluster and has_elections and not evidence.saves:
             yield FORGETFUL
+
+    @property
+    def is_short_of_seeds(self) -> bool:
+        """Whether the time has ended after few seeds, and no schedule search makes up for that."""
+        has_searched = self.searched is not None and self.searched.steps >= LEAST_STEPS
+        enough = self.limits.least_seeds if has_searched else FEW_SEEDS
+        return self.sweep.tried < min(enough, len(self.limits.seeds))
 
     def _lack_of_time(self) -> Evidence:
         """A doubt if neither the schedule search nor the sweep has a result, and a remark if one of them has none."""
