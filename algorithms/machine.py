@@ -337,6 +337,8 @@ class Note(Record, frozen=True, omit_defaults=True):
     words: Words | None = None
     level: str = ""
     """For a line that a user's program has printed: how serious it is, such as `warning`."""
+    task: int = 0
+    """For such a line: a number for the thread or task that has printed it."""
 
 
 def word_text_lazily(kind: type[Any]) -> None:

@@ -102,6 +102,7 @@ MOVED = {
     "playground.own_code": "playground.session.own_code",
     "playground.search.own_nodes:Failure": ":Counterexample",
     "playground.testing.own_code": "playground.own_code",
+    "playground.own_code.programs.arrangement:INTERNAL": "playground.own_code.programs.topics",
     "playground.testing.programs": "playground.own_code.programs",
     "playground.testing.own_code.examination": "playground.own_code.search playground.own_code.options",
     "playground.testing.programs.failure": "playground.own_code.failed_run",

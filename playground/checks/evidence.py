@@ -67,10 +67,12 @@ def answered(request: str, succeeded: int, made: int) -> Seen:
     return Seen(REQUEST, request, succeeded, made, Remark("unanswered", f"no {request} ever succeeded", advice))
 
 
-def leaders(terms: int, is_needed: bool) -> Seen:
+NO_LEADER = Remark("no-leader", "no server ever became leader", "see that an election starts, and that votes count")
+
+
+def leaders(terms: int, is_needed: bool = False) -> Seen:
     """The terms that had a leader."""
-    never = Remark("no-leader", "no server ever became leader", "see that an election starts, and that votes count")
-    return Seen(LEADER, "terms with a leader", terms, if_never=never if is_needed else None)
+    return Seen(LEADER, "terms with a leader", terms, if_never=NO_LEADER if is_needed else None)
 
 
 def heard(arrived: int, sent: int, is_needed: bool = False) -> Seen:

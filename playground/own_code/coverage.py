@@ -10,14 +10,17 @@ from playground.io.wording import listed
 from playground.own_code.preparation import Experiment
 from playground.session.own_code import is_hosted
 from playground.systems.maelstrom.consistency import CONSISTENCY
+from playground.systems.maelstrom.evidence import ELECTED
 from playground.systems.maelstrom.rules.declared import declared_in
 from playground.systems.maelstrom.specs import settings_of
+from playground.systems.program.checks import HEARTBEAT, IN_ORDER, ONE_HOLDER
 from playground.systems.program.checks.variables import CUT_SHORT
 from playground.systems.variables.safety import OF_LOGS
 
 OF_CONDUCT = {
     "no-crash": "no crash",
     "one-leader": "one leader per term",
+    ELECTED: "one leader in the end",
     "one-vote": "one vote per term",
     "one-holder": "one holder per lock",
     "progress": "progress",
@@ -49,7 +52,7 @@ OF_DATA = {
     "eventually": "your rules",
 }
 """Both are by the name of a check or a workload, or by the kind of a `Seen`. A user's rules may be about data."""
-RESTS_ON = {"same-commits": OF_LOGS, "ends": ("eventually",), "rule": ("always",)}
+RESTS_ON = {"same-commits": OF_LOGS, "ends": ("eventually",), "rule": ("always",), ELECTED: ("liveness",)}
 """The checks behind a key that is not the name of its only one."""
 SAME_FAULTS = {
     "lost message": "lose",
@@ -69,7 +72,11 @@ def checked(experiment: Experiment, evidence: Evidence, excused: Iterable[str] =
     `excused` are the checks that have failed for a known cause.
     """
     seen = ("one-leader" if part.kind == LEADER else part.kind for part in evidence.seen if part.times)
-    found, spec = {*experiment.plan.checks, *seen}, experiment.scenario.spec
+    # Only the runs show whether two records have had an order.
+    planned = {*experiment.plan.checks} - {*experiment.plan.unclaimed, IN_ORDER}
+    found, spec = {*planned, *seen}, experiment.scenario.spec
+    if "one-leader" in found:  # The schedule search, which counts no leaders in the end, may then be all that has run.
+        found.discard(ELECTED)
     if is_hosted(spec) and (settings_of(spec).workload != "own" or declared_in(settings_of(spec)).has_model):
         found |= {settings_of(spec).workload} if evidence.succeeded else set()
     unproven = {*experiment.scenario.expect.may_fail, *excused, *(OF_LOGS if CUT_SHORT in found else ())}
@@ -82,7 +89,10 @@ def checked(experiment: Experiment, evidence: Evidence, excused: Iterable[str] =
 
 def in_words(keys: list[str], evidence: Evidence) -> str:
     """For a headline."""
-    properties = listed([*dict.fromkeys((OF_CONDUCT | OF_DATA)[key] for key in keys)] or ["no failure"])
+    words = OF_CONDUCT | OF_DATA
+    if any(part.kind == HEARTBEAT for part in evidence.seen):  # Such a line may come from a second holder after all.
+        words[ONE_HOLDER] = "no lock held by two programs"
+    properties = listed([*dict.fromkeys(words[key] for key in keys)] or ["no failure"])
     if OF_DATA.keys() & keys:
         return properties
     has_seen_data = any(part.times and part.kind in OF_DATA for part in evidence.seen)

@@ -78,6 +78,8 @@ class Plan(Struct, frozen=True, kw_only=True):
     choices: tuple[Choice, ...] = ()
     checks: tuple[str, ...] = ("no-crash",)
     """The checks that are known to have something to look at. `coverage` adds those that the runs show."""
+    unclaimed: tuple[str, ...] = ()
+    """The `checks` that a pass must not name."""
     evidence: Evidence = Evidence()
     """What the dry run demands of a pass, and its doubts."""
     is_futile: bool = False

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 
 @dataclass
@@ -17,3 +17,5 @@ class Intake:
     """The kind of their last other read that has found nothing."""
     has_data: bool = False
     """Whether they have read or written anything besides jobs."""
+    topics: set[str] = field(default_factory=set)
+    """The topics from which they have tried to fetch."""

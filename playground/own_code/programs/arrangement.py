@@ -20,17 +20,15 @@ from playground.io.escaping import brief
 from playground.own_code.plan import Choice, Plan
 from playground.own_code.programs.dry_run import DryRun
 from playground.own_code.programs.observations import ProgramObservations
-from playground.own_code.programs.patterns import NAME
 from playground.own_code.programs.peers import as_cluster, with_leader
 from playground.own_code.programs.rejections import crash_on_input
-from playground.own_code.programs.setup import Setup, topic_of_record
+from playground.own_code.programs.setup import Setup
+from playground.own_code.programs.topics import with_input
 from playground.own_code.programs.writes import with_writes
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import system_of
 from playground.systems.program.failures import is_own_import_mistake
 
-INTERNAL = re.compile(r"(^|-)__|-(changelog|repartition)$")
-"""The names that frameworks give to their own topics."""
 PROBE = 5 * SECOND
 """For how long the programs run beside all services, to see which they connect to."""
 REPEATED = 3
@@ -52,7 +50,8 @@ def observe_programs(setup: Setup) -> tuple[Plan, ProgramObservations]:
         run = DryRun(plan.setup)
     is_waiting = not nodes <= {*run.seen.ended} and not run.seen.has_crashed and not setup.promises.get("ends")
     if is_waiting and not setup.input and not setup.scenario and run.unwritten_topics():
-        plan, run = _with_input(plan, run)
+        plan, run = with_input(plan, run)
+        plan = _if_started(plan, run)
     return plan, run.seen
 
 
@@ -90,24 +89,6 @@ def _on_one_host(plan: Plan) -> tuple[Plan, DryRun]:
     if (gained, before - after, run.seen.has_joiners) <= (0, 0, False):
         return plan, together
     return plan.with_setup(in_turn=tuple(node for node in run.seen.programs if node in run.seen.listeners)), run
-
-
-def _with_input(plan: Plan, idle: DryRun) -> tuple[Plan, DryRun]:
-    """Feed the topics that nobody writes.
-
-    A framework also reads topics of its own. Those are known by their names, or else because no line names their
-    records while some line names those of another topic.
-    """
-    setup, unwritten = plan.setup, idle.unwritten_topics()
-    topics = tuple(topic for topic in unwritten if not INTERNAL.search(topic)) or tuple(unwritten)
-    run = DryRun(replace(setup, input=topics))
-    printed = (line.text for line in run.seen.lines if line.by_program)
-    numbers = {int(name.partition("-")[2]) for text in printed for name in re.findall(NAME, text)}
-    named = {topic_of_record(topics, number) for number in numbers}
-    if named and named < {*topics} and not run.seen.has_failed:
-        topics = tuple(topic for topic in topics if topic in named)
-        run = DryRun(replace(setup, input=topics))
-    return _if_started(plan, run).with_setup(input=topics), run
 
 
 def _is_installed(system: str) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from itertools import product
 from typing import Any
 
 from msgspec.structs import replace
@@ -104,7 +105,8 @@ class DryRun:
             is_early = setup.one_host and not setup.warm_up and seen.listeners - {crash.node for crash in self.crashes}
             if (seen.has_crashed and not is_early) or (nodes and all(node in seen.ended for node in must_end or nodes)):
                 return
-            if not must_end and (now > end_of_input if setup.input else self._waits_for_input(now)):
+            is_fed = now > end_of_input and not seen.lacks_records  # A stage of a pipeline may send in batches.
+            if not must_end and (is_fed if setup.input else self._waits_for_input(now)):
                 return
             if seen.turns > next_count and not seen.has_services and self._has_had_time():
                 next_count += ENOUGH // 4
@@ -140,6 +142,10 @@ class DryRun:
         before, self._heard = self._heard, self._lives.heard()
         for node in self._heard - before:
             self.seen.talk.setdefault(node, []).append(now)
+        for node, service in product(self.seen.programs, self.services):
+            gateway = self._world.machine(node, service.name)
+            if isinstance(gateway, Gateway) and gateway.intake.topics:
+                self.seen.consumers[node] = gateway.intake
 
     def _is_worth_waiting(self) -> bool:
         """Whether to go on past the horizon. Some programs have timeouts of 40 s, or jobs that are due in minutes."""

@@ -12,6 +12,7 @@ from playground.own_code.programs.setup import CLIENTS, Setup
 from playground.own_code.programs.transcript import Printed
 from playground.runs.chaos.program_lives import Life
 from playground.serving.intake import Intake
+from playground.systems.program.complaints import DEAD_LETTER_TOPIC
 from playground.systems.variables.safety import Step
 
 STEADY = 4
@@ -55,6 +56,8 @@ class ProgramObservations:
     """As `Gateway.unreal_timeouts`, for all programs."""
     intakes: tuple[Intake, ...] = ()
     """What the programs have got from their services."""
+    consumers: dict[str, Intake] = field(default_factory=dict)
+    """The same by node, for those that fetch from topics."""
     steps: list[Step] = field(default_factory=list)
     """Each change of a program's variables."""
 
@@ -104,6 +107,36 @@ class ProgramObservations:
         """Whether a program has talked to another before it opened its own port."""
         lives = (life for node, life in self.lives if node in self.listeners)
         return any(life.heard and not life.addresses[0].is_bound for life in lives)
+
+    def read_topics(self, node: str = "") -> set[str]:
+        """The topics from which this node's program, or any, has tried to fetch."""
+        return {topic for reader, intake in self.consumers.items() if node in ("", reader) for topic in intake.topics}
+
+    def written_topics(self, node: str = "") -> set[str]:
+        """The topics to which this node's program, or any, has produced."""
+        writers = (node,) if node else self.programs
+        return {str(call.key) for call in self.operations if call.f == "produce" and call.client in writers}
+
+    @property
+    def starved(self) -> list[str]:
+        """The consumers that have got no record.
+
+        A standby, whose topic another program has consumed, is none of them. Nor is a reader of dead letters, or a
+        producer that has looked at a topic and ended.
+        """
+        consumed = {topic for intake in self.consumers.values() if intake.has_job for topic in intake.topics}
+        return [
+            node
+            for node, intake in self.consumers.items()
+            if consumed.isdisjoint(intake.topics)
+            and not all(map(DEAD_LETTER_TOPIC.search, intake.topics))
+            and not (intake.has_data and node in self.ended)
+        ]
+
+    @property
+    def lacks_records(self) -> bool:
+        """Whether the input has reached no program, or not every consumer."""
+        return bool(self.starved) or not any(intake.has_job for intake in self.consumers.values())
 
     def ports_of(self, node: str) -> list[int]:
         """The ports that its program has opened, in ascending order."""

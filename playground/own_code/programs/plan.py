@@ -26,7 +26,9 @@ from playground.own_code.programs.variables import with_variables
 from playground.own_code.programs.work import (
     checking_input,
     checking_jobs,
+    demanding_work,
     doubting_empty_reads,
+    doubting_starved_consumers,
     is_unproven,
     unnoticed_loss,
 )
@@ -85,6 +87,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
         _refuse_silent_patterns(given, seen)
         plan = _with_incomplete_properties(plan, seen)
         plan = doubting_empty_reads(plan, seen)
+        plan = doubting_starved_consumers(plan, seen)
     plan = with_variables(plan, seen)
     if given.client:
         plan = plan.choosing(CLIENT)
@@ -104,7 +107,8 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     if seen.failure and not plan.setup.restart:
         fact = f"the code has failed in its dry run, which could not be repeated: {brief(seen.failure, 200)}"
         plan = plan.remarking(Remark(NO_CRASH, fact), forbids_a_pass=True)
-    return replace(plan, checks=_checks(plan.setup, seen))
+    unclaimed = ("ends",) if seen.has_crashed else ()  # A crash is an end, but not what "termination" tells a reader.
+    return demanding_work(replace(plan, checks=_checks(plan.setup, seen), unclaimed=unclaimed))
 
 
 def _checks(setup: Setup, seen: ProgramObservations) -> tuple[str, ...]:

@@ -10,7 +10,7 @@ import re
 
 from msgspec.structs import replace
 
-from playground.checks.evidence import Remark
+from playground.checks.evidence import Evidence, Remark, Seen
 from playground.io.escaping import as_argument, brief
 from playground.io.wording import listed
 from playground.own_code.plan import Choice, Plan
@@ -27,6 +27,7 @@ from playground.own_code.programs.setup import RECORDS
 from playground.own_code.programs.transcript import Printed
 from playground.runs.playing.result import EXERCISED
 from playground.systems.program.calls import ERROR, INFO
+from playground.systems.program.checks import PROMISE, RECORDS_PROCESSED
 from playground.systems.program.complaints import complaint_in
 
 OF_RECORDS = ("at-least-once", "at-most-once", "in-order")
@@ -180,6 +181,36 @@ def doubting_empty_reads(plan: Plan, seen: ProgramObservations) -> Plan:
         f"or, if it needs no input, add --allow {EXERCISED}"
     )
     return plan.remarking(Remark("unfed", fact, advice, ends_with_command=True), forbids_a_pass=True)
+
+
+def doubting_starved_consumers(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Forbid a pass if a consumer has got no record, since none of its work has been tested."""
+    setup = plan.setup
+    if EXERCISED in setup.allow or setup.promises.get("ends"):
+        return plan
+    if seen.starved:
+        node = seen.starved[0]
+        fact = f"without faults, {node} got no record from {listed(sorted(seen.read_topics(node)))}"
+    elif setup.input and seen.lacks_records:
+        fact = f"without faults, no program got a record from {listed(setup.input)}"
+    else:
+        return plan
+    if unread := sorted(seen.written_topics() - seen.read_topics()):
+        fact += f", and no program reads {listed(unread)}"
+    advice = (
+        "see that records get there, and name the topic at which they enter with --input TOPIC; "
+        f"or, if none should, add --allow {EXERCISED}"
+    )
+    return plan.remarking(Remark("unfed", fact, advice, ends_with_command=True), forbids_a_pass=True)
+
+
+def demanding_work(plan: Plan) -> Plan:
+    """Forbid a pass unless some run processes a record, if records are checked. A crash may have ended the dry run."""
+    if {*plan.checks}.isdisjoint({*OF_RECORDS} - {*plan.setup.allow}) or plan.setup.promises.get("processed"):
+        return plan  # A pattern makes that demand itself.
+    never = Remark("unprocessed", "no record was ever processed", f"name the line that says so with {PROCESSED}")
+    needed = Seen(PROMISE, RECORDS_PROCESSED, 0, if_never=never)
+    return replace(plan, evidence=plan.evidence.plus(Evidence(seen=(needed,))))
 
 
 def _fruitless_request(seen: ProgramObservations) -> str:

@@ -19,7 +19,7 @@ from playground.checks.verdict import CheckResult, Finding, Lead, with_guarantee
 from playground.io.escaping import brief
 from playground.systems.maelstrom.client import WindDown
 from playground.systems.maelstrom.consistency import CONSISTENCY, consistency
-from playground.systems.maelstrom.evidence import has_succeeded, of_peers, of_requests, of_servers
+from playground.systems.maelstrom.evidence import has_succeeded, of_elections, of_peers, of_requests, of_servers
 from playground.systems.maelstrom.local_services import Status
 from playground.systems.maelstrom.report import Ledger, lives, overload, repeated_requests, rounded
 from playground.systems.maelstrom.rules.declared import ASSERTIONS
@@ -41,7 +41,7 @@ GUARANTEES = {
 """What each check guarantees, in the order of a report."""
 
 NOTHING_SEEN = {
-    ONE_LEADER: 'saw no leader; to check this, set `role` to "leader", and `term`',
+    ONE_LEADER: 'saw no leader with a term; to check this, set `role` to "leader", and `term`',
     SAME_STORE: "saw no stores to compare; to check this, set `last_applied` and `store`",
 }
 """What these checks say in place of a pass."""
@@ -56,12 +56,15 @@ class Agreement:
     def __init__(self) -> None:
         self.leaders: dict[int, tuple[str, int]] = {}
         """By term: who leads it, and since when."""
+        self.lacks_terms = False
+        """Whether a server has led without a term."""
         self._stores: dict[int, tuple[str, Any, int]] = {}
         self.comparisons = 0
         """How often a store was compared with another."""
 
     def compare(self, node: str, status: Status, now: int) -> Iterator[tuple[str, Finding]]:
         """Take a server's new status. Yields the checks that it fails."""
+        self.lacks_terms |= status.role == "leader" and status.term is None
         if status.role == "leader" and status.term is not None:
             other, since = self.leaders.setdefault(status.term, (node, now))
             if other != node:
@@ -167,11 +170,12 @@ class Conduct:
     def _evidence(self) -> dict[str, Evidence]:
         """What each check has seen work."""
         servers = lives(self._world, self._service)
-        is_election = servers[0].setup.settings.workload == "election"
-        return {
-            NO_CRASH: of_servers(servers),
-            ONE_LEADER: Evidence(seen=(leaders(len(self._agreement.leaders), is_needed=is_election),)),
-        }
+        agreement = self._agreement
+        of_leaders = Evidence(seen=(leaders(len(agreement.leaders)),))
+        if servers[0].setup.settings.workload == "election":
+            is_checked = bool(agreement.leaders) or (agreement.lacks_terms and self._is_wound_down)
+            of_leaders = of_leaders.plus(of_elections(int(is_checked), agreement.lacks_terms))
+        return {NO_CRASH: of_servers(servers), ONE_LEADER: of_leaders}
 
 
 class Answers:

@@ -31,7 +31,7 @@ from playground.systems.maelstrom.workloads import json_of
 CONSISTENCY = "consistency"
 
 FAIR_TRIAL = 5
-"""After so many reads of keys that were written, one of them must have found a value."""
+"""After so many reads of keys that were written, one of them must have found a value. Likewise for writes."""
 
 Event = dict[str, Any]
 
@@ -66,7 +66,7 @@ def consistency(
     result = min(results, key=lambda each: WORST_FIRST.index(each.holds))
     if result.holds is False:
         return CheckResult(CONSISTENCY, "fail", result.text(), tuple(map(_finding, result.proofs[:MOST])))
-    seen = Evidence(seen=(_values_read(operations),)) if workload.startswith("txn") else None
+    seen = Evidence(seen=(_values_read(operations), _writes(operations))) if workload.startswith("txn") else None
     return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline, seen=seen)
 
 
@@ -107,6 +107,16 @@ def _values_read(operations: Sequence[Operation]) -> Seen:
     tried = sum(f == "r" and first_write.get(key, inf) < each.began for each, steps in done for f, key, _ in steps)
     never = Remark("no-value", "no read ever returned a written value", "see that the servers store what is written")
     return Seen("value", "values read", found, if_never=never if tried >= FAIR_TRIAL else None)
+
+
+def _writes(operations: Sequence[Operation]) -> Seen:
+    """The transactions that have written. A server that aborts them all meets every isolation level."""
+    tried = [each for each in operations if any(f != "r" for f, _, _ in json_of(each.argument))]
+    committed = sum(each.outcome == "ok" for each in tried)
+    never = Remark("no-write", "no transaction with a write ever succeeded", "see that the servers commit them")
+    return Seen(
+        "write", "transactions with a write", committed, len(tried), never if len(tried) >= FAIR_TRIAL else None
+    )
 
 
 def _finding(proof: Proof) -> Finding:

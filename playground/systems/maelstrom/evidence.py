@@ -7,10 +7,24 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from algorithms.maelstrom.protocol import INDEPENDENT
-from playground.checks.evidence import Evidence, Seen, answered, heard
+from playground.checks.evidence import NO_LEADER, Evidence, Remark, Seen, answered, heard
 from playground.checks.histories.history import Operation
 from playground.systems.maelstrom.rules.results import of_rules
 from playground.systems.maelstrom.server import Lives
+
+ELECTED = "elected"
+"""The kind of `Seen` for the runs of an election in which a check has had a leader to look at."""
+NO_TERM = Remark(
+    "no-term",
+    "a leader has no term, so leaders are counted only at the end of a full simulation",
+    "to check that there is one at most in each term, set `term`",
+)
+
+
+def of_elections(runs: int, lacks_terms: bool) -> Evidence:
+    """A pass needs a leader. It need have no term, as in the bully algorithm."""
+    seen = Seen(ELECTED, "runs with a leader", runs, if_never=NO_TERM if lacks_terms else NO_LEADER)
+    return Evidence(seen=(seen,), remarks=(NO_TERM,) * lacks_terms)
 
 
 def of_servers(lives: Sequence[Lives]) -> Evidence:

@@ -296,6 +296,8 @@ class Print(Message):
     rule: str
     line: str
     level: str = ""
+    task: int = 0
+    """Tells the program's threads and tasks apart."""
 
 
 class Caught(Message):

@@ -285,8 +285,8 @@ class ProgramMachine(WallClock):
                 pass  # `_end_write` reports its failure in one line.
             case calls.Reading():
                 self._is_at_prompt = True
-            case calls.Print(rule, line, level):
-                self._effects.append(Note(line, rule=rule, level=level))
+            case calls.Print(rule, line, level, task):
+                self._effects.append(Note(line, rule=rule, level=level, task=task))
                 self.printed.append(line)
                 self.activity.take_line(line, level)
             case calls.Store(change):

@@ -261,6 +261,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
     def note_intake(self, kind: str, reply: bytes) -> None:
         if kind == "Fetch":
             self.intake.poll = kind
+            self.intake.topics = self.operations.fetched_topics
         self.intake.has_job = self.operations.consumed > 0
         self.intake.has_data = self.operations.produced > 0
 

@@ -63,6 +63,7 @@ class Operations:
     def __init__(self) -> None:
         self.effects: list[Effect] = []
         self.produced = self.consumed = self.done = self.failed = self.unknown = 0
+        self.fetched_topics: set[str] = set()
         self.first_batches = FirstBatches()
         self._last_number = 0
         self._batches: OrderedDict[Hashable, Sending] = OrderedDict()
@@ -167,6 +168,7 @@ class Operations:
     def fetched(self, process: str, request: FetchRequest, response: FetchResponse) -> None:
         """Report the records that a consumer finds in a response. It may have moved its positions before any fetch."""
         offsets = {each.partition: each.fetch_offset for each in request.partitions}
+        self.fetched_topics.update(partition.topic for partition in offsets)
         records: list[Consumed] = []
         for each in response.partitions:
             if each.batches and isinstance(each, ExternalFetchedPartition) and each.partition.topic not in INTERNAL:

@@ -11,7 +11,7 @@ from algorithms.maelstrom.protocol import OWN
 from playground.checks.evidence import Evidence, Remark, Seen, heard, leaders
 from playground.runs.playing.result import LIVENESS
 from playground.systems.maelstrom.checks import SAME_STORE
-from playground.systems.maelstrom.evidence import of_servers, of_type
+from playground.systems.maelstrom.evidence import of_elections, of_servers, of_type
 from playground.systems.maelstrom.rules.declared import requests_of
 from playground.systems.maelstrom.search.clients import CAS
 from playground.systems.maelstrom.search.cluster import Cluster
@@ -41,6 +41,7 @@ class Tally(Struct):
         counts, clients = Counter(step.kind for step in cluster.steps), cluster.clients
         counts.update(runs=1, steps=len(cluster.steps), succeeded=clients.succeeded.total())
         counts.update(leaders=len(cluster.agreement.leaders), stores=cluster.agreement.comparisons)
+        counts.update(elected=int(bool(cluster.agreement.leaders)), termless=int(cluster.agreement.lacks_terms))
         deliveries = Counter(packet.deliveries for packet in cluster.links.packets() if not packet.is_reliable)
         counts.update(lost=deliveries[0], copied=deliveries[2], overtaken=cluster.links.overtaken)
         counts.update(
@@ -69,7 +70,9 @@ def evidence_of(plan: Plan, tally: Tally, doubts: Sequence[Remark]) -> Evidence:
     types = [kind for kind in requests_of(plan.settings) if kind != CAS or plan.has_cas or workload == OWN]
     seen = [of_type(kind, tally.succeeded.get(kind, 0), tally.made.get(kind, 0)) for kind in types]
     if counts["leaders"] or workload == "election":
-        seen.append(leaders(counts["leaders"], is_needed=workload == "election"))
+        seen.append(leaders(counts["leaders"]))
+    if workload == "election":
+        seen += of_elections(counts["elected"], bool(counts["termless"])).seen
     if counts["stores"]:
         seen.append(Seen(SAME_STORE, "comparisons of stores", counts["stores"]))
     if counts["recoveries"]:

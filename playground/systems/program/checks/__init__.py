@@ -28,3 +28,8 @@ SAME_APPLIED = "same-applied"
 ON_REQUEST = safety.GUARANTEES | {SAME_APPLIED: "all programs print the same value for an index that they apply"}
 """The checks that a run has only if a setting asks for them."""
 GUARANTEES |= ON_REQUEST
+
+PROMISE, HEARTBEAT = "promise", "heartbeat"
+"""The kinds of `Seen` for what programs state, and for a line that was taken to repeat that its program has a lock."""
+RECORDS_PROCESSED = "records processed"
+"""The name of one of the first kind."""

@@ -34,14 +34,18 @@ from playground.systems.program.checks import (
     AT_LEAST_ONCE,
     EVENTUALLY,
     GUARANTEES,
+    HEARTBEAT,
+    IN_ORDER,
     NAMES,
     PROGRESS,
+    PROMISE,
+    RECORDS_PROCESSED,
 )
 from playground.systems.program.checks.applied import Applied
 from playground.systems.program.checks.disturbances import Disturbances
 from playground.systems.program.checks.elections import RUNAWAY, Elections
 from playground.systems.program.checks.leaders import Claim, Leaders
-from playground.systems.program.checks.locks import Locks, Tenure
+from playground.systems.program.checks.locks import Locks, Rivals, Tenure
 from playground.systems.program.checks.records import Records
 from playground.systems.program.checks.requests import Requests
 from playground.systems.program.checks.rules import Rules
@@ -82,6 +86,7 @@ class PromiseChecker:
         self._reader, self._findings = LineReader(settings), Findings(world)
         self.records = Records(self._findings, settings.exactly_once, settings.in_order)
         self._locks = Locks(self._findings, lines_repeat=bool(settings.acquired))
+        self._rivals = Rivals(self._findings, settings.released)
         self._leaders, self.lives, self._calls = Leaders(self._findings), Lives[Activity](world, service), Requests()
         self._faults, self._elections = Disturbances(), Elections()
         self._steps, self._raft = Steps(world, self._take_step), RaftChecks(self._findings, settings)
@@ -178,7 +183,7 @@ class PromiseChecker:
             if type(effect) is Note and effect.rule:
                 is_traceback = self._tracebacks.setdefault(node, Tracebacks()).take(effect.text)
                 for statement in self._reader.read(effect.text, is_traceback, effect.level):
-                    self._take(statement, Report(node, turn.at, effect.text))
+                    self._take(statement, Report(node, turn.at, effect.text, effect.task))
             elif type(effect) is Note and self._view(node, "role") != "running":
                 self._end(node)
         for function in self._calls.succeeded_in(turn) if node in self._clients else ():
@@ -201,11 +206,13 @@ class PromiseChecker:
 
     def _end(self, node: str) -> None:
         self._locks.end(node)
+        self._rivals.end(node)
         self._leaders.end(node, self._world.now)
         self._tracebacks.pop(node, None)
 
     def _take(self, statement: Statement, report: Report) -> None:
-        (kind, subject, holds, detail), (node, at, _) = statement, report
+        kind, subject, holds, detail = statement
+        node, at = report.node, report.at
         match kind:
             case "always" if not holds:
                 explained = f": {detail}" if detail else ""
@@ -230,7 +237,8 @@ class PromiseChecker:
 
     def _enter(self, statement: Statement, report: Report) -> None:
         """Take a statement about a record, an index or a lock."""
-        (kind, subject, _, detail), (node, at, _) = statement, report
+        kind, subject, _, detail = statement
+        node, at = report.node, report.at
         match kind:
             case "acknowledged":
                 self.records.send(subject, detail, (node, self._world.node(node).life))
@@ -244,8 +252,10 @@ class PromiseChecker:
                 self._applied.take(subject, detail or "", report)
             case "acquired":
                 self._locks.acquire(Tenure(subject, detail, report))
+                self._rivals.acquire(Tenure(subject, detail, report))
             case "released":
                 self._locks.release(subject, node, detail)
+                self._rivals.release(subject, report)
 
     def _is_backlog(self, record: str, now: int) -> bool:
         """Work on new records must not excuse for ever that an old one is missing."""
@@ -397,21 +407,25 @@ class PromiseChecker:
         """A pattern that never matches has checked nothing."""
         settings = self._settings
 
-        def counted_by(key: str, name: str, times: int, kind: str = "promise") -> Seen:
+        def counted_by(key: str, name: str, times: int, kind: str = PROMISE) -> Seen:
             fact = f'no line ever matched "{brief(getattr(settings, key))}", the pattern of {key}'
             unmatched = Remark("unmatched", fact, "compare it with what the programs print")
             return Seen(kind, name, times, if_never=unmatched if getattr(settings, key) else None)
 
-        seen = (
+        seen: tuple[Seen, ...] = (
             *self._calls.seen(),
             counted_by("leader", "terms with a leader", len(self._leaders.terms), LEADER),
             counted_by("acknowledged", "records acknowledged", len(self.records.acknowledged)),
-            counted_by("processed", "records processed", len(self.records.processed)),
+            counted_by("processed", RECORDS_PROCESSED, len(self.records.processed)),
             counted_by("acquired", "locks taken", self._locks.acquisitions),
-            Seen("promise", "signs of progress", self._signs.lines),
+            Seen(PROMISE, "signs of progress", self._signs.lines),
             *self._applied.seen() * bool(settings.applied),
             *(self._rules.seen() if self._rules else ()),
         )
+        if settings.in_order:
+            seen += (Seen(IN_ORDER, "pairs of records compared", self.records.comparisons),)
+        if self._locks.heartbeats:
+            seen += (Seen(HEARTBEAT, "lines taken for a holder's heartbeat", self._locks.heartbeats),)
         has_work = any(part.times for part in seen)
         are_alone = all(len(node.factories) == 1 for node in self._world.nodes.values())
         traces = evidence_in(self.lives.all, len(self._peers) > 1, are_alone, has_work)

@@ -20,7 +20,7 @@ class Claim(NamedTuple):
 
     @property
     def lead(self) -> Lead:
-        node, at, line = self.report
+        node, at, line, _ = self.report
         return self.report.lead if line else Lead(at, node, f"became leader of term {self.term}")
 
     @property

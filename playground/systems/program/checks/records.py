@@ -19,6 +19,8 @@ class Records:
         self.waiting: dict[str, Report] = {}
         """The records that are acknowledged and not processed, oldest first."""
         self.repeats = 0
+        self.comparisons = 0
+        """How often the order of two records was checked."""
         self._turn: dict[str, int] = {}
         """By record: how many others were processed before it."""
         self._before: dict[str, str] = {}
@@ -52,12 +54,14 @@ class Records:
             return
         self.processed[record], self._turn[record] = report, len(self._turn)
         self.waiting.pop(record, None)
+        self._compare(self._before.get(record, ""))
         self._compare(record)
 
     def _compare(self, earlier: str) -> None:
         pair = earlier, self._after.get(earlier, "")
         if not self._in_order or not all(each in self._turn and each in self.acknowledged for each in pair):
             return
+        self.comparisons += 1
         if self._turn[pair[1]] < self._turn[earlier]:
             sentence = f'"{brief(earlier)}" was processed after "{brief(pair[1])}", but was sent before it'
             reports = [self.processed[record] for record in pair]

@@ -26,6 +26,8 @@ class Report(NamedTuple):
     node: str
     at: int
     line: str = ""
+    task: int = 0
+    """As in `calls.Print`."""
 
     @property
     def lead(self) -> Lead:

@@ -6,8 +6,11 @@ import io
 import re
 import stat
 import sys
+from contextlib import suppress
+from itertools import count
 from types import ModuleType
 from typing import Any
+from weakref import ref
 
 from algorithms.units import SECOND
 from playground.io.fresh.inside import give_up
@@ -59,8 +62,28 @@ class Output(Description):
         self._rest = rest[: 4 * LONGEST_LINE]
         for line in lines:
             if text := COLOUR.sub("", line.decode(errors="replace")).rstrip():
-                SCHEDULER.calls.append(Print(self._rule, text[:LONGEST_LINE], level_of(text)))
+                SCHEDULER.calls.append(Print(self._rule, text[:LONGEST_LINE], level_of(text), _current_task()))
         return len(data)
+
+
+_tasks: dict[int, tuple[int, ref[object]]] = {}
+"""The number of each living task, by its address. To hash a task could change the stable hashes of later objects."""
+_unused_numbers = count(-1, -1)  # Threads have the positive ones.
+
+
+def _number_of(task: object) -> int:
+    if (address := id(task)) not in _tasks:
+        _tasks[address] = next(_unused_numbers), ref(task, lambda _: _tasks.pop(address))
+    return _tasks[address][0]
+
+
+def _current_task() -> int:
+    """A number for the running task of asyncio or Trio, or else for the thread."""
+    for library in ("asyncio", "trio.lowlevel"):
+        with suppress(KeyError, AttributeError, RuntimeError):  # It is not fully imported, or does not run here.
+            if task := sys.modules[library].current_task():
+                return _number_of(task)
+    return SCHEDULER.current.ident
 
 
 class Raw(io.RawIOBase):

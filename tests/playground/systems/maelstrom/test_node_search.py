@@ -331,7 +331,7 @@ def test_shrink_writes_the_run_of_the_search(run: tuple[str, ...], capsys: pytes
 def test_a_report_gives_no_tick_to_a_check_that_saw_nothing(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["run", "maelstrom-echo", "--with", "time=200ms", "-v"]) == 0
     said = capsys.readouterr().out
-    assert re.search(r"- one-leader +saw no leader; .*`role`", said)
+    assert re.search(r"- one-leader +saw no leader with a term; .*`role`", said)
     assert "checks pass and 3 saw nothing" in said
 
 
