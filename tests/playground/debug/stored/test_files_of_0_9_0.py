@@ -7,7 +7,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from helpers.releases import by_lesson, changed_practice_answers, playground
+from helpers.releases import by_lesson, changed_practice_answers, fields_of, playground
 from helpers.tiers import cases
 
 from playground.debug.stored.comparing import compare
@@ -65,16 +65,6 @@ def test_a_chaos_script_keeps_its_digest(name):
     ran = playground("run", f"{name}.chaos", *edition, "--json", "-")
     assert ran.code == 0, ran.both
     assert json.loads(ran.out)["digest"][:16] == SCRIPTS[name]
-
-
-def fields_of(value, path=""):
-    if isinstance(value, dict):
-        for key, inner in value.items():
-            yield f"{path}.{key}"
-            yield from fields_of(inner, f"{path}.{key}")
-    elif isinstance(value, list):
-        for inner in value:
-            yield from fields_of(inner, path)
 
 
 @pytest.mark.slow
