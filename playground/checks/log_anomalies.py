@@ -110,6 +110,10 @@ class LogFacts(NamedTuple):
     """The documented weakness that has taken this record from the log, if one has. The offset -1 stands for any."""
     excuse_for_reuse: Callable[[Partition, int], Excuse | None] = lambda partition, offset: None
     """The same for whichever record had this offset, so that a consumer may have passed it before the next came."""
+    excuses_for_outcomes: Mapping[object, Excuse] = {}
+    """By value that is still stored: the documented weakness that has taken the decision of its transaction."""
+    excuses_for_blocking: Mapping[Partition, tuple[int, Excuse]] = {}
+    """The offset at which such a weakness has left a transaction hanging, which consumers cannot pass."""
 
 
 def find(history: Iterable[Operation], logs: Mapping[Partition, Log], known: LogFacts | None = None) -> Findings:
@@ -247,6 +251,7 @@ class _Search:
                 f"the consumer went from offset {last} to {_at(poll.partition, poll.offset)} and skipped {expected}"
             )
             excuse = self.known.excuse_for_reuse(poll.partition, expected)
+            excuse = excuse or self.known.excuses_for_outcomes.get(self.at.get((poll.partition, expected)))
             self.findings.add(NONMONOTONIC_POLL, sentence, (poll.process,), at=poll.at, excuse=excuse)
 
     def _is_comparable(self, partition: Partition, offset: int, value: str) -> bool:
@@ -268,6 +273,8 @@ class _Search:
                 if send.value in self.known.never_written or not self._was_deleted(send):
                     where = _at(send.partition, send.offset)
                     sentence = f"the record {send.value} was acknowledged at {where}, but is not in the log"
+                    if send.value in self.known.excuses_for_outcomes:
+                        sentence = f"the record {send.value} was committed at {where}, but was aborted later"
                     self._add_loss(LOST_WRITE, sentence, send)
             elif self._is_revived(send):
                 last = self.last_of_key[send.partition, send.key]
@@ -281,7 +288,7 @@ class _Search:
                 sentence = (
                     f"{send.value} is at {_at(*self.place[send.value])}, but no consumer that read past it saw it"
                 )
-                excuse = self.known.excuse_for_reuse(*self.place[send.value])
+                excuse = self._excuse_for_unseen(*self.place[send.value])
                 self._add(UNSEEN, sentence, send, self.known.all_read[send.partition], excuse)
         for poll in self.read_committed:
             if (failed := self.failed.get(poll.value)) is not None:
@@ -289,15 +296,21 @@ class _Search:
                 is_aborted = failed.transaction or failed.offset >= 0
                 why = "its transaction failed" if is_aborted else f"{failed.process} had reported it as failed"
                 sentence = f"{poll.value}{self._who(poll.value)} was read, but {why}"
-                self.findings.add(ABORTED_READ, sentence, (poll.process,), at=poll.at)
+                excuse = self.known.excuses_for_outcomes.get(poll.value)
+                self.findings.add(ABORTED_READ, sentence, (poll.process,), at=poll.at, excuse=excuse)
         for sends in self.transactions.values():
             self._torn(sends)
 
     def _add(self, check: str, sentence: str, send: Send, cause: str, excuse: Excuse | None) -> None:
         self.findings.add(check, sentence, (send.process,), cause, send.at, lasting=True, excuse=excuse)
 
+    def _excuse_for_unseen(self, partition: Partition, offset: int) -> Excuse | None:
+        blocked_at, excuse = self.known.excuses_for_blocking.get(partition, (FOREVER, None))
+        return excuse if offset >= blocked_at else self.known.excuse_for_reuse(partition, offset)
+
     def _add_loss(self, check: str, sentence: str, send: Send) -> None:
         excuse = self.known.excuse_for_loss(send.partition, send.offset, send.value)
+        excuse = excuse or self.known.excuses_for_outcomes.get(send.value)
         self._add(check, sentence, send, self.known.why_lost(send), excuse)
 
     def _was_deleted(self, send: Send) -> bool:
@@ -327,7 +340,11 @@ class _Search:
         if there and missing:
             who = self._who(there[0]) or self._who(missing[0].value)
             sentence = f"{there[0]}{who} is in the log, but {missing[0].value} of the same transaction is not"
-            self._add_loss(TORN_TRANSACTION, sentence, missing[0])
+            excuses = [self.known.excuses_for_outcomes.get(value) for value in there]
+            if all(excuses):  # It is these that should not have been committed.
+                self._add(TORN_TRANSACTION, sentence, missing[0], "", excuses[0])
+            else:
+                self._add_loss(TORN_TRANSACTION, sentence, missing[0])
 
 
 def _at(partition: Partition, offset: int) -> str:

@@ -27,12 +27,14 @@ from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 
 LOST, STALE = "lost write", "stale read"
+HANGING = "hanging transaction"
 HARMS = {
     **dict.fromkeys(("lost-write", "acknowledged-writes"), LOST),
     "fresh-reads": STALE,
     "duplicate": "duplicate record",
     "nonmonotonic-send": "reordered record",
     "no-resurrection": "revived value",
+    "hanging-transaction": HANGING,
 }
 """By check: what each of its findings is to a client."""
 ASKED_BY = {"lost-writes": LOST, "stale-reads": STALE}

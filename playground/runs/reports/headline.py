@@ -12,6 +12,7 @@ from playground.figures.wording import what_stopped
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.playing.result import STEPS, RunResult
+from playground.runs.playing.weaknesses import HANGING, HARMS
 from playground.status.faults import together
 from playground.status.words import lasting, they
 
@@ -53,6 +54,8 @@ def _stale_reads(result: RunResult) -> str:
 def _allowed(result: RunResult) -> str:
     """`9 stale reads in the ring are`, with the verb."""
     harms = [(each.service, *harm) for each in result.by_design if each.is_accepted for harm in each.harm.items()]
+    if any(noun == HANGING for _, noun, _ in harms):
+        return "that harm is"
     if any(each.lost_writes for each in result.figures.values()):
         return "that loss is"
     if not harms:
@@ -63,9 +66,9 @@ def _allowed(result: RunResult) -> str:
 
 
 def lasting_harm(result: RunResult) -> str:
-    """The data that is lost, and what was down or behind at the last step; empty if there is neither."""
+    """The data that is lost or blocked, and what was down or behind at the last step; empty if there is neither."""
     services = list(result.figures.values())
-    clauses = list(_losses(services))
+    clauses = [*_losses(services), *_stuck_consumers(result)]
     if at_the_end := [*_down(services), *_unserved(services), *_behind(services)]:
         clauses.append(f"at the end, {together(at_the_end)}")
     return _sentence("; ".join(clauses)) if clauses else ""
@@ -80,6 +83,12 @@ def _losses(services: Sequence[ServiceFigures]) -> Iterator[str]:
         yield f"data is lost: {lost}"
     if missed := _total(services, lambda each: each.never_read, "record"):
         yield f"consumers never get {missed}"
+
+
+def _stuck_consumers(result: RunResult) -> Iterator[str]:
+    checks = (check for check in result.checks if HARMS.get(check.name.rpartition(":")[2]) == HANGING)
+    if count := sum(check.total for check in checks):
+        yield f"consumers of committed records are stuck at {counted(count, HANGING)}"
 
 
 def _total(services: Sequence[ServiceFigures], figure: Callable[[ServiceFigures], int | None], noun: str) -> str:

@@ -108,7 +108,7 @@ class BrokerChecker:
         of_history = [found.result(name, GUARANTEES[name]) for name in log_anomalies.NAMES]
         of_history[0] = found.result(NAMES[0], GUARANTEES[NAMES[0]] + size)
         of_brokers = (self.findings.result(name, GUARANTEES[name]) for name in NAMES[len(of_history) : -2])
-        return with_guarantees((*of_history, *of_brokers, self._hanging(world), processed), GUARANTEES)
+        return with_guarantees((*of_history, *of_brokers, self._hanging(world, reader), processed), GUARANTEES)
 
     def _add_skipped(self, world: World, found: Findings) -> None:
         for client in self._clients:
@@ -117,11 +117,12 @@ class BrokerChecker:
                 for each in gateway.first_batches:
                     found.add(log_anomalies.LOST_WRITE, str(each), (client,), CAUSE, each.at)
 
-    def _hanging(self, world: World) -> CheckResult:
+    def _hanging(self, world: World, reader: LastReader) -> CheckResult:
         found = Findings(world)
         for each in hanging(world, self._service):
             cause = "no coordinator knows this producer"
             if each.transactional_id:
                 cause = f"its coordinator has {each.transactional_id} in state {each.state}, without this partition"
-            found.add(HANGING, f"{each}; consumers of committed records are stuck there", (each.leader,), cause)
+            sentence = f"{each}; consumers of committed records are stuck there"
+            found.add(HANGING, sentence, (each.leader,), cause, excuse=reader.excuse_for_hanging(each))
         return found.result(HANGING, GUARANTEES[HANGING])

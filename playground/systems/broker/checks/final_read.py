@@ -16,11 +16,14 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from nodes.world import World
+from playground.checks.findings import Excuse
 from playground.checks.log_anomalies import FOREVER, LogFacts, Operation, Send
 from playground.systems.broker.checks.client_history import Collector
+from playground.systems.broker.checks.lost_decisions import lost_decision, lost_epoch, transactions_in
 from playground.systems.broker.checks.replication import Replication
-from playground.systems.broker.checks.retained import Log
+from playground.systems.broker.checks.retained import Log, log_of
 from playground.systems.broker.lookup import (
+    Hanging,
     brokers,
     cleanup_policies,
     client_of,
@@ -118,9 +121,48 @@ class LastReader:
         return facts._replace(
             never_written=never_written,
             first_copy=self._first_copy,
-            excuse_for_loss=lambda name, offset, value: losses.of_record(logs.get(name), offset, value),
+            excuse_for_loss=self._excuse_for_loss,
             excuse_for_reuse=lambda name, offset: losses.of_offset(logs.get(name), offset),
+            excuses_for_outcomes=self._excuses_for_outcomes(),
+            excuses_for_blocking=self._excuses_for_blocking(),
         )
+
+    def _excuse_for_loss(self, name: str, offset: int, value: str) -> Excuse | None:
+        losses, replica = self._replication.power_losses, self._replicas.get(name)
+        if excuse := losses.of_record(self._collector.logs.get(name), offset, value):
+            return excuse
+        for batch in replica.log.batches if replica is not None and losses.batches else ():
+            if offset in batch.offsets() and not batch.control and all(each.value != value for each in batch.records):
+                return lost_epoch(losses, batch)
+        return None
+
+    def _excuses_for_outcomes(self) -> dict[object, Excuse]:
+        losses = self._replication.power_losses
+        found: dict[object, Excuse] = {}
+        for replica in filter(None, self._replicas.values()) if losses.batches else ():
+            for transaction in transactions_in(replica.log.batches):
+                for batch in transaction.batches:
+                    if excuse := lost_decision(losses, log_of(replica), transaction, batch):
+                        found.update((record.value, excuse) for record in batch.records)
+        return found
+
+    def _excuses_for_blocking(self) -> dict[str, tuple[int, Excuse]]:
+        names = {replica.partition: name for name, replica in self._replicas.items() if replica is not None}
+        found: dict[str, tuple[int, Excuse]] = {}
+        for each in sorted(hanging(self._world, self._service), key=lambda each: each.offset):
+            if each.partition in names and (excuse := self.excuse_for_hanging(each)):
+                found.setdefault(names[each.partition], (each.offset, excuse))
+        return found
+
+    def excuse_for_hanging(self, stuck: Hanging) -> Excuse | None:
+        """The power loss that has left this transaction open, if one has."""
+        replica = leading_replica(self._world, self._service, stuck.partition)
+        assert replica is not None, "A transaction hangs in the log of a leader."
+        for transaction in transactions_in(replica.log.batches):
+            first = transaction.batches[0]
+            if transaction.marker is None and first.producer_id == stuck.producer_id:
+                return lost_decision(self._replication.power_losses, log_of(replica), transaction, first)
+        return None
 
     def _first_copy(self, name: str, offset: int) -> int:
         log = self._collector.logs.get(name)

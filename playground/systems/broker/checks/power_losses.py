@@ -36,6 +36,15 @@ class _Lost(NamedTuple):
     excuse: Excuse
 
 
+class LostBatch(NamedTuple):
+    """A batch that a whole partition has lacked since the leader epoch `epoch`."""
+
+    log: Log
+    batch: RecordBatch
+    epoch: int
+    excuse: Excuse
+
+
 class PowerLosses:
     """Follows the batches that power losses take from the brokers of one service."""
 
@@ -45,6 +54,7 @@ class PowerLosses:
         self._taken: defaultdict[str, dict[Log, dict[int, _Taken]]] = defaultdict(dict)
         """By broker, log and base offset, until the broker writes at that offset again or is elected."""
         self._lost: defaultdict[Log | None, list[_Lost]] = defaultdict(list)
+        self.batches: list[LostBatch] = []
 
     # ------------------------------------------------------------ following
 
@@ -81,11 +91,15 @@ class PowerLosses:
         for batch, lost_at in self._taken[node][log].values():
             for offset, record in zip(batch.offsets(), batch.records, strict=True):
                 place = f"offset {offset} of {log[0]}"
+                if batch.control:
+                    place = f"the {batch.control} marker at {place}"
                 power_loss = f"{node} lost power at {lost_at / SECOND:.3f} s, before it had synced {place}"
                 election = f"became the leader in epoch {epoch} as the last replica in sync"
                 leads = Lead(at, node, f"{node} {election}, without {place}"), Lead(lost_at, node, power_loss)
                 excuse = Excuse(UNSYNCED, f"{power_loss}, and then {election}", leads)
                 self._lost[log].append(_Lost(offset, record.value, excuse))
+                if offset == batch.base_offset:
+                    self.batches.append(LostBatch(log, batch, epoch, excuse))
 
     # ------------------------------------------------------------ explaining
 
