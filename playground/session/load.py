@@ -14,6 +14,9 @@ if TYPE_CHECKING:
     from nodes.world import World
     from playground.session.spec import Spec
 
+TRICKLE = 0.01
+"""The load at which a service is idle most of the time. It is not 0, since some consumers poll with their workload."""
+
 
 def busy_clients(spec: Spec) -> list[tuple[str, str]]:
     """Each client machine that runs a workload, as its node and its service."""

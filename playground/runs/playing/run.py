@@ -39,7 +39,7 @@ from playground.runs.playing.scoreboard import Tally, scoreboard
 from playground.runs.playing.settling import wait_until_settled, with_core
 from playground.runs.playing.shortcuts import SETTLING_LOAD, Steadiness
 from playground.runs.playing.weaknesses import DesignFinding, design_findings, with_weaknesses
-from playground.runs.scenarios.scenario import Scenario
+from playground.runs.scenarios.scenario import SETTLE, Scenario
 from playground.runs.steps.claims import failed_steps
 from playground.runs.steps.line import Claim, Line
 from playground.runs.steps.script import Script
@@ -59,7 +59,7 @@ from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import Section
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
-from playground.session.timings import cluster_line, short_timeouts
+from playground.session.timings import cluster_line, short_timeouts, time_to_settle
 
 Source = Scenario | Recording | Spec
 """What a run can be made of."""
@@ -242,7 +242,8 @@ class Run(CheckedSession):
         self.session.do("calm", "the settle phase")
         if self.has_ended_early and busy_clients(self.scenario.spec):  # Its table counts no request from here on.
             self.session.do(SetLoad(SETTLING_LOAD), "the settle phase")
-        liveness = yield from wait_until_settled(self.session, self.scenario.expect.settle, self.look)
+        allowed = self.scenario.expect.settle
+        liveness = yield from wait_until_settled(self.session, allowed, self.look, _has_overtime(self.scenario))
         self._liveness = with_core(liveness, self._script.schedule, self.histories)
 
     def _recorded_until(self, until: int) -> Iterator[Intervention]:
@@ -464,6 +465,13 @@ def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
     expect, chaos = scenario.expect, scenario.chaos
     invariants = [check for check in checks_of(scenario.spec) if check.endswith(INVARIANTS) and expect.fails]
     return (*expect.may_fail, *invariants, *([LIVENESS] if chaos and chaos.unfair else []))
+
+
+def _has_overtime(scenario: Scenario) -> bool:
+    """A scenario keeps its deadline if it demands a quicker recovery than usual, or reckons with none."""
+    expect = scenario.expect
+    is_demand = expect.settle < time_to_settle(scenario.spec, SETTLE)
+    return not is_demand and LIVENESS not in (*expect.fails, *allowed_to_fail(scenario))
 
 
 def refuse_unknown_checks(scenario: Scenario) -> None:

@@ -11,7 +11,9 @@ from playground.runs.chaos.drawing import CORE_TIMEOUTS
 from playground.runs.playing.result import IDLE_CORE, LIVENESS
 from playground.runs.steps.loops_and_triggers import Watchful
 from playground.session.language import write_duration
-from playground.session.plugin.checking import Settling
+from playground.session.language.values import SetLoad
+from playground.session.load import TRICKLE, load_of
+from playground.session.plugin.checking import Settling, WithOvertime
 from playground.session.session import Session
 
 GRID = 5_000
@@ -19,7 +21,7 @@ GRID = 5_000
 BACKLOG_GRID = 250_000
 """Virtual time between two measurements of the data that has yet to move, microseconds."""
 LONGEST_EXTENSION = 300 * SECOND
-"""The most time that a service gains by moving data."""
+"""The most time that a service gains by moving data and in overtime."""
 RECOVERS = "the cluster makes progress again once all faults have ended"
 
 
@@ -39,17 +41,26 @@ class Deadline:
         for transfer, size in backlog.items():
             if size < self._lowest.setdefault(transfer, size):
                 self._lowest[transfer] = size
-                self.at = min(max(self.at, now + self._longest_pause), self._latest)
+                self.put_off(now + self._longest_pause)
+
+    def put_off(self, until: int) -> None:
+        self.at = min(max(self.at, until), self._latest)
 
 
-def wait_until_settled(session: Session, allowed: int, look: Callable[[], None]) -> Generator[int, None, CheckResult]:
+def wait_until_settled(
+    session: Session, allowed: int, look: Callable[[], None], has_overtime: bool = False
+) -> Generator[int, None, CheckResult]:
     """Run a healed cluster until every service has settled. Every `GRID` it calls `look` and yields the virtual time.
 
     The services have `allowed` microseconds, and in addition the time that the slowest needs to repair its data.
     After that, one that moves data may go on until it pauses for half of `allowed`, or for `LONGEST_EXTENSION` at most.
+
+    With `has_overtime`, a service that is late by then gets the time that its own settings ask for, with hardly any
+    load. So it depends neither on the repair time of another service, nor on another that eases the load for all. This
+    comes last because the end of the phase is part of a digest.
     """
     world = session.world
-    phase = _SettlePhase(session, allowed)
+    phase = _SettlePhase(session, allowed, has_overtime)
     while not (overdue := phase.overdue()):
         phase.look()
         if not phase.deadlines:
@@ -63,7 +74,7 @@ def wait_until_settled(session: Session, allowed: int, look: Callable[[], None])
 class _SettlePhase:
     """Which services have settled, and until when the others may take."""
 
-    def __init__(self, session: Session, allowed: int) -> None:
+    def __init__(self, session: Session, allowed: int, has_overtime: bool) -> None:
         self._session, self._world, self._allowed = session, session.world, allowed
         self._checking = {each.name: session.system(each.name).checking for each in session.spec.services}
         self._repair = max(checking.repair_time(self._world, name) for name, checking in self._checking.items())
@@ -74,12 +85,15 @@ class _SettlePhase:
         self._settled: dict[str, str] = {}
         self._helped: set[str] = set()
         """The services that have had their last resort."""
+        self._has_overtime = has_overtime
+        self._in_overtime: set[str] = set()
         for name in self._checking:
             self._wait_for(name)
 
     def _wait_for(self, name: str) -> None:
         self.deadlines[name] = Deadline(self._world.now + self._allowed + self._repair, self._allowed // 2)
         self._waiting[name] = self._checking[name].settling(self._session, name)
+        self._in_overtime.discard(name)
 
     def look(self) -> None:
         """Let each service go on with its healing, and note those that have settled."""
@@ -108,7 +122,19 @@ class _SettlePhase:
             if name not in self._helped and self._checking[name].last_resort(self._session, name):
                 self._helped.add(name)
                 self._wait_for(name)
+            elif self._has_overtime and name not in self._in_overtime:
+                self._begin_overtime(name)
         return self._late()
+
+    def _begin_overtime(self, name: str) -> None:
+        settling, spec = self._waiting[name], self._session.spec
+        if not isinstance(settling, WithOvertime):
+            return
+        self._in_overtime.add(name)
+        if spec.work(name) is not None and load_of(self._world, spec) > TRICKLE:
+            self._session.do(SetLoad(TRICKLE), "the settle phase")
+        service = next(each for each in spec.services if each.name == name)
+        self.deadlines[name].put_off(self._world.now + settling.begin_overtime(service))
 
     def _late(self) -> list[str]:
         return [name for name, deadline in self.deadlines.items() if self._world.now >= deadline.at]

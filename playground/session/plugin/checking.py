@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, runtime_checkable
 
 from nodes.observation import Observation, Observer
 from nodes.world import World
@@ -66,6 +66,14 @@ class Settling(Protocol):
 
     def why_not(self) -> str:
         """What is still missing, in words that follow "after ..."."""
+
+
+@runtime_checkable
+class WithOvertime(Protocol):
+    """A `Settling` whose service may be late although it is healthy: its timeouts are long, or it is never idle."""
+
+    def begin_overtime(self, spec: ServiceSpec) -> int:
+        """The usual time is up, and the workloads are eased. Returns how long the settings can make it wait (us)."""
 
 
 class NoWatcher:

@@ -19,6 +19,7 @@ from playground.systems.keeper import lookup
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
+    from playground.session.spec import ServiceSpec
 
 ANSWERS = (
     Error.NONODE, Error.NODEEXISTS, Error.BADVERSION, Error.NOTEMPTY, Error.NOCHILDRENFOREPHEMERALS, Error.NOAUTH,
@@ -140,6 +141,15 @@ class KeeperSettling:
             return None
         self._unrest = self._missing() or self._session.state(self._service).unsettled
         return None if self._unrest else "a leader was broadcasting, and a new write was on every server"
+
+    def begin_overtime(self, spec: ServiceSpec) -> int:
+        """The servers give up on a leader and elect another, and then the clients find a server again."""
+        settings: Any = spec.settings
+        client: Any = spec.client
+        giving_up = (settings.init_limit + settings.sync_limit) * settings.tick_time
+        election = 2 * (settings.notification_timeout_longest + settings.finalize_wait)
+        connecting = client.session_timeout + client.connect_timeout + 2 * client.backoff_longest
+        return int(giving_up + election + connecting + RETRY)
 
     def _write(self) -> None:
         world = self._session.world

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from algorithms.machine import Ok
 from playground.session.probe import Probe
@@ -10,6 +10,7 @@ from playground.systems.replicated.lookup import log_views
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
+    from playground.session.spec import ServiceSpec
 
 
 RETRY = 250_000
@@ -36,6 +37,13 @@ class LogSettling:
         if self._probe.is_due:
             self._written = not (state.leaders and self._waits_for_a_write(state.leaders[0].node))
         return None
+
+    def begin_overtime(self, spec: ServiceSpec) -> int:
+        """A vote may split twice, and the client may then still wait for an attempt that was lost."""
+        settings: Any = spec.settings
+        client: Any = spec.client
+        election = 3 * settings.election_timeout_longest
+        return int(election + client.try_timeout + 2 * client.backoff_longest + RETRY)
 
     def _waits_for_a_write(self, leader: str) -> bool:
         """Whether this leader was elected after the write, and by its settings can only go on with another one."""

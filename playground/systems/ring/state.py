@@ -38,6 +38,7 @@ from playground.systems.ring.shards import down_for_coordinators, down_ranges, r
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
+    from playground.session.spec import ServiceSpec
 
 MOST_COPIES = 10_000
 """In a larger store, it takes too long to count each key's copies at each look."""
@@ -543,6 +544,17 @@ class RingSettling:
             self._unrest = unrest(self._session.world, self._service, may_differ=True)
             return None if self._unrest else "a fresh write could be read, no hint was left and nothing moved"
         return None if self._unrest else "a fresh write could be read, and all replicas were equal and nothing moved"
+
+    def begin_overtime(self, spec: ServiceSpec) -> int:
+        """A node is first seen alive again, and then gets its data. Probes and anti-entropy go to one peer in a round,
+        and a parcel of hints that was lost is sent again in the third."""
+        settings: Any = spec.settings
+        client: Any = spec.client
+        nodes = len(servers(self._session.world, self._service))
+        detection = 2 * nodes * settings.probe_interval
+        hints = settings.operation_timeout + 3 * settings.hint_interval
+        cycle = nodes * settings.anti_entropy_interval if settings.anti_entropy else 0
+        return int(client.try_timeout + detection + max(hints, cycle) + 2 * settings.exchange_timeout)
 
     def _set_clocks(self) -> None:
         """Correct clocks that are so wrong that servers would drop each other's writes as expired for ever."""

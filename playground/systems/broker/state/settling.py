@@ -3,30 +3,31 @@
 from __future__ import annotations
 
 from collections.abc import Hashable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
+from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.groups.group import STABLE, Group
 from algorithms.broker.image import Image
 from algorithms.broker.messages.external import ExternalSubscription
 from algorithms.broker.replica import Replica
+from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.broker.transactions.transaction import ONGOING, Transaction
 from algorithms.units import SECOND
 from nodes.world import World
 from playground.session.language.values import SetLoad
-from playground.session.load import load_of
+from playground.session.load import TRICKLE, load_of
 from playground.systems.broker import lookup
 from playground.systems.broker.checks.groups import without_owner
 from playground.systems.broker.faults.variations import PROCESSORS
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
+    from playground.session.spec import ServiceSpec
 
 
 LOOK = 100_000
 """The minimum virtual time between two checks (us)."""
-TRICKLE = 0.01
-"""The load while the service settles; see `_ease_load`."""
 
 
 def _has_deployed_consumers(world: World, service: str) -> bool:
@@ -83,6 +84,24 @@ def _backlog(world: World, service: str, name: str) -> int:
             start = committed.offset if committed is not None else replica.log.start_offset
             unread[partition] = max(unread.get(partition, 0), replica.log.end_offset - start)
     return sum(count for partition, count in unread.items() if partition.topic not in INTERNAL)
+
+
+def _broker_wait(settings: BrokerSettings) -> int:
+    """How long the timeouts can keep a healthy broker from being in sync (us). A vote may split twice."""
+    election = 3 * settings.controller_election_timeout_longest
+    registration = settings.broker_session_timeout + 2 * settings.broker_heartbeat_interval
+    fetch = settings.replica_fetch_timeout + settings.replica_fetch_backoff + settings.replica_fetch_wait_max
+    return election + registration + fetch
+
+
+def _client_wait(client: BrokerClientSettings, settings: BrokerSettings) -> int:
+    """How long the timeouts can keep a client from finishing its work, or its group from going on without it (us)."""
+    request = client.request_timeout + max(client.retry_backoff, client.retry_backoff_max) + client.linger
+    is_classic = client.group_protocol == "classic"
+    session = client.session_timeout if is_classic else settings.group_consumer_session_timeout
+    rebalance = session + client.revoke_time + client.rejoin_backoff + settings.group_initial_rebalance_delay
+    transaction = client.transaction_timeout + settings.transaction_check_interval if client.transactional_id else 0
+    return request + max(rebalance, transaction)
 
 
 def replica_lags(world: World, service: str) -> dict[Hashable, int]:
@@ -163,6 +182,7 @@ class BrokerSettling:
         self._looked_at = -LOOK
         self._unrest = ""
         self._has_eased = False
+        self._is_in_overtime = False
 
     def look(self) -> str | None:
         world = self._session.world
@@ -174,7 +194,18 @@ class BrokerSettling:
         self._unrest = self._session.state(self._service).unsettled or self._work()
         if self._unrest:
             return None
-        return "every partition had a leader, all replicas were in sync, and everything was read"
+        read = "everything before a hanging transaction" if lookup.hanging(world, self._service) else "everything"
+        return f"every partition had a leader, all replicas were in sync, and {read} was read"
+
+    def begin_overtime(self, spec: ServiceSpec) -> int:
+        """The brokers recover first, and then their clients. A coordinator that moves back to its preferred broker
+        begins the timeouts of sessions and transactions anew, so the clients' time counts twice."""
+        self._is_in_overtime = True
+        world, service = self._session.world, self._service
+        settings: Any = spec.settings
+        clients = (each.session.settings for each in lookup.clients(world, service).values())
+        slowest = max((_client_wait(client, settings) for client in clients), default=0)
+        return _broker_wait(settings) + 2 * slowest + repair_time(world, service)
 
     def _ease_load(self) -> None:
         """Let the producers almost stop if they run faster than usual, or if consumers are deployed to follow them.
@@ -212,8 +243,9 @@ class BrokerSettling:
         unfinished = next(open_ones, "")
         if unfinished:
             return f"the transaction of {unfinished} is not complete"
-        for each in lookup.hanging(world, service):
-            return str(each)
+        # Its producer's next marker may still end it. If none has in the usual time, `hanging-transaction` tells.
+        if not self._is_in_overtime and (stuck := lookup.hanging(world, service)):
+            return str(stuck[0])
         return self._unowned() or self._unread()
 
     def _is_left_to_its_program(self, transaction: Transaction, coordinator: str) -> bool:

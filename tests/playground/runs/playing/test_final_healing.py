@@ -1,9 +1,9 @@
-"""The final healing waits while data moves, but not for a stall and not for ever."""
+"""The final healing waits while data moves or a timeout runs, but not for a stall and not for ever."""
 
 import pytest
 from helpers.scripted import broken, script_run
 
-from algorithms.ring import range_transfer
+from algorithms.ring import handoff, range_transfer
 from playground.io.errors import BadInput
 from playground.runs.playing import settling
 from playground.runs.playing.run import played
@@ -101,3 +101,39 @@ def test_clients_whose_servers_were_all_replaced_get_the_present_ones(service):
     assert f"{service}: endpoints n2 on app1" in [command.text for command in run.recording.interventions]
     assert broken(result) == []
     assert played(run.recording).digest == result.digest
+
+
+ENDLESS_HINTS = "set ring.sloppy_quorum=false; set ring.replica_timeout=1ms; set ring.hint_interval=2s; wait 1s"
+"""No replica answers in time, so healthy writes leave hints."""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("services", ['["ring"]', '["ring","broker"]'])
+def test_hints_of_healthy_writes_fail_no_ring_whatever_runs_beside_it(services):
+    assert broken(script_run(f"set services={services}; {ENDLESS_HINTS}").play().result()) == []
+
+
+@pytest.mark.slow
+def test_hints_that_are_never_delivered_fail_after_the_overtime_too(monkeypatch):
+    monkeypatch.setattr(handoff, "_send_if_due", lambda state, target: None)
+    assert "liveness" in broken(script_run(f'set services=["ring"]; {ENDLESS_HINTS}').play().result())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "settings",
+    [
+        "ring.hint_interval=12s",
+        "raft.election_timeout_shortest=12s",
+        "paxos.election_timeout_longest=14s; set paxos.election_timeout_shortest=12s",
+        "keeper.finalize_wait=12s",
+        "broker.replica_fetch_timeout=12s",
+        "broker.group_initial_rebalance_delay=12s",
+    ],
+)
+def test_a_long_timeout_is_awaited_unless_the_script_demands_a_quick_recovery(settings):
+    service = settings.partition(".")[0]
+    cluster = f'set services=["{service}"]; set nodes=3; set workload.rate=3; set {settings}'
+    steps = f"{cluster}; at 1500ms isolate n1; isolate n2; wait 2s"
+    assert "liveness" not in broken(script_run(steps).play().result())
+    assert "liveness" in broken(script_run(f"set expect.settle=4s; {steps}").play().result())
