@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import AsyncIterator
 from math import inf
 from pathlib import Path
@@ -11,12 +12,14 @@ import trio
 
 from algorithms.units import SECOND
 from nodes.host import SteppingClock, Stuck
+from nodes.host.batches import CAN_SEED_BATCHES
 from nodes.observation import Observer
 from playground.io.errors import BadInput
 from playground.runs.playing.async_cluster import Cluster
 from playground.runs.playing.blocks import block
 from playground.session.session import Session
 from playground.session.spec import Spec
+from playground.systems.program.failures import TESTED_TRIO
 from playground.testing.markers import read_markers
 
 
@@ -36,6 +39,7 @@ async def open_cluster(
     if not isinstance(trio.lowlevel.current_clock(), SteppingClock):
         ways = "use the fixture `cluster` in pytest, without autojump_clock, or else playground.run_simulated(main)"
         raise BadInput(f"a cluster needs its own virtual clock; {ways}")
+    warn_of_unseeded_tasks()
     chosen, usual_seed, limit = _read_arguments(spec, settings)
     cluster = Cluster(Session(chosen, usual_seed if seed is None else seed, observers))
     async with cluster.opened():
@@ -43,6 +47,13 @@ async def open_cluster(
             yield cluster
         if scope.cancelled_caught:
             raise Stuck(f"The program has reached the `limit` of its cluster at {cluster.now:g} s")
+
+
+def warn_of_unseeded_tasks() -> None:
+    """Warn if a seed does not repeat a run under this version of Trio."""
+    if not CAN_SEED_BATCHES:
+        problem = f"the playground cannot seed the order of tasks in Trio {trio.__version__}, so runs may differ"
+        warnings.warn(f"{problem}; {TESTED_TRIO}", RuntimeWarning, stacklevel=1)
 
 
 def _read_arguments(spec: object, settings: dict[str, Any]) -> tuple[Spec, int | str, float]:

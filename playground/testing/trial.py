@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import random
 import traceback
-import warnings
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 
 import trio
 from msgspec.structs import replace
 
 from nodes.host import SteppingClock
-from nodes.host.batches import CAN_SEED_BATCHES, seeded_batches
+from nodes.host.batches import seeded_batches
 from nodes.observation import Observer, Watch
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.graph import Graph
@@ -26,7 +26,7 @@ from playground.runs.steps.script import Script
 from playground.session.language import parse_step, write_duration
 from playground.session.recording import Recording
 from playground.session.session import Session
-from playground.systems.program.failures import TESTED_TRIO
+from playground.testing.standalone import warn_of_unseeded_tasks
 from playground.testing.tracebacks import without_our_frames
 
 Schedule = tuple[str, ...]
@@ -52,6 +52,10 @@ class CheckedCluster(Cluster):
     async def outlast_chaos(self) -> None:
         """Wait until the chaos is over, every node is up and every link is healed."""
         await self.calmed.wait()
+
+    def _seeded_tasks(self) -> AbstractContextManager[None]:
+        """The trial has seeded the whole run. Seeding it again would give users' saved seeds another order."""
+        return nullcontext()
 
 
 class Trial:
@@ -89,9 +93,7 @@ class Trial:
     def run(self, test: Callable[[], Awaitable[object]], instruments: Sequence[trio.abc.Instrument] = ()) -> None:
         """Raises what the test or one of its tasks raises, or ChecksFailed."""
         __tracebackhide__ = True
-        if not CAN_SEED_BATCHES:
-            problem = f"the playground cannot seed the order of tasks in Trio {trio.__version__}, so runs may differ"
-            warnings.warn(f"{problem}; {TESTED_TRIO}", RuntimeWarning, stacklevel=1)
+        warn_of_unseeded_tasks()
         seed, numbers = self.scenario.seed, random.getstate()
         random.seed(seed)
         if self.observed is not None:

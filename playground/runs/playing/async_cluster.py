@@ -14,10 +14,11 @@ saved and replayed.
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager, nullcontext
+from contextlib import AbstractContextManager, asynccontextmanager, nullcontext
 from contextvars import ContextVar
 from functools import cached_property, partial, wraps
 from importlib import import_module
+from random import Random
 from typing import TYPE_CHECKING, Any, TypeVar, TypeVarTuple, overload
 
 import trio
@@ -25,6 +26,7 @@ import trio
 from algorithms.machine import Machine, Ok, Record
 from algorithms.units import SECOND
 from nodes.host import Host, Pace, SteppingClock, open_host
+from nodes.host.batches import seeded_batches
 from nodes.world import World
 from playground.io.errors import BadInput
 from playground.runs.checking.checked_session import CheckedSession
@@ -105,11 +107,16 @@ class Cluster(TypedFaults):
     async def opened(self) -> AsyncIterator[None]:
         """Inside the block the cluster uses Trio's time, and tasks use its network if a service offers sockets."""
         offers = ((self.session.system(each.name).user_code, each.name) for each in self.session.spec.services)
-        async with open_host(self.world) as self.host:
-            sockets = (code.sockets(self.host, name, lambda: self.here) for code, name in offers if code.has_sockets)
-            with next(sockets, nullcontext()):
-                yield
+        sockets = (code.sockets(self.host, name, lambda: self.here) for code, name in offers if code.has_sockets)
+        with self._seeded_tasks():
+            async with open_host(self.world) as self.host:
+                with next(sockets, nullcontext()):
+                    yield
         self._block_use.warn_if_none_was_entered()
+
+    def _seeded_tasks(self) -> AbstractContextManager[None]:
+        """Let the cluster's seed decide the order of tasks that can run at the same moment."""
+        return seeded_batches(Random(self.session.seed))
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -301,4 +308,5 @@ class Cluster(TypedFaults):
 
 def run(main: Callable[[*Ts], Awaitable[T]], *args: *Ts, pace: Pace | None = None) -> T:
     """`trio.run` in virtual time, at full speed or at a `pace`."""
-    return trio.run(main, *args, clock=SteppingClock(pace=pace))
+    with seeded_batches(Random(0)):  # Tasks may race before a cluster with its own seed is open.
+        return trio.run(main, *args, clock=SteppingClock(pace=pace))
