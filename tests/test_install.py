@@ -153,7 +153,7 @@ def test_the_newest_allowed_versions_run_the_readme_and_every_extra(source: Path
 def test_each_way_to_install_it_gives_a_command_that_works(command: str, source: Path, elsewhere: Path) -> None:
     places = source.parent
     run(f"{sys.executable} -m venv {places}/environment", elsewhere)
-    tools = {"UV_TOOL_DIR": "uv", "UV_TOOL_BIN_DIR": "environment/bin", "PIPX_HOME": "pipx"}
+    tools = {"UV_TOOL_DIR": "uv", "UV_TOOL_BIN_DIR": "environment/bin", "PIPX_HOME": "pipx", "PIPX_MAN_DIR": "man"}
     folders = {name: str(places / folder) for name, folder in (tools | {"PIPX_BIN_DIR": "environment/bin"}).items()}
     path = os.pathsep.join((f"{places}/environment/bin", str(Path(sys.executable).parent), os.environ["PATH"]))
     run(command, source, **folders, PATH=path)

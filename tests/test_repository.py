@@ -394,6 +394,11 @@ def test_the_check_that_guards_changes_fails_when_the_tests_fail(tmp_path: Path)
     (tmp_path / ".ci").mkdir()
     shutil.copy(ROOT / ".ci" / "run", tmp_path / ".ci" / "run")
     (tmp_path / "Makefile").write_text("test-ci:\n\t@echo one test has failed; exit 1\n", encoding="utf-8")
-    ran = subprocess.run([str(tmp_path / ".ci" / "run")], capture_output=True, text=True)
+    # As root, the script installs packages if it finds apt-get. So it finds only these programs.
+    programs = tmp_path / "bin"
+    programs.mkdir()
+    for name in ("bash", "dirname", "id", "make"):
+        (programs / name).symlink_to(shutil.which(name) or pytest.skip(f"{name} is not installed"))
+    ran = subprocess.run([tmp_path / ".ci" / "run"], env={"PATH": str(programs)}, capture_output=True, text=True)
     assert ran.returncode != 0
     assert "one test has failed" in ran.stdout

@@ -119,7 +119,8 @@ def chromium(profile: Path, more_flags: str = "") -> Iterator[Browser]:
     if shutil.which("chromium") is None:
         pytest.skip("chromium is not installed")
     flags = f"{FLAGS} {more_flags} --remote-debugging-pipe"
-    command = f'exec chromium {flags} --user-data-dir="$0" 3<&0 4>&1 </dev/null >/dev/null 2>&1'
+    # Whatever its profile, Chromium keeps crash reports and certificates in the home folder.
+    command = f'HOME="$0" exec chromium {flags} --user-data-dir="$0" 3<&0 4>&1 </dev/null >/dev/null 2>&1'
     with subprocess.Popen(
         ["sh", "-c", command, profile], stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True
     ) as process:

@@ -32,7 +32,7 @@ SCENARIO = 'title = "My <b>own</b> [red]scenario"\nsteps = "wait 100ms\\nkill n1
 
 
 @pytest.fixture(scope="session")
-def site(tmp_path_factory):
+def site(tmp_path_factory, pytestconfig):
     for program in ("npm", "chromium"):
         if shutil.which(program) is None:
             pytest.skip(f"{program} is not installed")
@@ -40,7 +40,9 @@ def site(tmp_path_factory):
     (folder / "mine.md").write_text(LESSON)
     (folder / "my own.toml").write_text(SCENARIO)
     try:
-        write_site(str(folder / "site"), str(folder))
+        with pytest.MonkeyPatch.context() as patch:  # The downloads are kept for the next run, but not at home.
+            patch.setenv("XDG_CACHE_HOME", str(pytestconfig.rootpath / "build" / "cache"))
+            write_site(str(folder / "site"), str(folder))
     except DownloadFailed as reason:
         pytest.skip(str(reason))
     return folder / "site"
