@@ -14,20 +14,41 @@ from types import ModuleType
 PACKAGES = ("playground", "nodes", "algorithms", "tui")
 HEADLESS = PACKAGES[:3]
 """The packages that a run without the screen needs."""
+REMEDY = "rename it, or move it into a package of your own"
 
 
 def clash() -> str:
     """A sentence about a module that `import` would find in the place of one of ours; empty if there is none."""
     for name in HEADLESS:
-        loaded = sys.modules.get(name)
-        spec = getattr(loaded, "__spec__", None) if loaded else find_spec(name)
-        if file := _foreign_file(spec):
-            path = os.path.dirname(file) if spec and spec.submodule_search_locations is not None else file
-            return (
-                f'{path} hides the package "{name}" of the cluster playground; '
-                "rename it, or move it into a package of your own."
-            )
+        if path := _foreign_path(_imported_spec(name)):
+            return f'{path} hides the package "{name}" of the cluster playground; {REMEDY}.'
     return ""
+
+
+def hidden_modules() -> list[str]:
+    """A sentence about each module of the user's that `import` does not find, because ours comes first."""
+    sentences = []
+    for name in PACKAGES:
+        if _foreign_file(_imported_spec(name)):
+            continue
+        specs = [PathFinder.find_spec(name, [folder]) for folder in sys.path]
+        # An editable install may bring a finder of its own, in place of a folder on the path.
+        specs += [finder.find_spec(name, None) for finder in sys.meta_path if hasattr(finder, "find_spec")]
+        if path := next(filter(None, map(_foreign_path, specs)), ""):
+            sentences.append(f'The package "{name}" of the cluster playground hides {path}; {REMEDY}.')
+    return sentences
+
+
+def _imported_spec(name: str) -> ModuleSpec | None:
+    """What `import` has found under this name, or would find."""
+    loaded = sys.modules.get(name)
+    return getattr(loaded, "__spec__", None) if loaded else find_spec(name)
+
+
+def _foreign_path(spec: ModuleSpec | None) -> str:
+    """Like `_foreign_file`, but a package is named by its folder."""
+    file = _foreign_file(spec)
+    return os.path.dirname(file) if spec and spec.submodule_search_locations is not None else file
 
 
 def _foreign_file(spec: ModuleSpec | None) -> str:

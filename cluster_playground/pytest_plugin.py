@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import inspect
 import re
+import sys
 from typing import TYPE_CHECKING, Any, cast
 
 import pytest
 
-from cluster_playground.clashes import PACKAGES, clash
+from cluster_playground.clashes import PACKAGES, clash, hidden_modules
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Iterator
@@ -62,6 +63,20 @@ def pytest_configure(config: pytest.Config) -> None:
         raise pytest.UsageError(f"--chaos-seeds takes a number above 0, not {config.option.chaos_seeds}")
     if config.option.chaos_schedule and config.option.chaos_seed is None:
         raise pytest.UsageError("--chaos-schedule needs the --chaos-seed under which it was found")
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    """Name the project's modules that ours hide. A warning would fail the projects that turn warnings into errors."""
+    for sentence in hidden_modules():
+        terminalreporter.write_line(sentence, yellow=True)
+
+
+@pytest.hookimpl(hookwrapper=True, tryfirst=True)
+def pytest_load_initial_conftests() -> Generator[None, Any, None]:
+    """Name them also if a conftest.py cannot be imported, since pytest then ends without a summary."""
+    outcome = yield
+    if outcome.excinfo:
+        sys.stderr.writelines(f"{sentence}\n" for sentence in hidden_modules())
 
 
 @pytest.fixture

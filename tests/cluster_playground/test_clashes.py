@@ -20,11 +20,12 @@ TESTS = "def test_mine(): pass\nasync def test_with_the_cluster(cluster): await 
 
 
 def python(folder, files, *arguments):
-    """The playground comes after the folder on the path, as an installed package does."""
+    """The playground comes after the folder on the path, as an installed package does, and before `src`."""
     for name, text in files.items():
-        (folder / name).parent.mkdir(exist_ok=True)
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(text, encoding="utf-8")
-    own = {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_ADDOPTS": "", "COLUMNS": "400"}
+    path = f"{ROOT}{os.pathsep}{folder / 'src'}"
+    own = {"PYTHONPATH": path, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_ADDOPTS": "", "COLUMNS": "400"}
     ran = subprocess.run([sys.executable, *arguments], cwd=folder, env=os.environ | own, capture_output=True, text=True)
     return ran.stdout + ran.stderr
 
@@ -35,6 +36,7 @@ def test_the_plugin_never_runs_a_namesake_and_names_it_to_the_test_that_needs_a_
     said = python(tmp_path, {file: "open('RAN', 'w')", "test_it.py": TESTS}, *PYTEST)
     assert "1 passed, 1 error" in said, said
     assert f"{tmp_path / file.removesuffix('/__init__.py')} hides the package" in said
+    assert "playground hides" not in said
     assert not (tmp_path / "RAN").exists()
 
 
@@ -42,6 +44,15 @@ def test_the_plugin_never_runs_a_namesake_and_names_it_to_the_test_that_needs_a_
 def test_the_modules_in_a_plain_folder_are_found_beside_ours(tmp_path):
     files = {"algorithms/sorting.py": "sort = sorted", "test_it.py": f"from algorithms.sorting import sort\n{TESTS}"}
     assert "2 passed" in python(tmp_path, files, *PYTEST)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("importer", ["test_it.py", "conftest.py"])
+def test_the_plugin_names_a_package_that_ours_hides(tmp_path, importer):
+    said = python(
+        tmp_path, {"src/algorithms/__init__.py": "MINE = 1", importer: "from algorithms import MINE"}, *PYTEST
+    )
+    assert f'"algorithms" of the cluster playground hides {tmp_path / "src" / "algorithms"};' in said
 
 
 def test_a_program_is_told_which_file_is_in_the_way(tmp_path):
