@@ -29,7 +29,7 @@ from playground.runs.playing.run import refuse_unknown_checks
 from playground.runs.playing.shortcuts import needs_invariants
 from playground.runs.reports.terminal import MARKS, width_of_tables
 from playground.runs.scenarios.compared_designs import Design, heading_of
-from playground.runs.scenarios.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario, name_for_ci
 from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.progress import SweepProgress
@@ -148,7 +148,7 @@ class Comparison:
         if output := outputs.get("--json"):
             output.write(content + b"\n")
         if output := outputs.get("--junit"):
-            output.write(junit(list(map(_suite, results))))
+            output.write(junit(list(map(_suite, self.scenarios, results))))
         if output := outputs.get("--html"):
             output.write(shown.page(shown.headline, decision.outcome))
         return decision.exit_code
@@ -223,6 +223,6 @@ def _passing(table: ComparisonTable, has_goal: bool) -> str:
     return f"all {count} designs pass" if has_goal else f"{counted(count, 'design')} under the same faults"
 
 
-def _suite(runs: Sequence[SeedResult]) -> Suite:
+def _suite(scenario: Scenario, runs: Sequence[SeedResult]) -> Suite:
     failures, seconds = sum(run.verdict == "fail" for run in runs), sum(run.cpu_seconds for run in runs)
-    return Suite(runs[0].scenario, len(runs), failures, 0, seconds, map(as_case, runs))
+    return Suite(name_for_ci(scenario), len(runs), failures, 0, seconds, map(as_case, runs))

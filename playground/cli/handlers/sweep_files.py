@@ -21,7 +21,7 @@ from playground.io.terminal import say, tell
 from playground.runs.playing.result import EXERCISED
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.sweeps.batch import SeedResult
-from playground.search.sweeps.history import facts, stable_name
+from playground.search.sweeps.history import facts, name_of
 from playground.search.sweeps.store import Store, Summary, Total
 
 MOST_ON_A_PAGE = 200
@@ -51,7 +51,7 @@ class Files:
         if output := self._outputs.get("--junit"):
             figures = {total["scenario"]: total.get("figures", {}) for total in facts(summary)["scenarios"]}
             totals = ((total, store.runs(summary.id, total.scenario)) for total in summary.totals)
-            output.write(junit([_suite(total, runs, figures[stable_name(total.scenario)]) for total, runs in totals]))
+            output.write(junit([_suite(total, runs, figures[name_of(total)]) for total, runs in totals]))
         failures = list(islice(store.runs(summary.id, failed=True), MOST_ON_A_PAGE))
         named = {each.typed: each for each in scenarios}
         for total in summary.totals:
@@ -108,8 +108,7 @@ def _suite(total: Total, runs: Iterator[SeedResult], figures: Mapping[str, Mappi
         for name, spread in spreads.items()
         for which in ("median", "worst")
     }
-    name = stable_name(total.scenario)
-    return Suite(name, tests, failures, total.errors + len(unseen), total.cpu_seconds, cases, properties)
+    return Suite(name_of(total), tests, failures, total.errors + len(unseen), total.cpu_seconds, cases, properties)
 
 
 def print_json(store: Store, summary: Summary, failed: bool = False) -> None:
@@ -120,10 +119,11 @@ def print_json(store: Store, summary: Summary, failed: bool = False) -> None:
 
 def _as_json(store: Store, summary: Summary, failed: bool = False) -> Iterator[str]:
     yield json.dumps(facts(summary) | {"runs": []}).removesuffix("]}")
+    names = {each.scenario: name_of(each) for each in summary.totals}
     for number, run in enumerate(store.runs(summary.id, failed=failed)):
         lists = {"checks": run.checks.split(), "missed": run.missed.splitlines()}
         stored = {name: value for name, value in run._asdict().items() if name != "details"}
         yield (", " if number else "") + json.dumps(
-            stored | lists | {"scenario": stable_name(run.scenario), "repeat": run.repeat}
+            stored | lists | {"scenario": names.get(run.scenario, run.scenario), "repeat": run.repeat}
         )
     yield "]}\n"

@@ -156,6 +156,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """Whether its runs have neither a digest nor the check `lemmas`."""
     brief_fault: SingleFault | None = None
     """The fault of its last wait, if that wait may end once the outcome is steady."""
+    is_edition_typed: bool = False
+    """Whether the user has asked for the edition in `typed` with an option."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
@@ -217,6 +219,11 @@ def typed_with(scenario: Scenario, options: str, spec: Spec) -> str:
     On `production` it ends with the edition, so that a printed command gives the same run after an upgrade.
     """
     return scenario.typed.removesuffix(_edition_option(scenario.spec)) + options + _edition_option(spec)
+
+
+def name_for_ci(scenario: Scenario) -> str:
+    """What JSON and JUnit call a scenario: only what the user has typed, because CI follows a test by its name."""
+    return scenario.typed if scenario.is_edition_typed else scenario.typed.removesuffix(_edition_option(scenario.spec))
 
 
 def _edition_option(spec: Spec) -> str:

@@ -55,7 +55,7 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
     if scenario.spec.production and (naming := [each for each in settings if each not in others]):
         edition = varied(scenario.spec, naming, where).production_edition
         if (in_edition := _in_edition(scenario, edition, where)) is not None:
-            return edited(in_edition, others, where)
+            return edited(replace(in_edition, is_edition_typed=True), others, where)
     if scenario.chaos and FAULT in asked_by(settings):
         raise BadInput(f"{scenario.where}: {ONLY_FAULT}; leave out its random faults ([chaos] or --profile)")
     changed = (
@@ -74,6 +74,7 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
         is_edited=True,
         recipe=scenario.recipe and scenario.recipe.then(Change(settings=tuple(settings))),
         typed=scenario.typed and typed_with(scenario, options, changed.spec),
+        is_edition_typed=scenario.is_edition_typed or len(others) < len(settings),
     )
 
 

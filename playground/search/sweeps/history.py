@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager
 from datetime import datetime
@@ -52,14 +53,19 @@ def _advice_on_edition(summary: Summary) -> str:
     return ""
 
 
+def name_of(total: Total) -> str:
+    """What JSON and JUnit call a scenario. Sweeps that were killed, and those before 1.1.0, have not stored that."""
+    return str(total.outcomes.get("scenario") or stable_name(total.scenario))
+
+
 def stable_name(typed: str) -> str:
-    """What JSON and JUnit call a scenario. CI follows a test by its name, so a new edition must not change it."""
-    return typed.removesuffix(f" --set {editions.PRODUCTION_EDITION}={editions.LATEST_PRODUCTION}")
+    """A scenario's arguments without the edition, which a new release would change."""
+    return re.sub(rf" --set {editions.PRODUCTION_EDITION}=\d+$", "", typed)
 
 
 def _total_facts(total: Total) -> dict[str, Any]:
     fields = {name: value for name, value in total._asdict().items() if name not in ("outcomes", "notes")}
-    return {**fields, "scenario": stable_name(total.scenario), "gaps": total.gaps, **total.outcomes}
+    return {**fields, "scenario": name_of(total), "gaps": total.gaps, **total.outcomes}
 
 
 def totals_text(summary: Summary) -> str:

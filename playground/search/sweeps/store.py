@@ -22,7 +22,7 @@ from playground.io.escaping import visible
 from playground.io.folders import state_folder
 from playground.io.notices import warn
 from playground.runs.chaos.drawing import AT_THE_BUDGET
-from playground.runs.scenarios.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario, name_for_ci
 from playground.search.sweeps.batch import SeedResult, identity, version
 from playground.search.sweeps.mix import profiles_to_mix
 from playground.search.sweeps.outcomes import Outcomes
@@ -85,7 +85,7 @@ class Total(NamedTuple):
     profiles: Mapping[str, int] = {}
     """If the sweep has mixed profiles: the number of runs of each. The scenario's own has an empty name."""
     outcomes: Mapping[str, Any] = {}
-    """`Outcomes.facts`, if the sweep has come to its end."""
+    """`Outcomes.facts` and the scenario's `name_for_ci`, if the sweep has come to its end."""
     notes: tuple[str, ...] = ()
     """The `outcomes` in words."""
 
@@ -134,6 +134,7 @@ class Store:
         self._sweep = 0
         self._identities: dict[tuple[str, str], str] = {}
         """By scenario and profile."""
+        self._names_for_ci: dict[str, str] = {}
         self._unwritten: list[SeedResult] = []
         self._written_at = self._began = time.monotonic()
 
@@ -145,6 +146,7 @@ class Store:
             for each in scenarios
             for profile in profiles_to_mix(each)
         }
+        self._names_for_ci = {each.typed: name_for_ci(each) for each in scenarios}
         row = datetime.now(UTC).isoformat(timespec="seconds"), version(), workers
         statement = "INSERT INTO sweeps (began, version, workers) VALUES (?, ?, ?)"
         added = self._commit(lambda writing: writing.execute(statement, row))
@@ -159,7 +161,12 @@ class Store:
         """End that sweep, with the `outcomes` of each scenario."""
         self._write(state)
         rows = [
-            (self._sweep, name, json.dumps(each.facts()), "\n".join(each.lines()))
+            (
+                self._sweep,
+                name,
+                json.dumps(each.facts() | {"scenario": self._names_for_ci[name]}),
+                "\n".join(each.lines()),
+            )
             for name, each in (outcomes or {}).items()
         ]
 

@@ -130,6 +130,15 @@ def test_a_saved_session_names_its_edition(file):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("command", ["sweep", "run"])
+@pytest.mark.parametrize("typed", ["", f" --set production_edition={editions.LATEST_PRODUCTION}"])
+def test_the_name_of_a_test_has_only_what_the_user_has_typed(command, typed):
+    script = written(ETCD + "set production_edition=1\nwait 10ms")
+    playground(command, script, *typed.split(), "--seeds", 2, "--jobs", 1, "--junit", "tests.xml")
+    assert f'<testsuite name="test.chaos{typed}"' in Path("tests.xml").read_text("utf-8")
+
+
+@pytest.mark.slow
 def test_the_history_of_a_sweep_names_its_edition_even_if_its_release_did_not():
     store = ("--store", "sweeps.sqlite")
     playground("sweep", written(ETCD + "wait 1s"), "--seeds", 1, "--jobs", 1, *store)
