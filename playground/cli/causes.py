@@ -9,11 +9,13 @@ import click
 from playground.cli.commands import PLANT, RUN, a_seed, plantable, profile_of
 from playground.cli.node_options import node_options
 from playground.cli.repeat_line import EPILOG, TakesRepeatLine, run_options
+from playground.io.escaping import brief
+from playground.io.notices import warn
 from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import say, say_file, say_json
 
-SUFFIXES = {".svg": "svg", ".log": "shiviz", ".json": "perfetto"}
-TRACE_FORMATS = (*SUFFIXES.values(), "text", "mermaid")
+SUFFIXES = {".svg": "svg", ".log": "shiviz", ".json": "perfetto", ".txt": "text", ".mmd": "mermaid"}
+TRACE_FORMATS = tuple(SUFFIXES.values())
 
 another_seed = click.option("--seed", type=a_seed, metavar="NUMBER", help="The seed; by default the run's own.")
 
@@ -121,7 +123,9 @@ def blame(
 @click.option("--only", default="", metavar="WORDS", help="Services, nodes, messages or keys, as in raft,n3,-Ping.")
 @click.option("--format", "form", type=click.Choice(TRACE_FORMATS), help="By default from --output, or svg.")
 @click.option("--unfold", is_flag=True, help="For text and mermaid: draw all messages, not only the reactions.")
-@click.option("--output", "-o", metavar="FILE", help="Write FILE.svg, FILE.log (ShiViz) or FILE.json (Perfetto).")
+@click.option(
+    "--output", "-o", metavar="FILE", help="Write FILE.svg, .txt, .mmd (Mermaid), .log (ShiViz) or .json (Perfetto)."
+)
 @click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 @plantable
 @node_options
@@ -146,7 +150,7 @@ def trace(
     from playground.io.output_file import Output
 
     file = Output("--output", output, force, (run,)) if output is not None else None
-    form = form or SUFFIXES.get(os.path.splitext(output or "")[1].lower(), "svg")
+    form = form or _format_of(output or "")
     found = opened(run, seed, until)
     with found.playing():
         text = traced(found.run, form, since, until, only, found.notice, unfold)
@@ -155,3 +159,12 @@ def trace(
     else:
         file.write(text.encode())
     return found.code
+
+
+def _format_of(path: str) -> str:
+    """The format that a file's extension stands for, or else SVG. /dev/stdout has no extension to warn of."""
+    suffix = os.path.splitext(path)[1].lower()
+    if suffix and suffix not in SUFFIXES:
+        known = ", ".join(SUFFIXES)
+        warn(f'"{brief(suffix)}" stands for no format, so the file gets SVG; use --format, or one of {known}')
+    return SUFFIXES.get(suffix, "svg")

@@ -7,6 +7,7 @@ from collections import Counter
 from random import Random
 
 import pytest
+from helpers.releases import playground
 from helpers.tiers import cases
 from rich.cells import cell_len
 
@@ -21,7 +22,7 @@ from playground.debug.sequence.reasons import of_answer
 from playground.debug.sequence.rows import Fate, Fold, Marks, Messages, Order, phrase_of
 from playground.debug.travel.keyframes import Keyframes
 from playground.io.errors import BadInput
-from playground.io.own_files import is_written_by
+from playground.io.own_files import MERMAID_HEADING, SEQUENCE_HEADING, is_written_by
 from playground.runs.scenarios.scenario import load
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -178,3 +179,19 @@ def test_both_formats_have_the_same_rows_and_markup_stays_text(tmp_path):
         assert is_written_by("--output", str(tmp_path / "out"))
     with pytest.raises(BadInput, match="nothing in this stretch fits"):
         traced(recording, "text", "700ms", None, "zebra")
+
+
+@pytest.mark.parametrize(
+    ("words", "heading", "warns"),
+    [
+        ("x.mmd", MERMAID_HEADING, False),
+        ("x.TXT", SEQUENCE_HEADING, False),
+        ("x.png", "<svg", True),
+        ("x.md --format mermaid", MERMAID_HEADING, False),
+    ],
+)
+def test_the_extension_chooses_the_format_and_an_unknown_one_gets_a_warning(words, heading, warns, tmp_path):
+    name, *options = words.split()
+    ran = playground("trace", "raft-leader-crash", "--until", "300ms", "-o", tmp_path / name, *options)
+    assert heading in (tmp_path / name).read_text("utf-8")
+    assert ("--format" in ran.err) == warns
