@@ -68,6 +68,21 @@ async def test_an_answer_stands_under_its_own_cluster_also_after_going_back():
             assert not reader.screen.run.session.world.node("n1").up
 
 
+@pytest.mark.parametrize(("keys", "answers"), [("n n", []), ("n enter", ["2"]), ("y n n", ["1"]), ("1 n", ["1"])])
+async def test_paging_with_n_never_answers_no(keys, answers):
+    async with reading(written(f"{ASK}Next.\n"), SIZES[0]) as reader:
+        await reader.press(*keys.split())
+        moves = reader.screen.lesson.player.attempt.moves
+        assert [each.text for each in moves if each.verb == "answer"] == answers
+        assert "next" in [each.verb for each in moves]
+
+
+async def test_at_a_goal_a_single_letter_is_the_dashboards_key():
+    async with reading(written(AIM), SIZES[0]) as reader:
+        await reader.press("end", "p", "i")  # The window for partitions, and its choice "Isolate".
+        assert reader.screen.run.session.world.network.blocked("n1", "n2")
+
+
 async def test_at_a_goal_commands_need_no_colon_and_no_key_costs_points(monkeypatch):
     monkeypatch.setattr(CommandTyping, "patience", 600.0)
     async with reading(written(AIM, '[cluster]\nservices = ["ring"]\n'), SIZES[0]) as reader:

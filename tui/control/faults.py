@@ -19,6 +19,8 @@ class Faults:
     def __init__(self, playback: Playback, selection: Selection, voice: Voice, menus: Menus) -> None:
         self._playback, self._selection = playback, selection
         self._voice, self._menus = voice, menus
+        self.refusals = dict(key_commands.SYSTEM_KEYS)
+        """By action: what is said if no system has it."""
 
     # ------------------------------------------------------------ nodes
 
@@ -54,7 +56,7 @@ class Faults:
         """What one of `Display.actions` would do to the selected node. Raises CannotNow."""
         run, service = self._playback.run, self._selection.able(action)
         if not service:
-            raise CannotNow(key_commands.SYSTEM_KEYS[action])
+            raise CannotNow(self.refusals[action])
         session = run.session
         return run.log.displays[service].actions[action](
             session.world, service, self._selection.node, session.spec.clients

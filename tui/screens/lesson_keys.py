@@ -75,6 +75,7 @@ class LessonControl:
         controls.console.afterword = self._why_nothing_moves
         controls.console.forms += [each for each in STEPS if is_step(each.example)]
         del controls.console.keys["grow"]  # It turns the page here.
+        controls.faults.refusals["grow"] = self.words("cannot-grow", self._named["onward"])
         controls.playback.after_new_pace.append(lambda: self.run.keep_pace())
 
     @property
@@ -192,12 +193,6 @@ class LessonControl:
         if player.page.focus.press and is_ready and not self.view.later and self.run.walk is None:
             return PRESSABLE[player.page.focus.press].action
         return ""
-
-    @property
-    def taught_actions(self) -> set[str]:
-        """The actions whose keys the lesson or its goal has named."""
-        pressed = (PRESSABLE[page.focus.press].action for page in self.player.lesson.pages if page.focus.press)
-        return {"lesson_hint", "lesson_solution", "tutor", *self.view.actions_for_goal, *pressed}
 
     def _keys_of_walk(self) -> dict[str, str]:
         if (walk := self.run.walk) is None:
@@ -319,14 +314,18 @@ class LessonControl:
     def takes(self, action: str) -> bool:
         """Start the page's run if the slide waits for this action. Returns whether the dashboard must not get it.
 
-        The caption still asks for the key during the run, so a second press does nothing.
+        The caption still asks for the key during the run, so a second press does nothing. That key and Enter
+        first confirm a marked No.
         """
+        key = PRESSABLE.get(self.player.page.focus.press)
+        # The key for "grow" also turns pages, and hurries a run.
+        is_key_of_run = key is not None and action == key.action and action != "grow"
+        if self._is_no_marked and (is_key_of_run or action == "onward"):
+            self.action_answer(self._option_for("n"))
         if action == self.wanted_action:
             self._move(self.run.go_on)
             return True
-        key = PRESSABLE.get(self.player.page.focus.press)
-        is_repeated = key is not None and action == key.action and self.player.is_running
-        return is_repeated and action != "grow"  # That key also hurries a run.
+        return is_key_of_run and self.player.is_running
 
     @property
     def _is_running(self) -> bool:
@@ -352,8 +351,12 @@ class LessonControl:
         elif self.wanted_action:
             if self._is_sure("sure-press", action, self.wanted_action):
                 self.run.go_on()
-        elif player.asked is None or player.number in player.bets or self._is_sure("sure-no-bet", action):
+        elif not self._lacks_bet or self._is_no_marked or self._is_sure("sure-no-bet", action):
             self.run.go_on()
+
+    @property
+    def _lacks_bet(self) -> bool:
+        return self.player.asked is not None and self.player.number not in self.player.bets
 
     def _is_sure(self, sentence: str, *actions: str) -> bool:
         """False the first time, when it asks."""
@@ -520,10 +523,15 @@ class LessonControl:
 
     def read_key(self, event: events.Key) -> None:
         """A digit bets on an option, or begins an answer, once the question is in sight. Escape leaves its line."""
-        asked, character = self.player.asked, self._as_digit(event.character or "")
+        asked, character = self.player.asked, event.character or ""
+        if character == "y":
+            character = self._option_for("y")
+        follows_yes = self._last_key == "y"
         self._last_key = event.key
         if self.line.display and event.key == "escape":
             self._close_line()
+        elif character == "n" and self._can_mark_no(follows_yes):
+            self._move(self._mark_no)
         elif asked is None or self.run.walk is not None or self.player.has_strayed or not character.isdigit():
             return
         elif self.view.later:
@@ -534,14 +542,30 @@ class LessonControl:
             self.action_type(character)
         event.stop()
 
-    def _as_digit(self, key: str) -> str:
-        """`y` and `n` choose the only option that begins with Yes or No. After a digit's bet, `n` still goes on."""
+    def _option_for(self, key: str) -> str:
+        """For `y` or `n`: the number of the only option in sight that begins with Yes or No; empty if there is none."""
         asked = self.player.asked
-        goes_on = key == "n" and self.player.number in self.player.bets and self._last_key != "y"
-        if key not in YES_OR_NO or asked is None or self.view.later or goes_on:
-            return key
+        if asked is None or self.view.later or self.run.walk is not None or self.player.has_strayed:
+            return ""
         fitting = [str(number) for number, each in enumerate(asked.options, 1) if YES_OR_NO[key].match(each.text)]
-        return fitting[0] if len(fitting) == 1 else key
+        return fitting[0] if len(fitting) == 1 else ""
+
+    def _can_mark_no(self, follows_yes: bool) -> bool:
+        """Whether `n` may mean No. After a digit's bet, and after another `n`, it goes on."""
+        is_open = follows_yes or self._lacks_bet
+        return is_open and bool(self._option_for("n")) and not self._is_no_marked
+
+    def _mark_no(self) -> None:
+        """Offer No as the answer. `n` also turns pages, so only another key makes a bet of it."""
+        self._doubt = self._doubt_about_no
+
+    @property
+    def _doubt_about_no(self) -> str:
+        return self.words("sure-no", self._named["onward"], self._named["grow"])
+
+    @property
+    def _is_no_marked(self) -> bool:
+        return self._doubt == self._doubt_about_no and bool(self._option_for("n"))
 
     def action_answer(self, answer: str) -> None:
         """Place a bet."""

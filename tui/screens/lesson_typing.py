@@ -44,9 +44,6 @@ class CommandTyping:
             return False
         if action in (*AT_ONCE, lesson.wanted_action):
             return False
-        if lesson.view.is_at_open_goal and lesson.view.is_reading and action not in lesson.taught_actions:
-            screen.console.action_console(letter)
-            return True
         self._letter = letter
         if self.patience:
             self._timer = screen.app.set_timer(self.patience, lambda: self._press(letter))
