@@ -39,6 +39,7 @@ MOVED = {
     **OF_0_9_0,
     **OF_0_8_0,
     **OF_0_7_0,
+    "playground.teaching.lessons.grading:HEADING": "playground.teaching.lessons.hand_in",
     "playground.cli.handlers.run:Move": "playground.cli.handlers.run_progress",
     "playground.cli.handlers.run:QUICK": "playground.cli.handlers.run_progress",
     "algorithms.broker.replication.follower:BACKOFF": "algorithms.broker.settings:FETCH_BACKOFF",

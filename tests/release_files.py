@@ -15,8 +15,10 @@ from pathlib import Path
 import msgspec
 
 from playground.cli.main import _main
+from playground.io.release import VERSION
 from playground.session.language import write_step
 from playground.teaching.lessons import library
+from playground.teaching.lessons.lesson import Goal
 from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
 from playground.teaching.lessons.progress import ProgressStore
 
@@ -57,6 +59,46 @@ def solve(player, goal):
         player.run_on()
 
 
+def right_answers(lesson):
+    """The right answer to each question, in their order, as a reader is told who has every solution shown."""
+    answers = {}
+    with closing(LessonPlayer(lesson)) as player:
+        while player.stage is not Stage.OVER:
+            if player.asked is not None:
+                player.answer("?")
+            if player.is_stuck:
+                player.give_up()
+            else:
+                player.advance()
+            player.run_on()
+            answers |= {bet.page: bet.truths[0] for bet in player.decided}
+    return [answers[at] for at, page in enumerate(lesson.pages) if page.question is not None]
+
+
+def hand_in(lesson):
+    """The name and the text of a file with full marks: answers and commands, or Python if the lesson asks for code."""
+    goals = [page.task for page in lesson.pages if isinstance(page.task, Goal)]
+    if exercises := [goal.exercise for goal in goals if goal.exercise is not None]:
+        return f"{lesson.name}.py", exercises[-1].reference
+    lines = [f"answer {number} {answer}" for number, answer in enumerate(right_answers(lesson), 1)]
+    for number, goal in enumerate(goals, 1):
+        lines += [f"goal {number}", *(write_step(line.step) for line in goal.solution)]
+    return f"{lesson.name}.txt", "\n".join(lines) + "\n"
+
+
+def write_hand_ins(folder, lessons):
+    """Write a hand-in for each lesson, and in points.json the full marks that this release gives it."""
+    folder.mkdir(parents=True, exist_ok=True)
+    points = {}
+    for lesson in lessons:
+        name, text = hand_in(lesson)
+        (folder / name).write_text(text, encoding="utf-8")
+        grade = json.loads(printed("grade", lesson.name, str(folder / name), "--json"))
+        assert grade["points"] == grade["most"], grade
+        points[name] = grade["points"]
+    (folder / "points.json").write_text(json.dumps(points, indent=0) + "\n", encoding="utf-8")
+
+
 def printed(*arguments):
     with redirect_stdout(io.StringIO()) as output:
         assert _main(list(arguments)) == 0
@@ -86,6 +128,9 @@ def archive(lessons):
             texts = {member.name: earlier.extractfile(member).read() for member in earlier}
     for lesson in lessons:
         texts[f"{lesson.name}/{lesson.edition}.md"] = library.Course().path(lesson.name).read_bytes()
+    index = json.loads(texts[library.INDEX])
+    index[VERSION] = {lesson.name: lesson.edition for lesson in lessons}
+    texts[library.INDEX] = json.dumps(index).encode()
     with tarfile.open(ARCHIVE, "w:gz") as extended:
         for name, text in sorted(texts.items()):
             member = tarfile.TarInfo(name)
@@ -96,6 +141,7 @@ def archive(lessons):
 def main(folder):
     lessons = [library.load(name) for name in library.names()]
     archive(lessons)
+    write_hand_ins(folder / "hand-ins", lessons)
     finished = [solved(lesson) for lesson in lessons]
     write_progress(folder / "finished", lessons, finished)
     write_records(folder / "lesson-records.jsonl", finished)

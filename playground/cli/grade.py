@@ -13,6 +13,7 @@ from playground.cli.node_options import node_options
 @click.argument("name", metavar="LESSON|LAB")
 @click.argument("solution", required=False)
 @click.option("--course", metavar="FOLDER", help="The lesson is in this folder.")
+@click.option("--edition", metavar="RELEASE", help="Grade under a built-in lesson as this release had it, as in 0.9.0.")
 @click.option("--json", is_flag=True, help="Print JSON.")
 @click.option("--part", metavar="NAME", help="Grade only this part of a lab.")
 @click.option("--full", is_flag=True, help="Explain every failure of a lab, with whole traces.")

@@ -46,6 +46,7 @@ def grade_work(
     column: str | None = None,
     check: bool = False,
     full: bool = False,
+    edition: str | None = None,
 ) -> int:
     """Print the marks. Returns the exit code."""
     for option, value in (("--reports", reports), ("--layout", layout), ("--gradebook", gradebook)):
@@ -53,6 +54,8 @@ def grade_work(
             raise BadInput(f"{option} goes with --csv")
     if column is not None and gradebook is None:
         raise BadInput("--column goes with --gradebook")
+    if edition is not None and (check or csv or (course is None and is_lab(name))):
+        raise BadInput("--edition is for a lesson, and not for a lab")
     options = OPTIONS.get()
     is_for_one = course or json or junit or gradescope or full or options.node or options.changes
     if check:
@@ -68,14 +71,14 @@ def grade_work(
         return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope}, full)
     if solution is None or part or junit or gradescope or full:
         raise BadInput(
-            'a lesson is graded by a SOLUTION, with --course and --json only; "playground lab" lists the labs'
+            'a lesson is graded by a SOLUTION, with --course, --edition or --json only; "playground lab" lists the labs'
         )
-    return _grade_lesson(name, solution, course, json)
+    return _grade_lesson(name, solution, course, json, edition)
 
 
-def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool) -> int:
+def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool, edition: str | None) -> int:
     ask_about_programs(lesson := Course(course).load(name), confirm)
-    result = grading.grade(lesson, solution)
+    result = grading.grade(lesson, solution, edition)
     say_json(msgspec.json.encode(result).decode()) if as_json else say(result.report())
     return result.code
 

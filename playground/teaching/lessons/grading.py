@@ -5,17 +5,17 @@ Nothing in a submission is believed. It is played, and the marks are those that 
 
 from __future__ import annotations
 
-import re
 from contextlib import closing, suppress
 
 import msgspec
 
+from algorithms.wording import listed
 from playground.debug.stored.corrections import corrected_since
 from playground.io.amounts import read_whole
 from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.escaping import brief, visible
 from playground.io.input_file import MB, read_text
-from playground.io.release import this_release
+from playground.io.release import VERSION, this_release
 from playground.session.language import parse_step
 from playground.session.language.requests import request_of
 from playground.session.language.steps import readers_of_input, requests
@@ -23,8 +23,9 @@ from playground.session.spec import Spec
 from playground.teaching.lessons.attempt import GOAL_POINTS, Attempt, Move, read_attempt, state_digest
 from playground.teaching.lessons.blocks import Written
 from playground.teaching.lessons.check import guarded
+from playground.teaching.lessons.hand_in import fitting, read_hand_in
 from playground.teaching.lessons.lesson import Goal, Lesson
-from playground.teaching.lessons.library import continued, released
+from playground.teaching.lessons.library import by_release, continued, released
 from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
 from playground.teaching.lessons.replay import RecordPlayer
 from playground.teaching.lessons.scene import breach
@@ -34,7 +35,6 @@ LARGEST = MB
 """Bytes of a solution or a record."""
 LONGEST = 600_000_000
 """The virtual time that a submission may let pass in all, microseconds."""
-HEADING = re.compile(r"(goal|answer)\s+(\d{1,4}):?(?:\s+(.*))?")
 
 
 class Item(msgspec.Struct, frozen=True):
@@ -48,6 +48,13 @@ class Item(msgspec.Struct, frozen=True):
     remark: str
     skipped: bool = False
     """Whether it is a question that was not answered. That earns nothing, and is not wrong."""
+
+
+class Edition(msgspec.Struct, frozen=True):
+    """An edition of a built-in lesson: its hash, and the version of the last release that has it."""
+
+    hash: str
+    release: str
 
 
 class Grade(msgspec.Struct, frozen=True):
@@ -67,6 +74,10 @@ class Grade(msgspec.Struct, frozen=True):
     diverges: str = ""
     learner: str | msgspec.UnsetType = msgspec.UNSET
     """The name on the record. Nothing proves it."""
+    edition: Edition | msgspec.UnsetType = msgspec.UNSET
+    """The edition of a built-in lesson under which commands or code were graded."""
+    also_fits: list[Edition] | msgspec.UnsetType = msgspec.UNSET
+    """The other editions for which the file may have been written."""
 
     @property
     def code(self) -> int:
@@ -75,6 +86,11 @@ class Grade(msgspec.Struct, frozen=True):
     def report(self) -> str:
         """For people."""
         lines = [f"The record of {brief(self.learner)}"] if self.learner else []
+        if self.edition and (self.edition.release != VERSION or self.also_fits):
+            lines.append(f"Graded under the lesson of release {self.edition.release} (edition {self.edition.hash}).")
+        if self.also_fits:
+            others = listed([each.release for each in self.also_fits])
+            lines.append(f"The file's form also fits the lesson of {others}; --edition RELEASE chooses one.")
         for each in self.items:
             sign = "✓" if each.passed else "-" if each.skipped else "✗"
             lines.append(f"{sign} {each.points}/{each.most}  page {each.page}: {each.text}")
@@ -89,21 +105,64 @@ class Grade(msgspec.Struct, frozen=True):
         return "\n".join([*lines, f"{self.lesson}: {self.points} of {self.most} points{record[self.verified]}"])
 
 
-def grade(lesson: Lesson, path: str) -> Grade:
-    """Grade the file at `path`. Raises BadInput."""
-    text, where = read_text(path, LARGEST), visible(path)
-    for edition in _editions(lesson, text, where):
-        result = _examine(msgspec.structs.replace(edition, is_trusted=False), text, path)
+def grade(lesson: Lesson, path: str, edition: str | None = None) -> Grade:
+    """Grade the file at `path`. `edition` is a release's version or a hash; by default the file decides.
+
+    Raises BadInput.
+    """
+    text = read_text(path, LARGEST)
+    fixed = None if edition is None else _named_edition(lesson, edition)
+    if text.lstrip().startswith("{"):
+        return _grade_record(lesson, text, path, fixed)
+    editions = _distinct_editions(lesson)
+    if not editions:
+        return _examine(lesson, text, path)
+    if fixed is not None or path.endswith(".py"):
+        chosen, others = fixed or lesson, list[Lesson]()
+    else:
+        # If none fits, today's says what is wrong with the file.
+        chosen, *others = fitting(text, list(editions.values())) or [lesson]
+    labels = {each.hash: each for each in editions}
+    also_fits = [labels[each.edition] for each in others if each.edition not in chosen.replaces]
+    return msgspec.structs.replace(_examine(chosen, text, path), edition=labels[chosen.edition], also_fits=also_fits)
+
+
+def _distinct_editions(lesson: Lesson) -> dict[Edition, Lesson]:
+    """The editions of a built-in lesson, from today's back."""
+    found: dict[Edition, Lesson] = {}
+    for release, then in by_release(lesson).items():
+        if all(each.hash != then.edition for each in found):
+            found[Edition(then.edition, release)] = then
+    return found
+
+
+def _named_edition(lesson: Lesson, name: str) -> Lesson:
+    """The lesson of the release with this version, or with this hash. Raises BadInput."""
+    releases = by_release(lesson)
+    if not releases:
+        raise BadInput("--edition is for built-in lessons; for your own, name the file that the students had")
+    for release, then in releases.items():
+        if name in (release, then.edition):
+            return then
+    raise BadInput(f'{lesson.name} has no edition "{brief(name)}"; --edition takes one of {", ".join(releases)}')
+
+
+def _grade_record(lesson: Lesson, text: str, path: str, fixed: Lesson | None) -> Grade:
+    editions = _editions(lesson, text, visible(path))
+    for edition in editions:
+        result = _examine(edition, text, path)
         if result.verified:
             break
+    if fixed is not None and not fixed.accepts(editions[0].edition):
+        raise BadInput(f"{visible(path)} is a record of another edition; leave out --edition to grade it under its own")
     return result
 
 
 def _editions(lesson: Lesson, text: str, where: str) -> list[Lesson]:
-    """The texts of the lesson under which a submission may have been made, the oldest first."""
+    """The texts of the lesson under which a record may have been made, the oldest first."""
     try:
         claimed = read_attempt(text, where)
-    except (msgspec.DecodeError, RecursionError):  # It is no record, or `verify` says what is wrong with it.
+    except (msgspec.DecodeError, RecursionError):  # `verify` says what is wrong with it.
         return [lesson]
     edition, latest = claimed.edition, continued(lesson, claimed.edition)
     is_ours = lesson.is_trusted or lesson.accepts(edition)
@@ -115,6 +174,7 @@ def _editions(lesson: Lesson, text: str, where: str) -> list[Lesson]:
 
 
 def _examine(lesson: Lesson, text: str, path: str) -> Grade:
+    lesson = msgspec.structs.replace(lesson, is_trusted=False)
     with guarded(lesson.setup_of(0)) as opener, closing(RecordPlayer(lesson, opener=opener)) as player:
         examiner = _Examiner(player, visible(path))
         if path.endswith(".py"):
@@ -164,9 +224,9 @@ class _Comparison:
 class _Examiner:
     def __init__(self, player: LessonPlayer, where: str) -> None:
         self.player, self.where, self.lesson = player, where, player.lesson
-        self.goals = [at for at, page in enumerate(self.lesson.pages) if isinstance(page.task, Goal)]
-        self.questions = [at for at, page in enumerate(self.lesson.pages) if page.question is not None]
-        self.exercises = [at for at in self.goals if getattr(self.lesson.pages[at].task, "exercise", None)]
+        self.goals = list(self.lesson.goals)
+        self.questions = list(self.lesson.questions)
+        self.exercises = [at for at, goal in self.lesson.goals.items() if goal.exercise]
         self.remarks: dict[int, str] = {}
         self.time_left = LONGEST
 
@@ -270,40 +330,25 @@ class _Examiner:
 
     def try_commands(self, text: str) -> Grade:
         """Every goal begins with the cluster as the lesson expects it, so one mistake costs one goal."""
-        (commands, answers), player = self._read(text), self.player
+        player = self.player
+        hand_in = read_hand_in(text, self.lesson, self.where)
+        for lines in hand_in.commands.values():
+            for line in lines:
+                self._refuse_files(line.text, line.number)
         while player.stage is not Stage.OVER:
             if player.goal is not None:
-                self._try(player.goal, commands.get(player.number, commands.get(None, [])))
+                self._try(player.goal, hand_in.commands_for(player.number))
                 player.turn_to(player.number)
                 player.give_up()
                 player.run_on()
-            elif (answer := answers.get(player.number)) is not None:
+            elif (answer := hand_in.answers.get(player.number)) is not None:
                 try:
                     player.answer(answer.text)
                 except BadInput as error:
                     raise BadInput(f"{self.where}, line {answer.number}: {error}") from None
             player.advance()
             player.run_on()
-        return self._grade(self.goals + (self.questions if answers or not self.goals else []), None)
-
-    def _read(self, text: str) -> tuple[dict[int | None, list[Written]], dict[int, Written]]:
-        """The commands and the answers by page. Commands under no heading are for every goal that has none."""
-        commands: dict[int | None, list[Written]] = {}
-        answers, page = {}, None
-        for number, line in enumerate(map(str.strip, text.splitlines()), 1):
-            if found := HEADING.fullmatch(line):
-                pages = self.goals if found[1] == "goal" else self.questions
-                if not 1 <= int(found[2]) <= len(pages):
-                    sentence = f"there is no {found[1]} {found[2]}; the lesson has {len(pages)}"
-                    raise BadInput(f"{self.where}, line {number}: {sentence}")
-                if found[1] == "goal":
-                    page = pages[int(found[2]) - 1]
-                else:
-                    answers[pages[int(found[2]) - 1]] = Written(number, found[3] or "")
-            elif line and not line.startswith("#"):
-                self._refuse_files(line, number)
-                commands.setdefault(page, []).append(Written(number, line))
-        return commands, answers
+        return self._grade(self.goals + (self.questions if hand_in.answers or not self.goals else []), None)
 
     def _try(self, goal: Goal, lines: list[Written]) -> None:
         player, scene, refused = self.player, self.player.scene, []

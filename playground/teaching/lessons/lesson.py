@@ -264,6 +264,16 @@ class Lesson(Record, frozen=True):
     def name(self) -> str:
         return self.cover.name
 
+    @property
+    def goals(self) -> dict[int, Goal]:
+        """Its goals, by their pages."""
+        return {at: page.task for at, page in enumerate(self.pages) if isinstance(page.task, Goal)}
+
+    @property
+    def questions(self) -> dict[int, Predict | Quiz]:
+        """Its questions, by their pages."""
+        return {at: page.question for at, page in enumerate(self.pages) if page.question is not None}
+
     def accepts(self, edition: str) -> bool:
         """Whether an attempt at that edition counts for this one."""
         return edition in (self.edition, *self.replaces, *self.formerly.editions)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import tarfile
 from collections.abc import Container
@@ -13,6 +14,7 @@ from msgspec.structs import replace
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible, visible_lines
 from playground.io.input_file import read_text
+from playground.io.release import VERSION
 from playground.teaching.first_steps import MERGED, WHOLE_COURSE
 from playground.teaching.lessons.blocks import EDGE, front_matter
 from playground.teaching.lessons.catalogue import HOME, Phrases, read_catalogue, released_paragraphs, translated
@@ -22,6 +24,8 @@ from playground.teaching.lessons.parser import read_cover, read_lesson
 ENDING = ".md"
 RELEASED = HOME / "released.tar.gz"
 """Every released edition of the built-in lessons, as NAME/EDITION.md. `tests/release_files.py` adds to it."""
+INDEX = "releases.json"
+"""The file in that archive which has each lesson's edition by release, the oldest release first."""
 
 
 class Course:
@@ -149,6 +153,25 @@ def continued(lesson: Lesson, edition: str) -> Lesson | None:
     earlier = [each for each in _released_editions(lesson.name) if each.accepts(edition)] if lesson.is_trusted else []
     replaced = {each for later in earlier for each in (*later.replaces, *later.formerly.editions)}
     return next((each.as_of(edition) for each in earlier if each.edition not in replaced), None)
+
+
+def by_release(lesson: Lesson) -> dict[str, Lesson]:
+    """A built-in lesson by the version of each release that has it, from today's back; empty for other lessons."""
+    if not lesson.is_trusted:
+        return {}
+    found = {VERSION: lesson}
+    for version, editions in reversed(_index().items()):
+        if then := released(lesson.name, editions.get(lesson.name, "")):
+            found.setdefault(version, then)
+    return found
+
+
+@cache
+def _index() -> dict[str, dict[str, str]]:
+    with tarfile.open(RELEASED) as archive:
+        file = archive.extractfile(INDEX)
+        assert file is not None, "The archive of released lessons has an index."
+        return dict(json.load(file))
 
 
 @cache
