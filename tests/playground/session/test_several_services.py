@@ -205,7 +205,7 @@ def test_a_ring_that_never_becomes_calm_fails_with_what_it_lacks(monkeypatch: py
     result = run(scenario('[cluster]\nservices = ["ring"]', steps="wait 4s"))
     (liveness,) = [check for check in result.checks if check.name == "liveness"]
     assert liveness.verdict == "fail"
-    assert liveness.detail.startswith("5s after everything healed ")
+    assert liveness.detail.endswith("is suspected")
 
 
 @pytest.mark.slow

@@ -150,14 +150,15 @@ def test_a_cluster_that_makes_no_progress_fails(settings: RaftSettings) -> None:
     service = msgspec.structs.replace(CALM.spec.services[0], settings=settings)
     result = run(msgspec.structs.replace(CALM, spec=msgspec.structs.replace(CALM.spec, services=(service,))))
     assert verdict(result, "liveness") == "fail"
-    assert "5s after everything healed no client request has succeeded, although n" in detail(result, "liveness")
+    assert "after everything healed no client request has succeeded, although n" in detail(result, "liveness")
 
 
 def test_a_cluster_without_a_leader_fails() -> None:
     timid = RaftSettings(election_timeout_shortest=3_600 * SECOND, election_timeout_longest=3_600 * SECOND)
     service = msgspec.structs.replace(CALM.spec.services[0], settings=timid)
     result = run(msgspec.structs.replace(CALM, spec=msgspec.structs.replace(CALM.spec, services=(service,))))
-    assert detail(result, "liveness") == "5s after everything healed there is no leader"
+    # Its timeout gains it the five minutes of overtime, and no more.
+    assert detail(result, "liveness") == "305s after everything healed there is no leader"
 
 
 def plant(monkeypatch: pytest.MonkeyPatch, machine: type[RaftMachine]) -> None:
