@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from enum import Enum
 from typing import TYPE_CHECKING, NamedTuple
 
-from playground.figures.cost import cost_sentence
+from playground.figures.measure.requests import Request
 from playground.figures.meter import ServiceMeter
-from playground.figures.requests import Request
+from playground.figures.words.cost import cost_sentence
 from playground.status.response import Stage
 from playground.status.values import Line
 from tui.dashboard.narrative import action_at, given_at

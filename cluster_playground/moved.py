@@ -19,6 +19,7 @@ from cluster_playground.moved_49eb6c43 import OF_0_2_0
 from cluster_playground.moved_828a549d import OF_0_8_0
 from cluster_playground.moved_c06ae8ac import OF_0_7_0
 from cluster_playground.moved_cdfbf4b6 import OF_0_9_0
+from cluster_playground.moved_f579b7b6 import OF_1_0_0
 from cluster_playground.moved_f575810 import EARLIER
 
 _NOW_METHODS = {
@@ -36,6 +37,7 @@ _NOW_METHODS = {
 """The functions of each system's module `system` that have become methods of its parts."""
 
 MOVED = {
+    **OF_1_0_0,
     **OF_0_9_0,
     **OF_0_8_0,
     **OF_0_7_0,

@@ -5,8 +5,6 @@ OF_0_9_0 = {
     "playground.figures.downtimes": "playground.figures.down_shards",
     "playground.figures.downtimes:Downtimes": "playground.figures.down_shards:DownShards",
     "playground.figures.meter:LOOK": "playground.figures.server_watch",
-    "playground.figures.outages": "playground.figures.witness playground.figures.summary",
-    "playground.figures.wording": "playground.figures.measures playground.figures.outage_words",
     "playground.runs.commands.untested": "playground.runs.commands.assumptions",
     "playground.status.faults:queue_time": "playground.figures.diagnosis",
     "tui.dialogs.menu:KEYS": "tui.dialogs.window",

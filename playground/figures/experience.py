@@ -12,13 +12,13 @@ from msgspec.structs import replace
 
 from nodes.observation import Observation
 from playground.checks.verdict import LINEARIZABLE, CheckResult
-from playground.figures.explanation import periods_in
-from playground.figures.history import HistoryRecorder, RequestHistory
-from playground.figures.intervals import Interval, covered, joined, times_of
+from playground.figures.explain.periods import periods_in
+from playground.figures.measure.history import HistoryRecorder, RequestHistory
+from playground.figures.measure.intervals import Interval, covered, joined, times_of
+from playground.figures.measure.requests import Kind, Request
+from playground.figures.measure.summary import OutageLog, summary
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import ServiceFigures
-from playground.figures.requests import Kind, Request
-from playground.figures.summary import OutageLog, summary
 from playground.session.plugin.checking import Checker, Checking
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Misread, Unread, time_behind
 from playground.status.patience import LONG

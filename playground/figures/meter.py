@@ -17,16 +17,16 @@ from algorithms.units import SECOND
 from nodes.faults import Kill, LinkFault, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Observer, Turn, Watch
 from playground.checks.stale_reads import READS, WRITES, StaleReads
-from playground.figures.cost import Cost
-from playground.figures.diagnosis import Diagnosis, diagnose
-from playground.figures.explanation import explained, is_further
-from playground.figures.intervals import within
-from playground.figures.latencies import Latencies, Percentile
-from playground.figures.outages import Outages
+from playground.figures.explain.periods import explained, is_further
+from playground.figures.measure.diagnosis import Diagnosis, diagnose
+from playground.figures.measure.intervals import within
+from playground.figures.measure.latencies import Latencies, Percentile
+from playground.figures.measure.outages import Outages
+from playground.figures.measure.requests import DEADLINE, End, Kind, OpenRequest, Request
+from playground.figures.measure.server_watch import ServerWatch
+from playground.figures.measure.summary import OutageLog, longest_of, peak_of, present_outage, summary
 from playground.figures.record import GroupFigures, Outage, ServiceFigures
-from playground.figures.requests import DEADLINE, End, Kind, OpenRequest, Request
-from playground.figures.server_watch import ServerWatch
-from playground.figures.summary import OutageLog, longest_of, peak_of, present_outage, summary
+from playground.figures.words.cost import Cost
 from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import LONG_UNREAD, Unread, time_behind

@@ -6,8 +6,8 @@ from collections import deque
 from itertools import takewhile
 
 from algorithms.machine import counted
+from playground.figures.measure.requests import End, Kind, Request
 from playground.figures.meter import ServiceMeter
-from playground.figures.requests import End, Kind, Request
 from playground.status.patience import PAUSE, SILENCE
 from playground.status.values import RequestCounts
 from playground.status.words import lasting

@@ -10,9 +10,9 @@ from collections import Counter
 from msgspec import Struct, field
 
 from algorithms.units import SECOND
-from playground.figures.latencies import percentiles_of
+from playground.figures.measure.latencies import percentiles_of
+from playground.figures.measure.requests import End, Kind, Request
 from playground.figures.meter import ServiceMeter
-from playground.figures.requests import End, Kind, Request
 
 MAX_INTERVALS = 64
 """When a run needs more, each becomes twice as long."""

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.figures.wording import of_lag, of_misread
+from playground.figures.words.sentences import of_lag, of_misread
 from playground.runs.playing.run import Run
 from playground.session.language import faults_of, parse
 from playground.status.backlog import NEVER_READ, READ_TWICE

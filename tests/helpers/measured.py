@@ -11,7 +11,7 @@ from algorithms.kv import Get
 from algorithms.machine import Answer, Invoke, Ok, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
-from playground.figures.diagnosis import diagnose
+from playground.figures.measure.diagnosis import diagnose
 from playground.figures.meter import ServiceMeter
 from playground.runs.playing.run import Run
 from playground.runs.reports.terminal import print_report

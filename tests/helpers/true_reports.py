@@ -4,10 +4,10 @@ import re
 
 from algorithms.units import SECOND
 from nodes.observation import Turn, Watch
-from playground.figures.diagnosis import DiagnosisCache, diagnose
-from playground.figures.intervals import covered
-from playground.figures.outage_words import main_phases
-from playground.figures.requests import Kind
+from playground.figures.measure.diagnosis import DiagnosisCache, diagnose
+from playground.figures.measure.intervals import covered
+from playground.figures.measure.requests import Kind
+from playground.figures.words.outages import main_phases
 from playground.runs.commands.fault_spans import span_of
 from playground.runs.playing.leaving_out import played_without
 from playground.runs.reports.strips import Strips, names_of_strips

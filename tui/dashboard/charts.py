@@ -10,10 +10,10 @@ from itertools import pairwise
 from math import ceil
 from typing import TYPE_CHECKING, NamedTuple
 
-from playground.figures.history import Quality
-from playground.figures.measures import written
+from playground.figures.measure.history import Quality
 from playground.figures.meter import ServiceMeter
 from playground.figures.trend import Performance, Stretch
+from playground.figures.words.labels import written
 from playground.session.events.happening import Sort
 from tui.dashboard.picture import Picture, draw_box, draw_scrolled, outcome_badge
 from tui.dashboard.report_lines import draw_report_lines

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from playground.figures.cost import Figure, Weight
+from playground.figures.words.cost import Figure, Weight
 from tui.drawing.canvas import Canvas
 
 COLUMNS = (7, 12, 9, 8)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from playground.figures.cost import Figure, Weight, further_figures, main_figures, partial_outage
+from playground.figures.words.cost import Figure, Weight, further_figures, main_figures, partial_outage
 from tui.dashboard.about import wrapped
 from tui.dashboard.cost import TABLE_ROWS, TABLE_WIDTH, draw_phrases, draw_table, fitted_phrases, rows_of
 from tui.dashboard.picture import Picture, outcome_badge

@@ -8,7 +8,7 @@ from weakref import WeakKeyDictionary
 from rich.text import Text
 
 from playground.debug.travel.keyframes import progress_of
-from playground.figures.history import RequestHistory
+from playground.figures.measure.history import RequestHistory
 from playground.runs.reports.figure_table import run_rows
 from playground.runs.reports.layout import headed_table, timeline_lines
 from playground.runs.reports.so_far import overview_so_far

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from itertools import groupby
 
-from playground.figures.history import SIGNS, Quality, RequestHistory
+from playground.figures.measure.history import SIGNS, Quality, RequestHistory
 from tui.dashboard.picture import Picture
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix

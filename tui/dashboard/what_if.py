@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.figures.history import Quality, RequestHistory
+from playground.figures.measure.history import Quality, RequestHistory
 from playground.status.words import lasting
 from tui.dashboard.about import wrapped
 from tui.dashboard.picture import draw_box, draw_hint

@@ -12,10 +12,10 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from algorithms.units import MS
 from playground.debug.reports.comparison_table import LARGE
-from playground.figures.cost import outage_time
-from playground.figures.measures import measure_of
-from playground.figures.outage_words import what_is_down
 from playground.figures.record import Outage
+from playground.figures.words.cost import outage_time
+from playground.figures.words.labels import measure_of
+from playground.figures.words.outages import what_is_down
 from playground.status.backlog import Unread
 from playground.status.words import lasting
 from tui.live.effects import Effect

@@ -15,8 +15,8 @@ from nodes.observation import Observation, Watch
 from playground.checks.harm import Harm
 from playground.debug.travel.branches import Branch
 from playground.figures.experience import Measurement
-from playground.figures.history import RequestHistory
-from playground.figures.latencies import Latencies
+from playground.figures.measure.history import RequestHistory
+from playground.figures.measure.latencies import Latencies
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import Outage, ServiceFigures
 from playground.figures.recovery import RecoveryWork

@@ -6,8 +6,8 @@ from enum import Enum, auto
 
 from msgspec import Struct
 
-from playground.figures.cost import Cost
-from playground.figures.history import RequestHistory
+from playground.figures.measure.history import RequestHistory
+from playground.figures.words.cost import Cost
 from playground.session.spec import ServiceSpec
 
 

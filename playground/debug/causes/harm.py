@@ -11,9 +11,9 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.figures.intervals import Interval, covered, joined, times_of
-from playground.figures.measures import adds_nothing, numbers_of
+from playground.figures.measure.intervals import Interval, covered, joined, times_of
 from playground.figures.record import ServiceFigures
+from playground.figures.words.labels import adds_nothing, numbers_of
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.leaving_out import Variant
 from playground.runs.playing.run import Run

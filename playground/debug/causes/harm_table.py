@@ -19,8 +19,8 @@ from playground.debug.causes.harm import (
     Trial,
     harms,
 )
-from playground.figures.measures import measure_of, written
-from playground.figures.outage_words import instant
+from playground.figures.words.labels import measure_of, written
+from playground.figures.words.outages import instant
 from playground.io.wording import listed
 from playground.runs.reports.figure_table import table_lines
 from playground.runs.reports.layout import wrapped

@@ -10,9 +10,9 @@ from html import escape
 from typing import NamedTuple
 
 from playground.checks.verdict import CheckResult
-from playground.figures.measures import MEASURES, numbers_of
-from playground.figures.outage_words import extent_of
 from playground.figures.record import ServiceFigures
+from playground.figures.words.labels import MEASURES, numbers_of
+from playground.figures.words.outages import extent_of
 from playground.io.escaping import visible_lines
 from playground.io.terminal import WorkflowCommand
 from playground.runs.playing.result import RunResult

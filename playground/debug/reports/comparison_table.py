@@ -23,9 +23,9 @@ from playground.debug.travel.differences import (
     Row,
     differences,
 )
-from playground.figures.measures import MEASURES
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import of_held_back, of_misread, of_stayed_down, sentences_of
+from playground.figures.words.labels import MEASURES
+from playground.figures.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.commands.shortfalls import Shortfall

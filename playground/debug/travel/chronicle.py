@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from msgspec import Struct, field
 
 if TYPE_CHECKING:
-    from playground.figures.history import RequestHistory
+    from playground.figures.measure.history import RequestHistory
     from playground.runs.narration.story.monitor import Monitor
     from playground.status.values import Line
 

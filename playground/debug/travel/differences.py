@@ -14,8 +14,8 @@ from msgspec.structs import replace
 from playground.checks.decision import Outcome
 from playground.debug.reports.cases import complaint_of
 from playground.debug.travel.comparison import median_interval
-from playground.figures.measures import MEASURES, adds_nothing, measure_of, numbers_of, written
 from playground.figures.record import ServiceFigures
+from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, written
 from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.run import Run

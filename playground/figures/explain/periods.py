@@ -11,11 +11,11 @@ from itertools import pairwise
 
 from msgspec.structs import replace
 
-from playground.figures.diagnosis import Diagnosis
-from playground.figures.intervals import NEARLY_ALL, Interval, Part, by_part
+from playground.figures.measure.diagnosis import Diagnosis
+from playground.figures.measure.intervals import NEARLY_ALL, Interval, Part, by_part
+from playground.figures.measure.summary import OutageLog, further_than, kind_of, named, wider_than
+from playground.figures.measure.witness import Witness
 from playground.figures.record import CausePhase, Outage, Period, ServiceFigures
-from playground.figures.summary import OutageLog, further_than, kind_of, named, wider_than
-from playground.figures.witness import Witness
 from playground.status.cause_words import in_words
 from playground.status.causes import DISCONNECTED, Cause, Missing, Reason, common_cause
 from playground.status.patience import LONG, PAUSE, SILENCE

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterator
 
-from playground.figures.diagnosis import Diagnosis
-from playground.figures.intervals import Interval, Part
+from playground.figures.measure.diagnosis import Diagnosis
+from playground.figures.measure.intervals import Interval, Part
 from playground.status.state import WHOLE
 
 MOST_INTERVALS = 5_000

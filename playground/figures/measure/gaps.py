@@ -16,9 +16,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
-from playground.figures.intervals import Interval, Part
-from playground.figures.requests import OpenRequest
-from playground.figures.witness import MANY, SEVERAL, Witness
+from playground.figures.measure.intervals import Interval, Part
+from playground.figures.measure.requests import OpenRequest
+from playground.figures.measure.witness import MANY, SEVERAL, Witness
 from playground.status.patience import LONG, PAUSE, SILENCE, VERY_LONG
 from playground.status.state import WHOLE
 

@@ -8,9 +8,9 @@ from enum import IntEnum
 from msgspec import Struct
 from msgspec.structs import replace
 
-from playground.figures.intervals import Interval, extents, joined
-from playground.figures.requests import Kind, Request
-from playground.figures.summary import OutageLog
+from playground.figures.measure.intervals import Interval, extents, joined
+from playground.figures.measure.requests import Kind, Request
+from playground.figures.measure.summary import OutageLog
 
 MOST_SPANS = 500
 """Beyond that, the spans that are closest to each other are joined."""

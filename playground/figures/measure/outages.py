@@ -11,14 +11,14 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.figures.diagnosis import Diagnosis
-from playground.figures.down_shards import DownShards
-from playground.figures.full_outages import FullOutages
-from playground.figures.gaps import Gap, Gaps
-from playground.figures.intervals import Interval, Part, by_part, covered, extents, joined, times_of, within
-from playground.figures.requests import End, OpenRequest
-from playground.figures.shard_outages import ShardOutages
-from playground.figures.witness import Witness
+from playground.figures.measure.diagnosis import Diagnosis
+from playground.figures.measure.down_shards import DownShards
+from playground.figures.measure.full_outages import FullOutages
+from playground.figures.measure.gaps import Gap, Gaps
+from playground.figures.measure.intervals import Interval, Part, by_part, covered, extents, joined, times_of, within
+from playground.figures.measure.requests import End, OpenRequest
+from playground.figures.measure.shard_outages import ShardOutages
+from playground.figures.measure.witness import Witness
 from playground.status.patience import LONG, SILENCE, VERY_LONG
 from playground.status.state import WHOLE
 

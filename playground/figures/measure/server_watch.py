@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from playground.figures.diagnosis import ClientTimeout, Diagnoses, Diagnosis, DiagnosisCache
-from playground.figures.down_shards import DownShards
-from playground.figures.stoppages import Stoppages
-from playground.figures.witness import Witness
+from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis, DiagnosisCache
+from playground.figures.measure.down_shards import DownShards
+from playground.figures.measure.stoppages import Stoppages
+from playground.figures.measure.witness import Witness
 from playground.status.timeline import Timeline
 
 LOOK = 50_000

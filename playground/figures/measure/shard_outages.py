@@ -16,10 +16,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator
 
-from playground.figures.down_shards import DownShards
-from playground.figures.intervals import Interval, Part
-from playground.figures.requests import End, OpenRequest
-from playground.figures.witness import MANY, SEVERAL, Witness
+from playground.figures.measure.down_shards import DownShards
+from playground.figures.measure.intervals import Interval, Part
+from playground.figures.measure.requests import End, OpenRequest
+from playground.figures.measure.witness import MANY, SEVERAL, Witness
 from playground.status.patience import LONG, SILENCE, VERY_LONG
 from playground.status.state import WHOLE
 

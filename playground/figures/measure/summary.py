@@ -9,10 +9,10 @@ from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
-from playground.figures.intervals import NEARLY_ALL, Interval, extents, joined, times_of, within
+from playground.figures.measure.intervals import NEARLY_ALL, Interval, extents, joined, times_of, within
+from playground.figures.measure.requests import End
+from playground.figures.measure.witness import Witness
 from playground.figures.record import Outage, ServiceFigures
-from playground.figures.requests import End
-from playground.figures.witness import Witness
 from playground.status.patience import LONG, VERY_LONG
 
 MOST_FURTHER = 2

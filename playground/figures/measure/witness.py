@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import NamedTuple
 
-from playground.figures.diagnosis import ClientTimeout, Diagnoses, Diagnosis
-from playground.figures.intervals import Part
+from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis
+from playground.figures.measure.intervals import Part
 from playground.status.patience import PAUSE
 from playground.status.state import WHOLE
 

@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from algorithms.machine import Record, counted
 from algorithms.units import SECOND
-from playground.figures.outage_words import extent_of, what_is_down
 from playground.figures.record import Outage, ServiceFigures
+from playground.figures.words.outages import extent_of, what_is_down
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.words import in_tenths, listed
 

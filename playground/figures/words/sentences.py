@@ -7,10 +7,10 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.figures.measures import written
-from playground.figures.outage_words import NOTICEABLE, instant, of_period
+from playground.figures.measure.witness import MANY
 from playground.figures.record import Outage, ServiceFigures
-from playground.figures.witness import MANY
+from playground.figures.words.labels import written
+from playground.figures.words.outages import NOTICEABLE, instant, of_period
 from playground.io.escaping import brief, visible
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
 from playground.status.causes import Cause

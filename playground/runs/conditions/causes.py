@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import of_held_back, of_misread, of_requests, of_stayed_down, of_unread
+from playground.figures.words.sentences import of_held_back, of_misread, of_requests, of_stayed_down, of_unread
 from playground.runs.checking.checked_session import CheckedSession
 from playground.session.language.conditions import Call, Word
 from playground.session.language.figures import BY_QUESTION, Topic

@@ -7,8 +7,8 @@ from typing import Any, NamedTuple
 from msgspec.structs import asdict
 
 from algorithms.units import SECOND
-from playground.figures.measures import TIMES
 from playground.figures.record import ServiceFigures
+from playground.figures.words.labels import TIMES
 
 # As in typeshed, Any stands for a None that callers need not rule out. `longest_outage < 1` is meant to fail on None.
 Measured = float | Any

@@ -10,9 +10,9 @@ from textwrap import wrap
 from typing import Any
 
 from algorithms.machine import counted
-from playground.figures.measures import MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
-from playground.figures.outage_words import extent_of
 from playground.figures.record import ServiceFigures
+from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
+from playground.figures.words.outages import extent_of
 from playground.runs.playing.overview import Overview
 
 Cell = tuple[str, ...]

@@ -8,7 +8,7 @@ from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import what_stopped
+from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.playing.result import STEPS, RunResult

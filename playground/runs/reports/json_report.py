@@ -10,7 +10,7 @@ import msgspec
 from algorithms.machine import Record
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
-from playground.figures.summary import OutageLog
+from playground.figures.measure.summary import OutageLog
 from playground.runs.playing.result import RunResult
 
 

@@ -10,9 +10,9 @@ from itertools import pairwise
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import CheckResult, in_total
-from playground.figures.measures import value_of
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import (
+from playground.figures.words.labels import value_of
+from playground.figures.words.sentences import (
     of_misread,
     sentences_of,
 )

@@ -8,10 +8,10 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.figures.outage_words import instant, main_phases, of_period
+from playground.figures.measure.witness import SEVERAL
 from playground.figures.record import Period, ServiceFigures
-from playground.figures.witness import SEVERAL
-from playground.figures.wording import behind_words, held_back_words, request_words, stoppage_words
+from playground.figures.words.outages import instant, main_phases, of_period
+from playground.figures.words.sentences import behind_words, held_back_words, request_words, stoppage_words
 from playground.io.escaping import visible
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview

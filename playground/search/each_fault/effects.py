@@ -11,7 +11,7 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from playground.debug.travel.differences import RunFigures
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import what_stopped
+from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
 from playground.runs.scenarios.single_fault import SingleFault, fault_duration
 from playground.search.sweeps.batch import SeedResult

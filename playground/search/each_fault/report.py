@@ -7,7 +7,7 @@ from functools import cached_property
 from itertools import islice
 from typing import Any, NamedTuple
 
-from playground.figures.wording import of_requests, of_unread
+from playground.figures.words.sentences import of_requests, of_unread
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.commands.assumptions import CLIENT_LINKS, first_of_each_topic

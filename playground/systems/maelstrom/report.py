@@ -12,7 +12,7 @@ from nodes.faults import Pause
 from nodes.observation import Injected, Observation, Turn
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder, Operation
-from playground.figures.latencies import percentile
+from playground.figures.measure.latencies import percentile
 from playground.io.escaping import visible
 from playground.runs.checking.statistics import latencies
 from playground.session.language import write_duration

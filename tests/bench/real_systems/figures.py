@@ -21,11 +21,11 @@ from typing import NamedTuple
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
-from playground.figures.diagnosis import Diagnoses
-from playground.figures.latencies import percentile
-from playground.figures.outages import Outages
-from playground.figures.requests import End, OpenRequest
-from playground.figures.witness import Witness
+from playground.figures.measure.diagnosis import Diagnoses
+from playground.figures.measure.latencies import percentile
+from playground.figures.measure.outages import Outages
+from playground.figures.measure.requests import End, OpenRequest
+from playground.figures.measure.witness import Witness
 from playground.status.patience import PATIENCE, VERY_LONG
 
 Figures = dict[str, float | bool | list[str] | None]

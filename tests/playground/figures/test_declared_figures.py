@@ -9,8 +9,8 @@ from helpers.measured import MS, SECOND, scenario_of, script
 from msgspec.structs import replace
 
 from playground import BadInput
-from playground.figures.measures import MEASURES, TIMES, written
 from playground.figures.record import ServiceFigures
+from playground.figures.words.labels import MEASURES, TIMES, written
 from playground.runs.conditions.evaluation import explain, look_up
 from playground.runs.conditions.history_questions import ANSWERS
 from playground.runs.playing.figures_in_seconds import in_seconds

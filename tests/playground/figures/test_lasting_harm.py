@@ -7,7 +7,7 @@ from helpers.measured import MS, SECOND, figures_after, flowing, report, scenari
 from helpers.releases import playground
 from helpers.tiers import cases
 
-from playground.figures.wording import sentences_of
+from playground.figures.words.sentences import sentences_of
 from playground.runs.steps.length import length_of
 from playground.status.stoppage import Lack, Work
 

@@ -12,8 +12,8 @@ from playground.debug.reports.cases import junit, suite_of
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.reports.page import chapter
 from playground.debug.travel.differences import Column, differences, measured
-from playground.figures.measures import MEASURES, value_of
-from playground.figures.wording import sentences_of
+from playground.figures.words.labels import MEASURES, value_of
+from playground.figures.words.sentences import sentences_of
 from playground.runs.conditions.evaluation import calls_in
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.reports.json_report import as_json, plain

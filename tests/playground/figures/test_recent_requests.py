@@ -5,8 +5,8 @@ from helpers.measured import MS, MadeUp, feed
 
 from algorithms.kv import Append
 from algorithms.machine import Failed, Ok
+from playground.figures.measure.requests import End, Request
 from playground.figures.recent import BUCKET, MAX_BUCKETS, RecentRequests
-from playground.figures.requests import End, Request
 from playground.status.values import RequestCounts
 
 OK = Ok(None)

@@ -11,10 +11,10 @@ from nodes.faults import Kill, Pause, PowerLoss, Restart, Resume, Slow, StopServ
 from nodes.observation import Crashed, Injected
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.figures.experience import Measurement
-from playground.figures.intervals import Interval
+from playground.figures.measure.intervals import Interval
+from playground.figures.measure.requests import End, Kind, Request
 from playground.figures.meter import MOST_ERRORS
 from playground.figures.record import GroupFigures, Outage, ServiceFigures
-from playground.figures.requests import End, Kind, Request
 from playground.status.backlog import Unread
 from playground.status.state import WHOLE
 

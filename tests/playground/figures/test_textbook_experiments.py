@@ -6,7 +6,7 @@ Each runs one service under two clients. The fault comes at 1 s.
 import pytest
 from helpers.measured import MS, SECOND, figures_after, scenario_of, script, toml_scenario
 
-from playground.figures.wording import sentences_of
+from playground.figures.words.sentences import sentences_of
 
 pytestmark = pytest.mark.slow
 

@@ -13,7 +13,7 @@ from algorithms.machine import Asked, Failed, Ok, Unknown
 from nodes.faults import Kill
 from nodes.observation import Injected
 from playground.checks.histories.history import HistoryRecorder
-from playground.figures.requests import End, Kind, Request
+from playground.figures.measure.requests import End, Kind, Request
 from playground.figures.trend import MAX_INTERVALS, Performance, Stretch, Trend
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.scenarios.scenario import read_scenario

@@ -171,5 +171,5 @@ def test_figures_that_include_the_time_before_the_episode_are_noticed(monkeypatc
 
 @pytest.mark.slow
 def test_a_partial_outage_that_is_shown_as_a_full_one_is_noticed(monkeypatch):
-    monkeypatch.setattr("playground.figures.cost._partial_extent", lambda figures: None)
+    monkeypatch.setattr("playground.figures.words.cost._partial_extent", lambda figures: None)
     assert is_noticed("broker", "partial as reported")

@@ -10,7 +10,7 @@ from helpers.tiers import cases
 from algorithms.units import SECOND
 from playground.debug.stored.saving import Notes, stored_run_of
 from playground.debug.travel.keyframes import Keyframes
-from playground.figures.cost import main_figures
+from playground.figures.words.cost import main_figures
 from playground.runs.narration.story import monitor
 from playground.runs.playing.run import played
 from playground.runs.reports.figure_table import run_rows

@@ -12,9 +12,9 @@ from helpers.tiers import cases
 
 from algorithms.machine import Unknown
 from algorithms.units import SECOND
-from playground.figures import cost
-from playground.figures.cost import main_figures
-from playground.figures.history import Quality, RequestHistory, Spans
+from playground.figures.measure.history import Quality, RequestHistory, Spans
+from playground.figures.words import cost
+from playground.figures.words.cost import main_figures
 from playground.session.spec import Spec
 from tui.dashboard.narrative import given_at
 from tui.input.keys import KEYS

@@ -11,7 +11,7 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
-from playground.figures.history import RequestHistory
+from playground.figures.measure.history import RequestHistory
 from playground.figures.record import Outage, ServiceFigures
 from playground.io.job import Job
 from playground.runs.narration.story.outcome import Account

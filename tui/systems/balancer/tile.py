@@ -10,7 +10,7 @@ from msgspec import Struct
 from algorithms.balancer.balancer import RECENT
 from algorithms.balancer.settings import BalancerSettings
 from algorithms.balancer.view import BalancerView, WorkerView
-from playground.figures.latencies import percentile
+from playground.figures.measure.latencies import percentile
 from playground.runs.narration.story.monitor import is_unserved
 from playground.session.spec import ServiceSpec
 from playground.systems.balancer.report import imbalance

@@ -7,7 +7,7 @@ its cost only over many requests. So a walk watches on until the outcome has set
 from __future__ import annotations
 
 from algorithms.units import SECOND
-from playground.figures.cost import cost_sentence
+from playground.figures.words.cost import cost_sentence
 from playground.runs.commands.shortfalls import trouble_of
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.narration.story.outcome import Sign

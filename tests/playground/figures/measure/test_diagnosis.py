@@ -4,7 +4,7 @@ import pytest
 from helpers.measured import MS, diagnosis
 
 from nodes.faults import Cut, Kill, Lose, Slow, SlowDisk, SlowNode
-from playground.figures.diagnosis import MOST_DIAGNOSES, Diagnoses, Diagnosis
+from playground.figures.measure.diagnosis import MOST_DIAGNOSES, Diagnoses, Diagnosis
 from playground.status.cause_words import in_words
 from playground.status.causes import Cause, Missing, Reason, common_cause
 from playground.status.state import WHOLE

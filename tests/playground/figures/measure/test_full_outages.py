@@ -9,8 +9,8 @@ from helpers.measured import MS, MadeUp, feed
 
 from algorithms.machine import Failed, Ok
 from nodes.faults import Constant
-from playground.figures.full_outages import FullOutages
-from playground.figures.latencies import Latencies, Percentile, percentile, percentiles_of
+from playground.figures.measure.full_outages import FullOutages
+from playground.figures.measure.latencies import Latencies, Percentile, percentile, percentiles_of
 from playground.status.patience import patience_on
 
 OK, FAILED = Ok(None), Failed("no leader")

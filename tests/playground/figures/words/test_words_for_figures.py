@@ -4,10 +4,10 @@ import pytest
 from helpers.measured import MS, SECOND
 from msgspec.structs import replace
 
-from playground.figures.measures import DETAILS, MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
-from playground.figures.outage_words import extent_of, of_period, what_is_down
 from playground.figures.record import CausePhase, GroupFigures, Outage, Period, ServiceFigures
-from playground.figures.wording import sentences_of
+from playground.figures.words.labels import DETAILS, MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
+from playground.figures.words.outages import extent_of, of_period, what_is_down
+from playground.figures.words.sentences import sentences_of
 from playground.status.backlog import Unread
 from playground.status.causes import Cause, Reason
 from playground.status.phases import Phase

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from playground.checks.harm import Harm
 from playground.checks.histories.history import Operation
 from playground.checks.stale_reads import stale_reads
-from playground.figures.measures import value_of
+from playground.figures.words.labels import value_of
 from playground.runs.reports.on_screen.conclusion import conclude
 from playground.runs.reports.on_screen.ending import Ending
 from playground.runs.scenarios.scenario import load, read_scenario

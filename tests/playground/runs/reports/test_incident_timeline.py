@@ -11,10 +11,10 @@ from helpers.true_reports import served_while_down, untold_outages, watch_for_st
 from msgspec.structs import replace
 
 from playground.debug.reports.page import chapter
-from playground.figures.diagnosis import Diagnosis
-from playground.figures.outage_words import of_period
-from playground.figures.shard_outages import ShardOutages
-from playground.figures.wording import stoppage_words
+from playground.figures.measure.diagnosis import Diagnosis
+from playground.figures.measure.shard_outages import ShardOutages
+from playground.figures.words.outages import of_period
+from playground.figures.words.sentences import stoppage_words
 from playground.runs.playing.run import Run
 from playground.runs.reports import timeline
 from playground.runs.reports.headline import headline

@@ -7,7 +7,7 @@ from helpers.releases import playground
 from helpers.tiers import cases
 from helpers.walks import Walk, monitored, started
 
-from playground.figures.cost import cost_sentence
+from playground.figures.words.cost import cost_sentence
 from playground.runs.narration.following.ending import SHORTEST_WHILE_HINDERED
 from playground.runs.narration.following.follower import Follower
 from playground.session.language.values import Named, OnNodes
