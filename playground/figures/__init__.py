@@ -3,16 +3,14 @@
 A `meter.ServiceMeter` observes the clients of one service, live or in a run without a screen. It turns their turns into
 `requests.Request`s, and sums these up in one `record.ServiceFigures`, in which None means "not measured".
 
-Outages take three steps, and no step feeds back into an earlier one:
+The meter uses three layers. Each imports only the earlier ones, so no cause and no sentence can change a figure:
 
-1. Measure. `outages` makes one list of `intervals` from `shard_outages`, from the `gaps` that `full_outages` finds, and
-   from `down_shards`. Their second `witness` is the `diagnosis` of the servers, which `server_watch` keeps up to date.
-   `stoppages` follows the work that no request shows, such as commits. `summary` counts any window of time.
-2. Explain. `explanation` gives each interval the causes that the diagnoses of its time have.
-3. Word. `outage_words` and `wording` have the sentences, `measures` the labels, and `cost` the words on a tile.
+1. `measure` finds what was down, and when.
+2. `explain` gives those times their causes, as records.
+3. `words` makes sentences and labels of both.
 
-`latencies` has the percentiles. `experience` keeps the requests and adds what only the checkers know, `history` has
-their strip, and `recovery` counts the servers' work. For the screen, `recent` and `trend` count slices of time.
+`released_fields` fills the fields that only users' programs read. `experience` keeps the requests and adds what only
+the checkers know, and `recovery` counts the servers' work. For the screen, `recent` and `trend` count slices of time.
 
 Start with `record`, then read `meter`.
 """

@@ -12,7 +12,6 @@ from msgspec.structs import replace
 
 from nodes.observation import Observation
 from playground.checks.verdict import LINEARIZABLE, CheckResult
-from playground.figures.explain.periods import periods_in
 from playground.figures.measure.history import HistoryRecorder, RequestHistory
 from playground.figures.measure.intervals import Interval, covered, joined, times_of
 from playground.figures.measure.requests import Kind, Request
@@ -56,6 +55,8 @@ class Experience(NamedTuple):
 
     def summary(self, since: int, until: int) -> ServiceFigures:
         """The figures of a window, with their causes."""
+        from playground.figures.explain.periods import periods_in  # The screen starts without it.
+
         requests = self._requests_in(since, until)
         slow = sum(each.is_served and each.is_troubled(self.patience) for each in requests)
         errors = Counter(each.error for each in requests if each.error and not each.is_served)

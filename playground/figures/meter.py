@@ -17,16 +17,14 @@ from algorithms.units import SECOND
 from nodes.faults import Kill, LinkFault, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Observer, Turn, Watch
 from playground.checks.stale_reads import READS, WRITES, StaleReads
-from playground.figures.explain.periods import explained, is_further
 from playground.figures.measure.diagnosis import Diagnosis, diagnose
 from playground.figures.measure.intervals import within
 from playground.figures.measure.latencies import Latencies, Percentile
 from playground.figures.measure.outages import Outages
 from playground.figures.measure.requests import DEADLINE, End, Kind, OpenRequest, Request
 from playground.figures.measure.server_watch import ServerWatch
-from playground.figures.measure.summary import OutageLog, longest_of, peak_of, present_outage, summary
-from playground.figures.record import GroupFigures, Outage, ServiceFigures
-from playground.figures.words.cost import Cost
+from playground.figures.measure.summary import OutageLog, is_further, longest_of, peak_of, present_outage, summary
+from playground.figures.record import Cost, GroupFigures, Outage, ServiceFigures
 from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import LONG_UNREAD, Unread, time_behind
@@ -503,3 +501,13 @@ class ServiceMeter:
         return {
             group: GroupFigures(lag, longest.get(group), behind.get(group), held.get(group)) for group, lag in peaks
         }
+
+
+def explained(figures: ServiceFigures, log: OutageLog) -> ServiceFigures:
+    """The figures of a whole run with their causes."""
+    # The screen starts without these modules.
+    from playground.figures.explain.periods import gravest_periods
+    from playground.figures.released_fields import with_released_fields
+
+    further = tuple(each for each in (*figures.stayed_down, *figures.came_back) if is_further(each, log))
+    return with_released_fields(replace(figures, periods=gravest_periods(log), further_stoppages=further), log)

@@ -10,6 +10,9 @@ from playground.status.causes import Cause
 from playground.status.phases import Phase
 from playground.status.stoppage import Stoppage
 
+WHOLLY = 0.9
+"""The shards of a service fail and return one by one, so it counts as wholly down from this share of the time on."""
+
 
 class Outage(Record, frozen=True):
     """A time in which requests to a service, or to some of its shards, were not served."""
@@ -202,3 +205,23 @@ class ServiceFigures(Record, frozen=True):
         """What `unread_for` has measured."""
         longest = (group.longest for group in self.groups.values() if group.longest)
         return max(longest, key=lambda unread: unread.length, default=None)
+
+
+class Cost(Record, frozen=True):
+    """The `figures` from the instant `since` on, and what still goes on."""
+
+    since: int
+    figures: ServiceFigures
+    wholly_down: int
+    """The part of the total outage in which everything was down."""
+    extent: Outage | None
+    """All outages as one: it has the most shards that were down at once."""
+    still_waiting: int
+    """How many requests are slow by now, and have not ended."""
+    behind_by: int
+    """How long the oldest unread record has waited; 0 if the consumers keep up."""
+
+    @property
+    def is_partial(self) -> bool:
+        """Whether some requests were served for much of the time that counts as down."""
+        return self.wholly_down < WHOLLY * (self.figures.total_outage or 0)

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from itertools import groupby
 
-from playground.figures.measure.history import SIGNS, Quality, RequestHistory
+from playground.figures.measure.history import Quality, RequestHistory
+from playground.figures.words.labels import SIGNS
 from tui.dashboard.picture import Picture
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix

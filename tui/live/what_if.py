@@ -8,7 +8,7 @@ from itertools import chain, zip_longest
 
 from msgspec.structs import replace
 
-from playground.figures.words.cost import Cost
+from playground.figures.record import Cost
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.what_if import edited

@@ -7,7 +7,7 @@ from enum import Enum, auto
 from msgspec import Struct
 
 from playground.figures.measure.history import RequestHistory
-from playground.figures.words.cost import Cost
+from playground.figures.record import Cost
 from playground.session.spec import ServiceSpec
 
 

@@ -31,17 +31,6 @@ class Quality(IntEnum):
     OUTAGE = 5
 
 
-SIGNS = {
-    Quality.SERVED: ("▇", "served"),
-    Quality.TROUBLED: ("▄", "slow or failed"),
-    Quality.UNREAD: ("~", "unread"),
-    Quality.PARTLY_DOWN: ("░", "partly down"),
-    Quality.OUTAGE: ("_", "down"),
-    Quality.NOT_ASKED: ("·", "nobody asked"),
-}
-"""The sign of each quality and its meaning, in the order of a legend."""
-
-
 class RequestHistory(Struct, frozen=True):
     """The times from 0 to `until` in which clients got each quality of service. They overlap."""
 

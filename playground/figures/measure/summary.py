@@ -1,6 +1,6 @@
 """Sums up any window of time in one `ServiceFigures`: a whole run, an episode on the screen, or a step of a report.
 
-It only counts. `explanation` adds the causes. Times are microseconds of true time.
+It only counts. The layer `explain` adds the causes. Times are microseconds of true time.
 """
 
 from __future__ import annotations
@@ -13,9 +13,8 @@ from playground.figures.measure.intervals import NEARLY_ALL, Interval, extents, 
 from playground.figures.measure.requests import End
 from playground.figures.measure.witness import Witness
 from playground.figures.record import Outage, ServiceFigures
-from playground.status.patience import LONG, VERY_LONG
-
-MOST_FURTHER = 2
+from playground.status.phases import SHORTEST
+from playground.status.stoppage import Stoppage, Work
 
 
 class OutageLog(NamedTuple):
@@ -85,11 +84,14 @@ def summary(log: OutageLog, since: int, until: int, ends: Counter[End], slow: in
 def longest_of(intervals: Sequence[Interval], log: OutageLog) -> Outage | None:
     """The longest interval, with the shards that were down all that time."""
     worst = max(intervals, key=lambda each: each.length, default=None)
-    return _throughout(worst, intervals, log) if worst else None
+    return down_throughout(worst, intervals, log) if worst else None
 
 
-def _throughout(worst: Interval, intervals: Sequence[Interval], log: OutageLog) -> Outage:
-    """Shards that fail together get their first requests at different times, so their beginnings differ a little."""
+def down_throughout(worst: Interval, intervals: Sequence[Interval], log: OutageLog) -> Outage:
+    """The `worst` interval as an outage of all shards that were down for its whole time.
+
+    Shards that fail together get their first requests at different times, so their beginnings differ a little.
+    """
     begun = (each for each in intervals if each.since - worst.since < log.witness.patience)
     parts = {each.part for each in begun if each.until >= worst.until or (each.is_open and worst.is_open)}
     shards = sorted(shard for shard, is_read in parts if is_read == worst.is_read)
@@ -150,34 +152,6 @@ def present_outage(intervals: Sequence[Interval], kinds_sent: int) -> Outage | N
     )
 
 
-def wider_than(longest: Outage | None, log: OutageLog) -> Outage | None:
-    """The very long outage that took down most shards, if they are more than those of the longest.
-
-    One that begins with the longest is left out. It is the fail-over of the shards that could be saved.
-    """
-    if longest is None or not longest.shards:
-        return None
-    very_long = VERY_LONG * log.witness.patience
-    long = [each for each in log.outages if each.length >= very_long]
-    apart = {(each.since, each.until): each for each in long if abs(each.since - longest.since) >= very_long}
-    others = (_throughout(each, long, log) for each in apart.values())
-    widest = max(others, key=lambda outage: (outage.width, outage.length), default=None)
-    return widest if widest and widest.width > longest.width else None
-
-
-def further_than(known: Sequence[Outage], log: OutageLog) -> tuple[Outage, ...]:
-    """The longest few of the long outages that overlap neither each other nor the `known` ones, in order of time."""
-    patience = log.witness.patience
-    left = [
-        each for each in log.outages if each.since >= max(log.ready_at, patience) and each.length >= LONG * patience
-    ]
-    further: list[Outage] = []
-    for _ in range(MOST_FURTHER):
-        left = [each for each in left if not any(one.overlap(each.since, each.until) for one in (*known, *further))]
-        further += filter(None, [longest_of(left, log)])
-    return tuple(sorted(further, key=lambda outage: outage.since))
-
-
 def named(shards: Sequence[str], shard_count: int) -> tuple[str, ...]:
     """An outage names no shards if all are down."""
     return tuple(shards) if len(shards) < shard_count else ()
@@ -185,3 +159,12 @@ def named(shards: Sequence[str], shard_count: int) -> tuple[str, ...]:
 
 def kind_of(is_read: bool) -> str:
     return "reads" if is_read else "writes"
+
+
+def is_further(stoppage: Stoppage, log: OutageLog) -> bool:
+    """Whether no timeout ends it, and the intervals cannot show it: they have only the kinds that clients send."""
+    if not stoppage.lack or stoppage.length < SHORTEST:
+        return False
+    if stoppage.work in (Work.WRITES, Work.READS):
+        return stoppage.has_fenced_leader or (stoppage.work is Work.READS) not in log.sent
+    return True

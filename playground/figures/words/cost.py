@@ -1,4 +1,4 @@
-"""What faults have cost the clients of one service, and the words for it on a tile and at the end of a walk.
+"""Words what faults have cost the clients of one service, on a tile and at the end of a walk.
 
 The numbers are the report's own, taken from a `meter.Mark` on. Times are microseconds.
 """
@@ -9,36 +9,14 @@ from collections.abc import Iterator
 from enum import Enum
 from typing import NamedTuple
 
-from algorithms.machine import Record, counted
+from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.figures.record import Outage, ServiceFigures
+from playground.figures.record import Cost, Outage, ServiceFigures
 from playground.figures.words.outages import extent_of, what_is_down
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.words import in_tenths, listed
 
-WHOLLY = 0.9
-"""The shards of a service fail and return one by one, so it counts as wholly down from this share of the time on."""
 TENTH = SECOND // 10
-
-
-class Cost(Record, frozen=True):
-    """The `figures` from the instant `since` on, and what still goes on."""
-
-    since: int
-    figures: ServiceFigures
-    wholly_down: int
-    """The part of the total outage in which everything was down."""
-    extent: Outage | None
-    """All outages as one: it has the most shards that were down at once."""
-    still_waiting: int
-    """How many requests are slow by now, and have not ended."""
-    behind_by: int
-    """How long the oldest unread record has waited; 0 if the consumers keep up."""
-
-    @property
-    def is_partial(self) -> bool:
-        """Whether some requests were served for much of the time that counts as down."""
-        return self.wholly_down < WHOLLY * (self.figures.total_outage or 0)
 
 
 class Weight(Enum):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
+from playground.figures.measure.history import Quality
 from playground.figures.record import ServiceFigures
 from playground.session.language.figures import DECLARED, Figure, Unit
 from playground.status.backlog import NEVER_READ, READ_TWICE
@@ -16,6 +17,15 @@ FURTHER = 1.5
 """The outages are worth counting if together they last so many times as long as the longest."""
 TIMES = tuple(figure.field for figure in DECLARED if figure.unit.is_time)
 """The fields of `ServiceFigures` that are figures in microseconds."""
+SIGNS = {
+    Quality.SERVED: ("▇", "served"),
+    Quality.TROUBLED: ("▄", "slow or failed"),
+    Quality.UNREAD: ("~", "unread"),
+    Quality.PARTLY_DOWN: ("░", "partly down"),
+    Quality.OUTAGE: ("_", "down"),
+    Quality.NOT_ASKED: ("·", "nobody asked"),
+}
+"""The sign of each quality and its meaning, in the order of a legend."""
 
 
 class Measure(NamedTuple):

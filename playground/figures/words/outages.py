@@ -7,7 +7,7 @@ from itertools import islice
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.figures.explain.periods import LEAST_SHARE
+from playground.figures.explain.causes import LEAST_SHARE
 from playground.figures.record import CausePhase, Outage, Period
 from playground.io.escaping import visible
 from playground.status.cause_words import in_words

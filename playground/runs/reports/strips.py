@@ -8,7 +8,8 @@ from itertools import groupby
 from msgspec.structs import replace
 from rich.text import Text
 
-from playground.figures.measure.history import SIGNS, Quality, RequestHistory
+from playground.figures.measure.history import Quality, RequestHistory
+from playground.figures.words.labels import SIGNS
 from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
 from playground.runs.commands.fault_spans import FaultSpan

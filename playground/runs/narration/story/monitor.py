@@ -21,10 +21,9 @@ from playground.checks.harm import Harm
 from playground.figures.experience import Measurement
 from playground.figures.meter import ServiceMeter
 from playground.figures.recent import RecentRequests
-from playground.figures.record import Outage, ServiceFigures
+from playground.figures.record import Cost, Outage, ServiceFigures
 from playground.figures.recovery import RecoveryWork
 from playground.figures.trend import Trend
-from playground.figures.words.cost import Cost
 from playground.figures.words.outages import what_is_down
 from playground.runs.commands.halts import Halts
 from playground.runs.commands.no_effect import ends_partition, is_void, worth_telling

@@ -16,8 +16,7 @@ from msgspec.structs import replace
 from algorithms.machine import Record
 from playground.checks.harm import Harm
 from playground.figures.meter import ServiceMeter
-from playground.figures.record import ServiceFigures
-from playground.figures.words.cost import Cost
+from playground.figures.record import Cost, ServiceFigures
 from playground.status.response import Response, Stage
 
 

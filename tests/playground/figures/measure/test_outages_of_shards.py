@@ -8,15 +8,15 @@ from helpers.measured import MS, SHARDS, diagnosis
 
 from algorithms.kv import Get
 from nodes.faults import Cut, Kill, Slow
-from playground.figures.explain.periods import with_causes
 from playground.figures.measure.diagnosis import Diagnoses
 from playground.figures.measure.down_shards import DownShards
 from playground.figures.measure.intervals import Interval, within
 from playground.figures.measure.outages import MOST_OUTAGES, Outages
 from playground.figures.measure.requests import End, OpenRequest
-from playground.figures.measure.summary import OutageLog, longest_of, peak_of, present_outage, wider_than
+from playground.figures.measure.summary import OutageLog, longest_of, peak_of, present_outage
 from playground.figures.measure.witness import Witness
 from playground.figures.record import Outage
+from playground.figures.released_fields import wider_than, with_causes
 from playground.status.state import WHOLE
 
 SLOW_LINK = Slow("n1", "n2", MS)

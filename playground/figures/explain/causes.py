@@ -1,0 +1,115 @@
+"""Gives measured intervals their causes, from what the servers lacked at the time. It changes no interval.
+
+Where the servers lacked nothing, an outage has no cause. Times are microseconds of true time.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from itertools import pairwise
+
+from msgspec.structs import replace
+
+from playground.figures.measure.diagnosis import Diagnosis
+from playground.figures.measure.intervals import Interval
+from playground.figures.measure.summary import OutageLog, kind_of
+from playground.figures.measure.witness import Witness
+from playground.figures.record import CausePhase, Outage
+from playground.status.causes import DISCONNECTED, Cause, Missing, Reason, common_cause
+from playground.status.patience import SILENCE
+from playground.status.servers import CUT_OFF
+from playground.status.state import WHOLE
+
+LEAST_SHARE = 0.2
+"""A cause that holds for less of an outage is not its main one."""
+
+
+def phases_of(interval: Interval, witness: Witness, clients: Collection[str]) -> list[CausePhase]:
+    """The causes of an outage that these clients had, in order. There are pauses where it had none."""
+    phases: list[CausePhase] = []
+    first: Diagnosis | None = None
+    """The one in which the servers first could not serve it."""
+    was_cut = False
+    for time, diagnosis in witness.diagnoses.between(interval.since, interval.until):
+        if first is None and diagnosis.of_servers(*interval.part):
+            first = diagnosis
+        cause = _cause_in(diagnosis, interval, clients)
+        was_cut |= cause is not None and any(each.state == CUT_OFF for each in cause.missing)
+        if cause is None and was_cut and diagnosis.is_backing_off:
+            cause = Cause(Reason.TCP_BACKOFF)
+        if cause is not None:
+            _extend(phases, CausePhase(cause, time.start, time.stop))
+        elif first is not None:
+            timeout = witness.timeout_of(clients)
+            until = min(time.stop, interval.since + timeout.length + SILENCE)
+            if time.start < interval.since + timeout.length and (old := _silent_leader(interval, first, diagnosis)):
+                _extend(phases, CausePhase(replace(old, timeout=timeout.words), time.start, until))
+    return phases
+
+
+def _cause_in(diagnosis: Diagnosis, interval: Interval, clients: Collection[str]) -> Cause | None:
+    """To clients that cannot reach the cluster, it does not matter what the servers lack."""
+    cut_off = diagnosis.of_clients(clients, interval.shard)
+    if cut_off and cut_off.reason is Reason.CLIENT_CUT_OFF and (len(clients) == 1 or diagnosis.isolated):
+        return cut_off
+    if cause := diagnosis.of_servers(*interval.part) or cut_off:
+        return cause
+    if clients and {*clients} <= {*diagnosis.disconnected}:
+        waiting = (Missing(name, DISCONNECTED) for name in diagnosis.present)
+        return Cause(Reason.NOT_RECONNECTED, (*diagnosis.missing, *waiting))
+    return diagnosis.overloaded.get(interval.shard) or diagnosis.overloaded.get(WHOLE)
+
+
+def _silent_leader(interval: Interval, first: Diagnosis, now: Diagnosis) -> Cause | None:
+    """The cause if the leader at the beginning of the outage neither answers nor refuses its clients."""
+    cause = first.of_servers(*interval.part)
+    if cause is None or interval.shard not in now.contacts:
+        return None
+    old = cause.missing[0].node if cause.reason is Reason.LEADER_LOST else first.contacts.get(interval.shard)
+    silent = tuple(each for each in now.missing if each.node == old and old not in now.refusing)
+    return Cause(Reason.CLIENT_TIMEOUT, silent) if silent else None
+
+
+def _extend(phases: list[CausePhase], new: CausePhase) -> None:
+    if phases and phases[-1].cause.is_like(new.cause) and phases[-1].until == new.since:
+        longer = max(phases[-1], new, key=lambda phase: phase.length)
+        phases[-1] = CausePhase(longer.cause, phases[-1].since, new.until)
+    else:
+        phases.append(new)
+
+
+def main_cause(phases: Sequence[CausePhase], length: int) -> Cause | None:
+    """The cause that has held for longest in an outage of this length, unless none has held for long."""
+    lengths: Counter[Cause] = Counter()
+    for phase in phases:
+        lengths[phase.cause] += phase.length
+    if not lengths or lengths.total() < LEAST_SHARE * length:
+        return None
+    return max(lengths, key=lengths.__getitem__)
+
+
+def common_phases(of_intervals: Sequence[Sequence[CausePhase]]) -> tuple[CausePhase, ...]:
+    """At each time, the common cause of the intervals that have one."""
+    distinct = Counter(phase for own in of_intervals for phase in own)
+    instants = sorted({at for phase in distinct for at in (phase.since, phase.until)})
+    found: list[CausePhase] = []
+    for since, until in pairwise(instants):
+        causes = [phase.cause for phase in distinct.elements() if phase.since <= since < phase.until]
+        if causes:
+            _extend(found, CausePhase(common_cause(causes), since, until))
+    return tuple(found)
+
+
+def phases_of_outage(outage: Outage, log: OutageLog, client: str = "") -> tuple[CausePhase, ...]:
+    """The common causes of the shards in an outage of the service, or of one client."""
+    shards = outage.shards or log.witness.diagnoses.shards_at(outage.since) or (WHOLE,)
+    intervals = (Interval(shard, outage.only == kind_of(True), outage.since, outage.until) for shard in shards)
+    return common_phases([phases_of(each, log.witness, [client] if client else log.clients) for each in intervals])
+
+
+def overloads_in(log: OutageLog) -> Iterator[CausePhase]:
+    """The times after the start in which requests had to pass an overloaded server."""
+    for time, diagnosis in log.witness.diagnoses.between(log.ready_at, log.until):
+        if diagnosis.overloaded:
+            yield CausePhase(common_cause(diagnosis.overloaded.values()), time.start, time.stop)
