@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from algorithms.broker.groups.group import Group
 from nodes.world import World
 from playground.debug.travel.differences import recorded_and_measured
@@ -9,6 +11,7 @@ from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.recording import Recording
 from playground.session.session import Session
+from playground.status.servers import Servers
 from playground.status.timeline import Timeline
 from playground.systems.broker.state.service import BrokerState
 
@@ -57,3 +60,8 @@ def number_text(value: float, sign: str = "") -> str:
 def lag(world: World, service: str, group: Group) -> int:
     """The number of readable records beyond the group's committed offsets."""
     return sum((BrokerState(Timeline.of(world, service)).committed_lags(group.name) or {}).values())
+
+
+def absences(servers: Servers, missing: Sequence[str]) -> list[str]:
+    """`Servers.absences` as clauses."""
+    return [each.clause for each in servers.absences(missing)]

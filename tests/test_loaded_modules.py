@@ -14,8 +14,9 @@ OF_A_RUN = {"lark", "msgspec", "rich"}
 SLOW_LIBRARIES = OF_A_RUN | {"asyncio", "markdown_it", "multiprocessing", "pygments", "sqlite3", "textual", "trio"}
 OF_LATER_KEYS = {f"tui.screens.{name}" for name in ("causes", "comparison", "help", "lesson", "library", "palette")}
 BY_NEED = """cli.sweep cli.harness checks.histories.reader checks.histories.edn runs.chaos.injector
-systems.broker.checks.invariants systems.keeper.checks.checker systems.ring.checks.invariants"""
-"""Modules that only other commands, random faults or the verdict on another system need."""
+systems.broker.checks.invariants systems.keeper.checks.checker systems.ring.checks.invariants
+systems.broker.state.lag_causes"""
+"""Modules that only other commands, random faults, lagging consumers or the verdict on another system need."""
 
 
 def modules_of(program: str) -> set[str]:

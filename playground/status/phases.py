@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Hashable, Sequence
+from typing import Generic, NamedTuple, TypeVar
 
 from algorithms.machine import Record
 
@@ -12,9 +13,11 @@ LEAST_SHARE = 0.1
 """A cause that explains less of the trouble is not worth its words."""
 MOST_TOLD, MOST_KEPT = 3, 50
 
+CauseT = TypeVar("CauseT", bound=Hashable)
+
 
 class Phase(Record, frozen=True):
-    """A time in which one cause was seen."""
+    """A time in which one cause was seen, with that cause as a clause."""
 
     cause: str
     since: int
@@ -25,28 +28,40 @@ class Phase(Record, frozen=True):
         return self.until - self.since
 
 
-class Phases:
+class _Seen(NamedTuple, Generic[CauseT]):
+    """A `Phase` whose cause is not worded yet."""
+
+    cause: CauseT
+    since: int
+    until: int
+
+    @property
+    def length(self) -> int:
+        return self.until - self.since
+
+
+class Phases(Generic[CauseT]):
     """Give `add` what each look at a trouble has shown, in the order of time."""
 
     def __init__(self) -> None:
-        self._all: list[Phase] = []
+        self._all: list[_Seen[CauseT]] = []
 
-    def add(self, cause: str, at: int) -> None:
+    def add(self, cause: CauseT, at: int) -> None:
         if not cause:
             return
         phases = self._all
         if phases and phases[-1].cause == cause:
-            phases[-1] = Phase(cause, phases[-1].since, at)
+            phases[-1] = _Seen(cause, phases[-1].since, at)
             return
         if len(phases) > 1 and phases[-1].length < SHORTEST:
             phases.pop()
         since = phases.pop().since if phases and phases[-1].cause == cause else at
-        phases.append(Phase(cause, since, at))
+        phases.append(_Seen(cause, since, at))
         if len(phases) > MOST_KEPT:
             phases.remove(min(phases[1:-1], key=lambda phase: phase.length))
 
-    def told(self, main: str, with_first: bool) -> tuple[Phase, ...]:
-        """The phases that are worth telling; none if the `main` cause says it all.
+    def told(self, main: CauseT, with_first: bool, words: Callable[[CauseT], str] = str) -> tuple[Phase, ...]:
+        """The phases that are worth telling, in these `words`; none if the `main` cause says it all.
 
         `with_first` keeps the first however short it was: a brief fault can start an overload that retries keep up.
         """
@@ -56,14 +71,15 @@ class Phases:
         least = max(SHORTEST, LEAST_SHARE * (self._all[-1].until - first.since))
         long = sorted((phase for phase in self._all if phase.length >= least), key=lambda phase: -phase.length)
         kept = list(dict.fromkeys([first, *long] if with_first else long))[:MOST_TOLD]
-        phases = _joined(sorted(kept, key=lambda phase: phase.since))
-        if phases and all(phase.cause != main for phase in phases):  # It was seen most often, but never for long.
-            phases = [phases[0], Phase(main, phases[0].until, self._all[-1].until)]
+        kept.sort(key=lambda phase: phase.since)
+        phases = _joined([Phase(words(phase.cause), phase.since, phase.until) for phase in kept])
+        if kept and all(phase.cause != main for phase in kept):  # It was seen most often, but never for long.
+            phases = _joined([phases[0], Phase(words(main), phases[0].until, self._all[-1].until)])
         return tuple(phases) if len(phases) > 1 else ()
 
 
 def _joined(phases: Sequence[Phase]) -> list[Phase]:
-    """Neighbours with one cause are one phase, once what lay between them is left out."""
+    """Neighbours that read alike are one phase, once what lay between them is left out."""
     joined: list[Phase] = []
     for phase in phases:
         since = joined.pop().since if joined and joined[-1].cause == phase.cause else phase.since

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from algorithms.machine import counted
 from nodes.node import Node
@@ -33,6 +34,33 @@ def is_slow(node: Node) -> bool:
 def has_slow_disk(node: Node) -> bool:
     """Whether a fault makes its writes take longer."""
     return node.disk.latency > node.disk.usual_latency
+
+
+class Absence(NamedTuple):
+    """Nodes that are missing for one `trouble`. If that is `SPLIT`, no side counts as the missing one."""
+
+    trouble: str
+    nodes: tuple[str, ...] = ()
+    cut_off_from: tuple[str, ...] = ()
+
+    @property
+    def clause(self) -> str:
+        if self.trouble == SPLIT:
+            return f"the {SPLIT}"
+        whence = f" from {listed(self.cut_off_from, 3)}" if self.cut_off_from else ""
+        return f"{they(self.nodes, 'is', 'are', 3)} {self.trouble}{whence}"
+
+
+class LinkGap(NamedTuple):
+    """A node that cannot talk to some `others`. It `is_heard` if its own messages arrive."""
+
+    node: str
+    others: tuple[str, ...]
+    is_heard: bool
+
+    @property
+    def clause(self) -> str:
+        return f"{self.node} cannot {'hear' if self.is_heard else 'reach'} {listed(self.others)}"
 
 
 class Servers:
@@ -87,8 +115,11 @@ class Servers:
 
     def gap(self, name: str, *others: str) -> str:
         """Why they cannot `talk`: `c1 cannot reach n2 and n3`, or `c1 cannot hear n2` if its messages do arrive."""
-        is_heard = all(self.hears(other, name) for other in others)
-        return f"{name} cannot {'hear' if is_heard else 'reach'} {listed(others)}"
+        return self.gap_of(name, *others).clause
+
+    def gap_of(self, name: str, *others: str) -> LinkGap:
+        """The `gap` as a record."""
+        return LinkGap(name, others, is_heard=all(self.hears(other, name) for other in others))
 
     def sides(self, among: Sequence[str]) -> list[list[str]]:
         """The nodes of `among` that run, in groups that can `talk` directly or through each other; largest first."""
@@ -182,9 +213,20 @@ class Servers:
 
         If they are half of the running servers or more, the others are named too: `n2 and n3 are cut off from n1`.
         """
-        trouble, rest = self._common_trouble(names, "out of reach"), self._outnumbered(names)
-        whence = f" from {listed(rest, 3)}" if rest and trouble in (CUT_OFF, PARTLY_CUT_OFF) else ""
-        return f"{they(names, 'is', 'are', 3)} {trouble}{whence}"
+        return self.absence_of(names).clause
+
+    def absence_of(self, names: Sequence[str]) -> Absence:
+        """The `absence` as a record."""
+        trouble = self._common_trouble(names, "out of reach")
+        rest = self._outnumbered(names) if trouble in (CUT_OFF, PARTLY_CUT_OFF) else []
+        return Absence(trouble, tuple(names), tuple(rest))
+
+    def absences(self, names: Sequence[str]) -> tuple[Absence, ...]:
+        """Why these nodes are missing: a record for those that are down, one for those that are cut off, and so on."""
+        by_trouble: dict[str, list[str]] = {}
+        for name in names:
+            by_trouble.setdefault(self.trouble(name), []).append(name)
+        return tuple(Absence(SPLIT) if self.is_split(own) else self.absence_of(own) for own in by_trouble.values())
 
     def awaited(self, names: Sequence[str]) -> str:
         """`n3, which is down`, or `n3 and n5, which are cut off`: the missing servers that something waits for."""

@@ -2,13 +2,17 @@
 
 A record waits from when its leader would hand it out until a member of the group has delivered it to its application.
 A record that is delivered again after a rebalance has been read already. Times are microseconds of true time.
+
+This module measures. `lag_causes` explains and `lag_words` words; they are loaded once a group falls behind.
 """
 
 from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Iterable, Mapping
-from functools import partial
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.commands import Polled
@@ -17,16 +21,17 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer
 from nodes.observation import Turn
 from playground.status.backlog import LONG_UNREAD, Unread
-from playground.status.faults import absences, so, together
+from playground.status.causes import Cause
 from playground.status.patience import LONG
 from playground.status.phases import Phases
-from playground.status.state import WHOLE, Past
-from playground.status.words import listed, they
+from playground.status.state import Past
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of, leading_replica
-from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.held_back import HeldBack
 from playground.systems.broker.state.service import BrokerState
+
+if TYPE_CHECKING:
+    from playground.systems.broker.state.lag_causes import LagCause
 
 SAMPLE, LOOK = 50_000, 100_000
 """The longest time between two readings of logs and positions, and the least between two searches for a cause."""
@@ -40,9 +45,9 @@ class _Reader:
         self.topic_id, self.position = topic_id, position
         self.marks: deque[tuple[int, int]] = deque()
         """Each end of the log that lies beyond the position, and when the log reached it."""
-        self.causes: Counter[str] = Counter()
+        self.causes: Counter[Cause | LagCause] = Counter()
         """What was seen at each look since the group has last kept up."""
-        self.phases = Phases()
+        self.phases: Phases[Cause | LagCause] = Phases()
 
     @property
     def lag(self) -> int:
@@ -182,127 +187,34 @@ class GroupBacklog:
 
     def _wait(self, key: tuple[str, TopicPartition], reader: _Reader, now: int, is_open: bool) -> Unread:
         group, partition = key
-        cause = max(reader.causes, key=reader.causes.__getitem__, default="")
-        return Unread(
-            group=group,
-            shard=write_partition(partition),
-            since=reader.marks[0][1],
-            until=now,
-            is_open=is_open,
-            cause=cause,
-            first_cause=next(iter(reader.causes), ""),
-            phases=reader.phases.told(cause, with_first=True),
-        )
+        wait = Unread(group, write_partition(partition), since=reader.marks[0][1], until=now, is_open=is_open)
+        if not reader.causes:
+            return wait
+        from playground.systems.broker.lag_words import lag_in_words
 
-    # ------------------------------------------------------------ why a group does not read
+        main = max(reader.causes, key=reader.causes.__getitem__)
+        return replace(
+            wait,
+            cause=lag_in_words(main),
+            first_cause=lag_in_words(next(iter(reader.causes))),
+            phases=reader.phases.told(main, with_first=True, words=lag_in_words),
+        )
 
     def _is_behind(self, reader: _Reader, now: int) -> bool:
         return bool(reader.marks) and now - reader.marks[0][1] >= LONG * self._timeline.patience
 
     def _look(self, now: int) -> None:
-        if behind := [key for key, reader in self._readers.items() if self._is_behind(reader, now)]:
-            state, self._next_look = BrokerState(self._timeline), now + LOOK
-            down = state.down_shards(is_read=True)
-            for group, partition in behind:
-                cause = (
-                    down.get(WHOLE) or down.get(write_partition(partition)) or self._why_unread(state, group, partition)
-                )
-                self._readers[group, partition].causes[cause] += 1
-                self._readers[group, partition].phases.add(cause, now)
+        """Note the present cause for each reader that is behind."""
+        behind = {key: reader for key, reader in self._readers.items() if self._is_behind(reader, now)}
+        if not behind:
+            return
+        from playground.systems.broker.state.lag_causes import Members, why_unread
 
-    def _why_unread(self, state: BrokerState, group: str, partition: TopicPartition) -> str:
-        """What keeps the group from a partition that has a leader."""
-        servers = state.servers
-        consumers = self._consumers(servers.clients)
-        members = {name: client for name, client in consumers.items() if client.consumer.group == group}
-        running = [name for name in members if servers.runs(name)]
-        absent = [name for name in self._members[group] if not servers.runs(name)]
-        if not running:
-            return together(absences(servers, absent)) or "the group has no member"
-        owners = [name for name in running if partition in members[name].consumer.reading()]
-        if owners:
-            return self._why_slow(state, owners[0], members[owners[0]], partition)
-        if group not in state.groups or state.groups[group].coordinator in state.gone:
-            return so(absences(servers, state.gone), "the group has no coordinator")
-        known = state.groups[group]
-        if cause := self._awaited_session(state, known):
-            return cause
-        if known.cannot_rebalance:
-            mechanism = "the group's own log lacks the in-sync replicas for a rebalance"
-            return so(absences(servers, state.gone), mechanism)
-        if known.group.is_writing and (faults := absences(servers, state.unfenced)):
-            cause = so(faults, "the group waits until its new assignment is replicated")
-            return self._timeline.decided_by(cause, "broker_session_timeout")
-        if known.group.join_opens > state.states[known.coordinator].now:
-            return self._timeline.decided_by("the empty group waits for more members", "group_initial_rebalance_delay")
-        member = running[0]
-        return self._timeline.decided_by("the group is rebalancing", _pace_of_rebalance(members[member]), member)
-
-    def _awaited_session(self, state: BrokerState, known: GroupState) -> str:
-        """The cause if the group counts on a member that is gone, until its session ends; otherwise empty."""
-        servers = state.servers
-        if awaited := known.absent:
-            stopped = [name for name in awaited if not servers.runs(name)]
-            faults = absences(servers, stopped) or [servers.gap(known.coordinator, *awaited)]
-            cause = so(faults, f"the group waits for {listed(awaited, 3)}")
-        elif awaited := known.restarted:
-            cause = f"{they(awaited, 'has', 'have', 3)} restarted, and the group waits for {listed(known.former, 3)}"
-        else:
-            return ""
-        if self._timeline.spec.client_settings(awaited[0]).group_protocol == "consumer":
-            return self._timeline.decided_by(cause, "group_consumer_session_timeout")
-        return self._timeline.decided_by(cause, "client.session_timeout", awaited[0])
-
-    def _why_slow(self, state: BrokerState, name: str, client: BrokerClient, partition: TopicPartition) -> str:
-        record = state.image.partitions.get(partition)
-        leader, asked = record.leader if record else "", client.session.leader(partition)
-        if leader and not state.servers.talk(name, leader):
-            return f"{state.servers.gap(name, leader)}, the leader"
-        if leader and asked not in ("", leader):
-            cause = f"{name} still takes {asked} for the leader"
-            if asked in state.gone:
-                cause = f"{state.servers.absence([asked])}, and {name} still takes it for the leader"
-            elif asked in state.states and not state.servers.talk(asked, leader):
-                cause = f"{state.servers.gap(asked, leader)}, and {cause}"
-            return self._until_redirected(state, cause, name, asked)
-        if not client.consumer.is_busy:
-            return self._why_unfetched(name)
-        settings = client.session.settings
-        if settings.process_time * settings.max_poll_records > settings.max_poll_interval:
-            return "a full poll takes longer than max_poll_interval, which ends the membership"
-        which = "records that were read before" if name in self._repeating else "earlier records"
-        return self._timeline.decided_by(f"{name} is busy with {which}", "client.process_time", name)
-
-    def _until_redirected(self, state: BrokerState, cause: str, name: str, asked: str) -> str:
-        """The cause, with what makes a consumer leave a broker that no longer leads."""
-        if state.servers.refuses(asked):
-            return self._timeline.decided_by(cause, "client.retry_backoff_max", name)
-        if not state.servers.talk(name, asked):
-            return self._timeline.decided_by(cause, "client.request_timeout", name)
-        if asked not in state.gone:
-            return cause
-        # Its fetches get no error, so it asks only when its metadata are old. It then picks the least loaded of the
-        # brokers that it is connected to (NetworkClient.leastLoadedNode), which may be this one again.
-        cause += " until it happens to ask another broker for metadata"
-        return self._timeline.decided_by(cause, "client.metadata_max_age", name)
-
-    def _why_unfetched(self, name: str) -> str:
-        settings = self._timeline.spec.client_settings(name)
-        decided_by = partial(self._timeline.decided_by, client=name)
-        if settings.request_timeout <= settings.fetch_max_wait:
-            gives_up = decided_by(f"{name} gives up a fetch", "client.request_timeout")
-            return decided_by(f"{gives_up} before an idle broker answers it", "client.fetch_max_wait")
-        if settings.fetch_min_bytes > 1:
-            return decided_by(f"{name}'s fetch waits for fetch.min.bytes", "client.fetch_max_wait")
-        return f"{name} waits for its fetch"
-
-
-def _pace_of_rebalance(member: BrokerClient) -> str:
-    """The setting that makes a rebalance slow. Members learn of it, and of each further round, by a heartbeat."""
-    settings = member.session.settings
-    if settings.group_protocol == "consumer":
-        return "group_consumer_heartbeat_interval"
-    is_eager = settings.partition_assignment_strategy != "cooperative_sticky"
-    if is_eager and settings.revoke_time > settings.heartbeat_interval:
-        return "client.revoke_time"
-    return "client.heartbeat_interval"
+        self._next_look = now + LOOK
+        state = BrokerState(self._timeline)
+        consumers = self._consumers(self._servers.clients)
+        for (group, partition), reader in behind.items():
+            present = {name: client for name, client in consumers.items() if client.consumer.group == group}
+            cause = why_unread(state, Members(group, present, self._members[group], self._repeating), partition)
+            reader.causes[cause] += 1
+            reader.phases.add(cause, now)

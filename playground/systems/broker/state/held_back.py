@@ -2,21 +2,26 @@
 
 A consumer with `read_committed` gets nothing beyond the first open transaction. And with acks=1, a record is
 acknowledged before the high watermark passes it. Such records are not readable, so they are no lag.
+
+As in `backlog`, the modules that explain and word a wait are loaded only once there is one.
 """
 
 from __future__ import annotations
 
 from collections import Counter, deque
+from typing import TYPE_CHECKING
 
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from playground.status.backlog import LONG_UNREAD, Unread
-from playground.status.faults import absences, so
 from playground.status.state import Past
-from playground.status.stoppage import Work
+from playground.status.stoppage import Stoppage
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of, leading_replica
 from playground.systems.broker.state.stoppages import AllPartitions
+
+if TYPE_CHECKING:
+    from playground.systems.broker.state.lag_causes import LagCause
 
 SAMPLE = 100_000
 LOOK = LONG_UNREAD // 2
@@ -34,7 +39,7 @@ class _Held:
         """The end of the acknowledged records at the last sample."""
         self.marks: deque[tuple[int, int]] = deque()
         """Offsets of such records, each with the sample that found it."""
-        self.causes: Counter[str] = Counter()
+        self.causes: Counter[Stoppage | LagCause] = Counter()
         self.next_look = now + LOOK
 
     def follow_log(self, replica: Replica, readable: int, acknowledged: int, now: int) -> None:
@@ -48,7 +53,11 @@ class _Held:
         self.seen = acknowledged
 
     def wait(self, now: int, is_open: bool) -> Unread:
-        cause = max(self.causes, key=self.causes.__getitem__, default="")
+        cause = ""
+        if self.causes:
+            from playground.systems.broker.lag_words import lag_in_words
+
+            cause = lag_in_words(max(self.causes, key=self.causes.__getitem__))
         return Unread(self._group, self._shard, self.marks[0][1], now, is_open, cause)
 
 
@@ -108,8 +117,11 @@ class HeldBack:
         held = self._held.setdefault(key, _Held(group, write_partition(partition), now))
         held.follow_log(replica, readable, acknowledged, now)
         if held.marks and now >= held.next_look:
+            from playground.systems.broker.state.lag_causes import why_held_back
+
             held.next_look = now + LOOK
-            held.causes[self._why(partition, replica, readable)] += 1
+            cause = why_held_back(AllPartitions(self._timeline), partition, replica, readable, self._producers)
+            held.causes[cause] += 1
 
     def _release(self, held: _Held, readable: int, log_end: int, now: int) -> None:
         while held.marks and held.marks[-1][0] >= log_end:  # A new leader lacks these records, so they are lost.
@@ -124,18 +136,3 @@ class HeldBack:
         wait = held.wait(now, is_open=False)
         if wait.group not in self._longest or wait.length > self._longest[wait.group].length:
             self._longest[wait.group] = wait
-
-    def _why(self, partition: TopicPartition, replica: Replica, readable: int) -> str:
-        state = AllPartitions(self._timeline)
-        unfinished = replica.producers.open_transactions() if readable < replica.high_watermark else ()
-        for stoppage in state.stoppages():
-            if write_partition(partition) in stoppage.shards or (unfinished and stoppage.work is Work.TRANSACTIONS):
-                return stoppage.cause
-        if not unfinished:
-            return "the high watermark waits for the in-sync replicas"
-        name = self._producers.get(unfinished[0].producer_id)
-        if name is None:
-            return "read_committed stops at an open transaction"
-        faults = [] if state.servers.runs(name) else absences(state.servers, [name])
-        cause = so(faults, f"read_committed stops at {name}'s open transaction")
-        return self._timeline.decided_by(cause, "client.transaction_timeout", name)

@@ -1,0 +1,204 @@
+"""Why a group leaves records unread, or cannot get them yet, as records that are read from brokers and consumers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from enum import Enum, auto
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.replica import Replica
+from algorithms.broker.topics import TopicPartition
+from playground.status.causes import Cause
+from playground.status.servers import Absence, LinkGap
+from playground.status.state import WHOLE
+from playground.status.stoppage import Stoppage, Work
+from playground.systems.broker.language.verbs import write_partition
+from playground.systems.broker.state.groups import GroupState
+from playground.systems.broker.state.service import BrokerState
+from playground.systems.broker.state.stoppages import AllPartitions
+
+
+class LagReason(Enum):
+    """What the records wait for, while their partition is up."""
+
+    # No member that runs owns the partition.
+    NO_MEMBER = auto()
+    MEMBERS_STOPPED = auto()
+    NO_COORDINATOR = auto()
+    MEMBER_ABSENT = auto()
+    MEMBER_RESTARTED = auto()
+    CANNOT_REBALANCE = auto()
+    ASSIGNMENT_UNREPLICATED = auto()
+    INITIAL_DELAY = auto()
+    REBALANCE = auto()
+    # Its owner does not keep up.
+    LEADER_OUT_OF_REACH = auto()
+    OLD_LEADER = auto()
+    OLD_LEADER_GONE = auto()
+    OLD_LEADER_ANSWERS = auto()
+    FETCH_TIMEOUT = auto()
+    FETCH_MIN_BYTES = auto()
+    FETCH = auto()
+    POLL_TOO_LONG = auto()
+    BUSY = auto()
+    BUSY_WITH_REPEATS = auto()
+    # The leader holds the records back.
+    HIGH_WATERMARK = auto()
+    OPEN_TRANSACTION = auto()
+
+
+class LagCause(NamedTuple):
+    """What keeps a group from the records of one partition. Each `reason` uses only some of the other fields."""
+
+    reason: LagReason
+    faults: tuple[Absence | LinkGap, ...] = ()
+    client: str = ""
+    """The consumer that owns the partition, or the producer whose transaction is open."""
+    awaited: tuple[str, ...] = ()
+    """The members that the group waits for, or the broker that the consumer takes for the leader."""
+    timeout: str = ""
+    """The setting that decides how long it lasts, by its real name and with its value."""
+    request_timeout: str = ""
+    """Likewise, if it runs out before that one."""
+
+
+class Members(NamedTuple):
+    """The clients of one group."""
+
+    group: str
+    present: Mapping[str, BrokerClient]
+    ever: Iterable[str]
+    """All that have been in it. A client that is killed no longer knows its group."""
+    repeating: set[str]
+    """The clients whose last poll had mostly records that their group had read already."""
+
+
+def why_unread(state: BrokerState, members: Members, partition: TopicPartition) -> Cause | LagCause:
+    """What keeps a group from readable records. If their partition is down, that is the cause of its outage."""
+    down = state.causes[True]
+    if cause := down.get(WHOLE) or down.get(write_partition(partition)):
+        return cause
+    servers = state.servers
+    running = list(filter(servers.runs, members.present))
+    if not running:
+        stopped = servers.absences([name for name in members.ever if not servers.runs(name)])
+        return LagCause(LagReason.MEMBERS_STOPPED if stopped else LagReason.NO_MEMBER, stopped)
+    for name in running:
+        if partition in members.present[name].consumer.reading():
+            return _why_slow(state, members, name, partition)
+    return _why_unowned(state, members, running[0])
+
+
+def _why_unowned(state: BrokerState, members: Members, member: str) -> LagCause:
+    servers = state.servers
+    timeout = state.timeline.timeout
+    known = state.groups.get(members.group)
+    if known is None or known.coordinator in state.gone:
+        return LagCause(LagReason.NO_COORDINATOR, servers.absences(state.gone))
+    if cause := _awaited_session(state, known):
+        return cause
+    if known.cannot_rebalance:
+        return LagCause(LagReason.CANNOT_REBALANCE, servers.absences(state.gone))
+    if known.group.is_writing and (faults := servers.absences(state.unfenced)):
+        return LagCause(LagReason.ASSIGNMENT_UNREPLICATED, faults, timeout=timeout("broker_session_timeout"))
+    if known.group.join_opens > state.states[known.coordinator].now:
+        return LagCause(LagReason.INITIAL_DELAY, timeout=timeout("group_initial_rebalance_delay"))
+    return LagCause(LagReason.REBALANCE, timeout=timeout(_pace_of_rebalance(members.present[member]), member))
+
+
+def _awaited_session(state: BrokerState, known: GroupState) -> LagCause | None:
+    """The cause if the group counts on a member that is gone, until its session ends."""
+    servers = state.servers
+    awaited = tuple(known.absent or known.restarted)
+    if not awaited:
+        return None
+    if state.timeline.spec.client_settings(awaited[0]).group_protocol == "consumer":
+        timeout = state.timeline.timeout("group_consumer_session_timeout")
+    else:
+        timeout = state.timeline.timeout("client.session_timeout", awaited[0])
+    if not known.absent:
+        return LagCause(LagReason.MEMBER_RESTARTED, awaited=awaited, timeout=timeout)
+    stopped = [name for name in awaited if not servers.runs(name)]
+    faults = servers.absences(stopped) or (servers.gap_of(known.coordinator, *awaited),)
+    return LagCause(LagReason.MEMBER_ABSENT, faults, awaited=awaited, timeout=timeout)
+
+
+def _pace_of_rebalance(member: BrokerClient) -> str:
+    """The setting that makes a rebalance slow. Members learn of it, and of each further round, by a heartbeat."""
+    settings = member.session.settings
+    if settings.group_protocol == "consumer":
+        return "group_consumer_heartbeat_interval"
+    is_eager = settings.partition_assignment_strategy != "cooperative_sticky"
+    if is_eager and settings.revoke_time > settings.heartbeat_interval:
+        return "client.revoke_time"
+    return "client.heartbeat_interval"
+
+
+def _why_slow(state: BrokerState, members: Members, name: str, partition: TopicPartition) -> LagCause:
+    client = members.present[name]
+    record = state.image.partitions.get(partition)
+    leader = record.leader if record else ""
+    asked = client.session.leader(partition)
+    if leader and not state.servers.talk(name, leader):
+        return LagCause(LagReason.LEADER_OUT_OF_REACH, (state.servers.gap_of(name, leader),))
+    if leader and asked not in ("", leader):
+        return _why_misdirected(state, name, asked, leader)
+    if not client.consumer.is_busy:
+        return _why_unfetched(state, name)
+    settings = client.session.settings
+    if settings.process_time * settings.max_poll_records > settings.max_poll_interval:
+        return LagCause(LagReason.POLL_TOO_LONG)
+    reason = LagReason.BUSY_WITH_REPEATS if name in members.repeating else LagReason.BUSY
+    return LagCause(reason, client=name, timeout=state.timeline.timeout("client.process_time", name))
+
+
+def _why_misdirected(state: BrokerState, name: str, asked: str, leader: str) -> LagCause:
+    """The cause if a consumer asks a broker that no longer leads, with the timeout that makes it leave."""
+    servers = state.servers
+    timeout = state.timeline.timeout
+    cause = LagCause(LagReason.OLD_LEADER, client=name, awaited=(asked,))
+    if asked in state.gone:
+        cause = cause._replace(reason=LagReason.OLD_LEADER_GONE, faults=(servers.absence_of([asked]),))
+    elif asked in state.states and not servers.talk(asked, leader):
+        cause = cause._replace(faults=(servers.gap_of(asked, leader),))
+    if servers.refuses(asked):
+        return cause._replace(timeout=timeout("client.retry_backoff_max", name))
+    if not servers.talk(name, asked):
+        return cause._replace(timeout=timeout("client.request_timeout", name))
+    if asked not in state.gone:
+        return cause
+    # Its fetches get no error, so it asks only when its metadata are old. It then picks the least loaded of the
+    # brokers that it is connected to (NetworkClient.leastLoadedNode), which may be this one again.
+    return cause._replace(reason=LagReason.OLD_LEADER_ANSWERS, timeout=timeout("client.metadata_max_age", name))
+
+
+def _why_unfetched(state: BrokerState, name: str) -> LagCause:
+    settings = state.timeline.spec.client_settings(name)
+    max_wait = state.timeline.timeout("client.fetch_max_wait", name)
+    if settings.request_timeout <= settings.fetch_max_wait:
+        request_timeout = state.timeline.timeout("client.request_timeout", name)
+        return LagCause(LagReason.FETCH_TIMEOUT, client=name, timeout=max_wait, request_timeout=request_timeout)
+    if settings.fetch_min_bytes > 1:
+        return LagCause(LagReason.FETCH_MIN_BYTES, client=name, timeout=max_wait)
+    return LagCause(LagReason.FETCH, client=name)
+
+
+def why_held_back(
+    state: AllPartitions, partition: TopicPartition, replica: Replica, readable: int, producers: Mapping[int, str]
+) -> Stoppage | LagCause:
+    """Why a leader hands out nothing from the offset `readable` on. `producers` has the clients by producer id."""
+    unfinished = replica.producers.open_transactions() if readable < replica.high_watermark else ()
+    for stoppage in state.stoppages():
+        if write_partition(partition) in stoppage.shards or (unfinished and stoppage.work is Work.TRANSACTIONS):
+            return replace(stoppage, shards=())  # It is the same cause, whichever other partitions share it.
+    if not unfinished:
+        return LagCause(LagReason.HIGH_WATERMARK)
+    name = producers.get(unfinished[0].producer_id)
+    if name is None:
+        return LagCause(LagReason.OPEN_TRANSACTION)
+    faults = () if state.servers.runs(name) else state.servers.absences([name])
+    timeout = state.timeline.timeout("client.transaction_timeout", name)
+    return LagCause(LagReason.OPEN_TRANSACTION, faults, client=name, timeout=timeout)
