@@ -34,7 +34,7 @@ def periods_in(log: OutageLog, since: int, until: int) -> list[Period]:
 def _periods(
     intervals: Sequence[Interval], log: OutageLog, since: int, until: int, clients: Collection[str]
 ) -> Iterator[Period]:
-    near = (each for each in intervals if each.since < until and each.until > since)
+    near = (each for each in intervals if each.meets(since, until))
     onsets = {each: _onset(each, log.witness, clients) for each in near}
     inside = [each for each, onset in onsets.items() if onset < until]
     phases = {each: _within(phases_of(each, log.witness, clients), since, until) for each in inside}

@@ -97,8 +97,6 @@ class Gaps:
     def serve(self, request: OpenRequest, at: int) -> None:
         """Take an answer, after the gap that it has ended."""
         is_late = at - request.began >= self._patience
-        if not (is_late or self._recent):
-            return
         shows_slowness = is_late and not self._has_met_outage(request, at)
         if shows_slowness:
             self._late_at = at

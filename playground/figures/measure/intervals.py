@@ -40,6 +40,10 @@ class Interval(Record, frozen=True):
     def length(self) -> int:
         return self.until - self.since
 
+    def meets(self, since: int, until: int) -> bool:
+        """Whether it goes on between these instants, which may be the same. To touch one of them is not enough."""
+        return self.since < until and self.until > since
+
     def overlap(self, since: int, until: int) -> int:
         """How much of it lies between these instants."""
         return max(0, min(self.until, until) - max(self.since, since))
@@ -84,7 +88,7 @@ def joined(times: Iterable[range], pause: int = 0) -> list[range]:
 
 def covered(since: int, until: int, intervals: Iterable[Interval]) -> int:
     """How much of this time lies in any of the intervals."""
-    overlapping = (each for each in intervals if each.since < until and each.until > since)
+    overlapping = (each for each in intervals if each.meets(since, until))
     return sum(min(time.stop, until) - max(time.start, since) for time in joined(times_of(overlapping)))
 
 

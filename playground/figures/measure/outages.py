@@ -85,7 +85,7 @@ class Outages:
         return len(gap)
 
     def _serve(self, request: OpenRequest, at: int) -> None:
-        if self._down is not None and self._down.since:
+        if self._down is not None:
             for part in request.parts:
                 self._down.serve(part, request.began, at)
         self._shards.serve(request, at)
@@ -180,7 +180,7 @@ class Outages:
             elif each.until - max(ends) > SILENCE:  # The clients have stopped.
                 unasked.append(replace(each, since=max(ends)))
         for (since, until), alike in by_time.items():
-            overlapping = [each for each in met if each.since < until and each.until > since]
+            overlapping = [each for each in met if each.meets(since, until)]
             host = max(overlapping, key=lambda each: each.overlap(since, until), default=None)
             outlasts = alike[0].is_open and not any(each.is_open for each in overlapping)
             if until - since - (0 if outlasts else covered(since, until, overlapping)) >= SILENCE:

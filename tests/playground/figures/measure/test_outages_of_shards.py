@@ -1,95 +1,21 @@
 """When requests that are not served make an outage, and which shards it has. Times are in ms; 100 is slow."""
 
-from functools import cache
-from typing import NamedTuple
-
 import pytest
 from helpers.measured import MS, SHARDS, diagnosis
+from helpers.outage_histories import Ask, failing, healthy, look, played, spans, told
 
-from algorithms.kv import Get
 from nodes.faults import Cut, Kill, Slow
-from playground.figures.measure.diagnosis import Diagnoses
 from playground.figures.measure.down_shards import DownShards
 from playground.figures.measure.intervals import Interval, within
-from playground.figures.measure.outages import MOST_OUTAGES, Outages
-from playground.figures.measure.requests import End, OpenRequest
-from playground.figures.measure.summary import OutageLog, longest_of, peak_of, present_outage
-from playground.figures.measure.witness import Witness
+from playground.figures.measure.outages import MOST_OUTAGES
+from playground.figures.measure.requests import End
+from playground.figures.measure.summary import peak_of, present_outage
 from playground.figures.record import Outage
-from playground.figures.released_fields import wider_than, with_causes
+from playground.figures.released_fields import wider_than
 from playground.status.state import WHOLE
 
 SLOW_LINK = Slow("n1", "n2", MS)
 ISOLATED = tuple(Cut("c1", server) for server in ("n1", "n2", "n3"))
-
-
-class Ask(NamedTuple):
-    began: int
-    ended: int | None = None
-    end: End = End.OK
-    shards: str = "a"
-    client: str = "c1"
-    is_read: bool = False
-
-
-@cache
-def look(down="", *faults):
-    return diagnosis(*faults, down=down)
-
-
-class Watched(Outages):
-    """Outages whose diagnoses a test gives."""
-
-    def __init__(self, is_sharded, down=None):
-        self.witness = Witness(100 * MS, is_sharded, Diagnoses())
-        self.down = down
-        super().__init__(self.witness, down=down)
-
-    def look(self, diagnosis, now):
-        before = self.witness.diagnoses.latest
-        if self.witness.diagnoses.add(diagnosis, now):
-            self.follow(before, now)
-            if self.down:
-                self.down.follow(diagnosis, now)
-
-    def log(self, now):
-        return OutageLog(now, *self.measured(now), {}, ["c1"], self.sent, self.witness, forgotten=self.forgotten)
-
-    def longest(self, now):
-        return longest_of(self.all(now), self.log(now))
-
-
-def played(asks, looks=None, is_sharded=True, down=None):
-    """The outages of these requests. `looks` has a diagnosis for some instants."""
-    outages = Watched(is_sharded, down)
-    looks = {-1: look()} | (looks or {}) if is_sharded else looks or {}
-    steps = [(at, outages.look, each, at * MS) for at, each in looks.items()]
-    for number, ask in enumerate(asks):
-        shards = tuple(ask.shards) if is_sharded else ()
-        request = OpenRequest(ask.client, number, ask.began * MS, Get("x"), shards=shards, is_read=ask.is_read)
-        steps.append((ask.began, outages.begin, request))
-        if ask.ended is not None:
-            steps.append((ask.ended, outages.end, request, ask.ended * MS, ask.end))
-    for _, step, *arguments in sorted(steps, key=lambda each: each[0]):
-        step(*arguments)
-    return outages
-
-
-def healthy(until, client="c1"):
-    """Requests to the shard z, so that there is no full outage."""
-    return [Ask(at, at + 1, shards="z", client=client) for at in range(0, until, 50)]
-
-
-def failing(*times, **fields):
-    return [Ask(at, at + 1, End.FAILED, **fields) for at in times]
-
-
-def spans(outages, now):
-    return [(each.since // MS, each.until // MS) for each in outages.all(now * MS)]
-
-
-def told(outage):
-    return outage and (outage.since // MS, outage.until // MS, "".join(outage.shards))
 
 
 # ---------------------------------------------------------------- the witnesses
@@ -249,12 +175,6 @@ def test_only_many_requests_that_no_dead_shard_explains_show_all_shards_to_be_do
 def test_a_full_outage_is_kept_when_the_clients_return_after_a_silence():
     outages = played([Ask(0, 600, End.FAILED), Ask(2_000, 2_001)], is_sharded=False)
     assert outages.longest(2_100 * MS) == Outage(0, 600 * MS)
-
-
-def test_an_outage_has_the_cause_of_most_of_its_time_and_its_first():
-    outages = played([*healthy(200), Ask(0)], {10: look("a"), 20: diagnosis(writes={"a": "no leader"})})
-    outage = with_causes(outages.longest(200 * MS), outages.log(200 * MS))
-    assert (outage.first_cause, outage.cause) == ("no quorum", "no leader")
 
 
 # ---------------------------------------------------------------- the longest, the widest and the present one
