@@ -26,6 +26,7 @@ WANTED = (
     "tui/dialogs/*.py",
     "tui/systems/*/display.py",
     "playground/debug/stored/*.py",
+    "playground/figures/**/*.py",
     "playground/runs/chaos/schedule.py",
     "playground/runs/reports/on_screen/conclusion.py",
     "playground/runs/advice/*.py",
@@ -33,6 +34,7 @@ WANTED = (
     "playground/systems/*/system.py",
     "playground/systems/*/language/*.py",
     "playground/systems/*/checks/*.py",
+    "playground/systems/broker/lag_words.py",
 )
 """With what these import. Any other module is compiled in the page, if it is ever needed."""
 UNWANTED = (*HOSTS, "serving", "__init__")
