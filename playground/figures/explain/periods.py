@@ -87,8 +87,8 @@ def _twin(interval: Interval, parts: Mapping[Part, Sequence[Interval]], patience
 
 
 def _within(phases: Sequence[CausePhase], since: int, until: int) -> list[CausePhase]:
-    inside = (phase for phase in phases if phase.since < until and phase.until > since)
-    return [CausePhase(phase.cause, max(since, phase.since), min(until, phase.until)) for phase in inside]
+    cut = (CausePhase(phase.cause, max(since, phase.since), min(until, phase.until)) for phase in phases)
+    return [phase for phase in cut if phase.length > 0]
 
 
 def _simultaneous(intervals: Sequence[Interval]) -> Iterator[list[Interval]]:

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from playground.figures.measure.summary import summary
 from playground.figures.record import Outage
-from playground.figures.released_fields import further_than, with_causes, with_released_fields
+from playground.figures.released_fields import further_than, wider_than, with_causes, with_released_fields
 from playground.status.cause_words import in_words
 
 
@@ -64,3 +64,8 @@ def test_an_overload_is_the_cause_only_of_what_has_happened(count, fields):
 )
 def test_a_further_outage_is_long_and_overlaps_neither_the_start_nor_a_known_one(since, until, is_further):
     assert len(further_than([Outage(1_000 * MS, 3_000 * MS)], log_of(interval("a", since, until)))) == is_further
+
+
+def test_no_outage_is_wider_than_one_of_all_shards_even_if_more_were_added_since():
+    log = log_of(interval("a", 4_000, 5_000), interval("b", 4_000, 5_000))
+    assert wider_than(Outage(0, 3_000 * MS, shard_count=1), log) is None

@@ -32,3 +32,10 @@ def test_a_cause_is_told_for_its_own_time_unless_it_only_passes(looks, main, pha
 
 def test_a_trigger_is_told_however_short_it_was():
     assert told("x" * 3 + "a" * 30, "a", with_first=True) == [("x", 2), ("a", 32)]
+
+
+def test_causes_that_differ_only_in_what_their_words_leave_out_are_one_phase():
+    phases = Phases()
+    for number, cause in enumerate("a" * 20 + "A" * 20 + "b" * 30):
+        phases.add(cause, number * TENTH)
+    assert [phase.cause for phase in phases.told("b", with_first=False, words=str.lower)] == ["a", "b"]

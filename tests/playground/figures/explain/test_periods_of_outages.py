@@ -98,6 +98,11 @@ def test_a_period_has_only_the_causes_of_its_window(window):
     assert period.phases == (CausePhase(NO_MAJORITY, window[0] * MS, window[1] * MS),)
 
 
+def test_a_cause_that_comes_after_the_window_does_not_part_its_shards():
+    found = periods(interval("a", 0, 900), interval("b", 0, 900), looks={600: servers("a")}, window=(0, 600))
+    assert [each.shards for each in found] == [("a", "b")]
+
+
 def test_unasked_shards_and_single_clients_have_periods_of_their_own():
     found = periods(unasked=[interval("a", 0, 2_000)], of_clients={"c2": [interval("b", 0, 2_000)]})
     assert [(each.shards, each.is_asked, each.client) for each in found] == [(("a",), False, ""), (("b",), True, "c2")]

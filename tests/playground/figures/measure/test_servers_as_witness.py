@@ -115,6 +115,20 @@ def test_an_outage_goes_on_without_requests_only_while_the_shard_stays_down(asks
     assert spans(outages, 3_000) == [(1_900, until)]
 
 
+def test_a_shard_that_goes_down_again_does_not_lengthen_an_outage_that_was_over():
+    outages = watched([Ask(0, 200, End.FAILED), Ask(490, 510)], {0: servers("a"), 100: servers(), 500: servers("a")})
+    assert spans(outages, 3_000) == [(0, 200)]
+
+
+def test_a_wait_that_is_not_slow_yet_is_no_outage_although_the_shard_is_down():
+    assert spans(played([Ask(0)], {0: servers("a")}), 99) == []
+
+
+def test_a_prompt_answer_does_not_lengthen_an_outage_to_the_return_of_the_shard():
+    asks = [*healthy(600), Ask(0, 200, End.FAILED), Ask(490, 510)]
+    assert spans(played(asks, {0: servers("a"), 500: servers()}), 600) == [(0, 200)]
+
+
 def test_each_shard_looks_back_to_when_it_went_down():
     assert spans(watched([Ask(300), Ask(600, shards="b")], {0: servers("ab")}), 3_000) == [(0, 3_000)] * 2
 
