@@ -21,7 +21,7 @@ play: $(VENV)/.installed
 
 # A copy of the tree in build/fast whose world is compiled, and the command for it. Needs a C compiler.
 fast: $(VENV)/.installed-fast
-	@$(BIN)/python -P tests/compiled.py
+	@$(BIN)/python -P tests/tools/compiled.py
 
 test-fast: fast $(VENV)/.installed-test
 	cd build/fast && PYTHONPATH="$$PWD" "$(abspath $(BIN))/python" $(PYTEST) -m 'not long'
@@ -39,7 +39,7 @@ quick: test
 # All that CI checks: also the types on Windows and macOS, and the slow tests.
 # Its last lines name each test that was skipped, and the program that it lacks.
 test-ci: test
-	@$(BIN)/python -P tests/platforms.py > build/platforms.txt 2>&1 & mypy=$$!; \
+	@$(BIN)/python -P tests/tools/platforms.py > build/platforms.txt 2>&1 & mypy=$$!; \
 	  $(BIN)/python $(PYTEST) --quiet --durations 10 -m 'slow and not long'; tests=$$?; \
 	  wait $$mypy; types=$$?; cat build/platforms.txt; exit $$((tests || types))
 
@@ -52,8 +52,8 @@ test-long: $(VENV)/.installed-test $(VENV)/.installed-install $(CLIENTS)/.instal
 TESTS ?= -m 'not long'
 
 costs: $(VENV)/.installed-test
-	-$(BIN)/python $(PYTEST) --quiet -p tests.costs $(TESTS)
-	@$(BIN)/python -P tests/costs.py
+	-$(BIN)/python $(PYTEST) --quiet -p tests.tools.costs $(TESTS)
+	@$(BIN)/python -P tests/tools/costs.py
 
 # kazoo's own tests, with a served keeper in place of ZooKeeper. Without other plugins: two of the tests count all
 # objects of a class TreeNode, and Hypothesis has one, too.
@@ -67,11 +67,11 @@ JOBS ?= 2
 
 # Every shipped scenario under many seeds, a line each. It takes up to an hour, so the tests try a few seeds instead.
 stories: $(VENV)/.installed
-	@$(BIN)/python -P tests/stories.py --seeds $(SEEDS) --jobs $(JOBS)
+	@$(BIN)/python -P tests/tools/stories.py --seeds $(SEEDS) --jobs $(JOBS)
 
 # After a change that is meant to change histories; the commit says why.
 digests: $(VENV)/.installed
-	@$(BIN)/python -P tests/digests.py
+	@$(BIN)/python -P tests/tools/digests.py
 
 # After a change that is meant to change the screen. Four of the snapshots are the manual's pictures.
 pictures: $(VENV)/.installed-test

@@ -15,7 +15,7 @@ from typing import Annotated, Any, NamedTuple, Protocol, TypeVar, final, get_typ
 import msgspec
 
 from algorithms.wording import filled
-from cluster_playground.short_texts import texts_of
+from cluster_playground.compat.short_texts import texts_of
 
 
 class Record(msgspec.Struct, frozen=True, tag=True, gc=False):

@@ -13,8 +13,8 @@ Old names know today's code, not the reverse. The import contract "Old names sta
 These parts of the project reach into the import system or into private members of the interpreter. With a new version
 of Python, run their tests first, with `-m ""`. The runtime for programs lists its own such parts.
 
-- `cluster_playground/aliases.py`: A finder on `sys.meta_path` serves old import paths. See
-  `tests/cluster_playground/test_aliases.py`.
+- `cluster_playground/compat/aliases.py`: A finder on `sys.meta_path` serves old import paths. See
+  `tests/cluster_playground/compat/test_aliases.py`.
 - `cluster_playground/clashes.py`: Two finders keep users' packages apart from ours of the same name. See
   `tests/cluster_playground/test_clashes.py`.
 - `cluster_playground/stable_hashes.py`: It overwrites the hash slots of objects and of `None` through ctypes. See
@@ -22,14 +22,14 @@ of Python, run their tests first, with `-m ""`. The runtime for programs lists i
 - `playground/io/fresh`: It reads the stacks that faulthandler prints. See
   `tests/playground/io/test_fresh_processes.py`.
 - `playground/io/sandbox.py`: An audit hook knows the names of the events that do I/O. See
-  `tests/playground/teaching/test_lab_grading.py`.
+  `tests/playground/extras/labs/test_lab_grading.py`.
 - `playground/io/debugger.py`: It extends pdb, and sets the trace function itself. See
   `tests/playground/debug/test_stopping_in_pdb.py`.
-- `playground/systems/maelstrom/guests/own_modules.py`, `real_io.py`: A finder gives each server its own modules, and an
+- `playground/extras/hosts/maelstrom/guests/own_modules.py`, `real_io.py`: A finder gives each server its own modules, and an
   audit hook keeps it from shared files. It reads the frame of `shutil.rmtree`. See
-  `tests/playground/systems/maelstrom/test_class_isolation.py`.
-- `playground/systems/maelstrom/guests/surroundings.py`: It replaces clocks and threads during a turn. See
-  `tests/playground/systems/maelstrom/test_class_surroundings.py`.
+  `tests/playground/extras/hosts/maelstrom/test_class_isolation.py`.
+- `playground/extras/hosts/maelstrom/guests/surroundings.py`: It replaces clocks and threads during a turn. See
+  `tests/playground/extras/hosts/maelstrom/test_class_surroundings.py`.
 - `tui/browser/inside/packed.py`: A path hook loads bytecode, which must be that of Pyodide's Python. See
   `tests/tui/browser`.
 """
@@ -37,8 +37,8 @@ of Python, run their tests first, with `-m ""`. The runtime for programs lists i
 
 def prepare_imports() -> None:
     """Install the finders of `aliases` and `clashes`. Each of the four packages calls this when it is imported."""
-    from cluster_playground.aliases import keep_old_paths
     from cluster_playground.clashes import share_names
+    from cluster_playground.compat.aliases import keep_old_paths
 
     keep_old_paths()
     share_names()

@@ -44,8 +44,8 @@ STABLE = {
     "Figures": "playground.runs.playing.figures_in_seconds:Figures",
     "Spec": "playground.session.spec:Spec",
     "service_of": "playground.session.spec:service_of",
-    "serve_cluster": "playground.serving.background:serving",
-    "Served": "playground.serving.background:Served",
+    "serve_cluster": "playground.extras.serving.background:serving",
+    "Served": "playground.extras.serving.background:Served",
     "check_history": "playground.checks.models:check",
     "BadInput": "playground.io.errors:BadInput",
     "Get": "algorithms.kv:Get",
@@ -144,6 +144,8 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.checks.findings import Findings
     from playground.checks.models import check as check_history
     from playground.checks.verdict import CheckResult
+    from playground.extras.serving.background import Served
+    from playground.extras.serving.background import serving as serve_cluster
     from playground.io.errors import BadInput
     from playground.runs.playing.async_cluster import Cluster as _Cluster
     from playground.runs.playing.async_cluster import run as run_simulated
@@ -153,8 +155,6 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.runs.playing.service_client import RequestError, RequestFailed, UnknownOutcome
     from playground.runs.scenarios.scenario import Scenario
     from playground.runs.scenarios.what_if import load_edited as load_scenario
-    from playground.serving.background import Served
-    from playground.serving.background import serving as serve_cluster
     from playground.session.plugin.system import System
     from playground.session.session import Session
     from playground.session.spec import Spec, service_of

@@ -123,7 +123,7 @@ def test_the_contracts_name_every_system_and_everything_that_must_not_know_one(p
     bound, forbidden = contract(f"{package}.systems.replicated")
     packages = {f"{package}.systems.{system}" for system in SYSTEMS} & modules(ROOT / package / "systems")
     shared = modules(ROOT / package) | modules(ROOT / package / "systems") - packages
-    hosts, unknown_to_hosts = contract("playground.own_code")
+    hosts, unknown_to_hosts = contract("playground.extras.own_code")
     assert shared - bound - hosts - {f"{package}.systems"} == set()
     assert {name.rpartition(".")[2] for name in unknown_to_hosts} == {*SYSTEMS} - {"maelstrom"}
     assert packages | {f"algorithms.{system}" for system in SYSTEMS} == forbidden

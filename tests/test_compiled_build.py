@@ -11,7 +11,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
-from compiled import COMPILED, ROOT, Module
+from tools.compiled import COMPILED, ROOT, Module
 
 from nodes import is_compiled
 from playground.session.planted_bugs.catalogue import planted_bugs

@@ -30,7 +30,7 @@ def test_every_released_name_can_be_imported(path):
     lines = path.read_text(encoding="utf-8").splitlines()
     assert lines
     lost = [each for line in lines for each in missing(*line.split())]
-    assert not lost, f"Add these to cluster_playground/moved.py: {' '.join(lost)}"
+    assert not lost, f"Add these to cluster_playground/compat/moved.py: {' '.join(lost)}"
 
 
 def test_a_lost_name_and_a_lost_module_are_noticed():

@@ -15,11 +15,11 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from digests import DIGITS, TABLE
 from packaging.requirements import Requirement
+from tools.digests import DIGITS, TABLE
 
+from playground.extras.hosts.program.failures import TESTED_TRIO
 from playground.session.plugin.catalogue import BUILT_IN
-from playground.systems.program.failures import TESTED_TRIO
 
 ROOT = Path(__file__).parent.parent
 PACKAGES = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
@@ -61,14 +61,14 @@ PLANTS = {
     ),
     "a step that knows its report": ("playground.runs.steps.show", "playground.runs.reports.strips", "The packages of"),
     "a system that knows its served protocol": (
-        "playground.systems.broker.cure",
-        "playground.systems.broker.kafka.adapter",
+        "playground.systems.broker.safer_settings",
+        "playground.extras.protocols.kafka.adapter",
         "The core is free",
     ),
-    "a dashboard that knows grading": ("tui.dashboard.tour", "playground.teaching.labs.lab", "The core is free"),
+    "a dashboard that knows grading": ("tui.dashboard.tour", "playground.extras.labs.lab", "The core is free"),
     "a comparison that knows users' code": (
         "playground.cli.handlers.compare",
-        "playground.own_code.saving",
+        "playground.extras.own_code.saving",
         "The core is free",
     ),
     "a system in another one's package": (
@@ -81,7 +81,11 @@ PLANTS = {
         "tui.dashboard.board",
         "The screen's layers",
     ),
-    "an old name in today's code": ("playground.session.workload", "cluster_playground.retired", "Old names stay"),
+    "an old name in today's code": (
+        "playground.session.workload",
+        "cluster_playground.compat.retired",
+        "Old names stay",
+    ),
     "a display known by name": ("tui.screens.main", "tui.systems.ring.display", "On the screen only a system's own"),
     "a system's messages in what all share": (
         "tui.capture.log",
@@ -181,7 +185,9 @@ def test_only_its_own_packages_name_a_system() -> None:
     shared = {path: text for path, text in sources().items() if may_name_a_system(path, text)}
     found = {path: systems_named(ast.walk(ast.parse(text))) for path, text in shared.items()}
     for path in found:
-        if path.startswith(("playground/own_code/", "playground/testing/")):  # They lie above the host of users' nodes.
+        if path.startswith(
+            ("playground/extras/own_code/", "playground/testing/")
+        ):  # They lie above the host of users' nodes.
             found[path] = [place for place in found[path] if not place.endswith(": maelstrom")]
     assert {path: names for path, names in sorted(found.items()) if names and not path.startswith(VOCABULARY)} == {}
 

@@ -30,7 +30,7 @@ BETTER = {
     "weather": "random faults",
     "wish": "request",
 }
-RELEASED = {"drills": "playground/systems/broker/", "reigns": "playground/systems/keeper/report.py"}
+RELEASED = {"drills": "playground/systems/broker/", "reigns": "playground/systems/keeper/narration/report.py"}
 """A setting and a JSON field, with the files that may name them."""
 SUSPECT = re.compile("|".join(BETTER), re.IGNORECASE)
 

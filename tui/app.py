@@ -50,9 +50,9 @@ if TYPE_CHECKING:
     from rich.console import RenderableType
     from textual.screen import Screen
 
+    from playground.extras.serving.ports import Binding
+    from playground.extras.serving.server import Server
     from playground.runs.playing.run import Run
-    from playground.serving.ports import Binding
-    from playground.serving.server import Server
     from playground.teaching.lessons.progress import Sitting
     from tui.live.what_if import WhatIf
 

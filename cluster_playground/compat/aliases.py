@@ -15,8 +15,8 @@ from operator import attrgetter
 from types import CodeType, ModuleType
 from typing import Any
 
-from cluster_playground.moved import MOVED
-from cluster_playground.renamed_members import MEMBERS, add_old_members
+from cluster_playground.compat.moved import MOVED
+from cluster_playground.compat.renamed_members import MEMBERS, add_old_members
 
 
 class Aliases:

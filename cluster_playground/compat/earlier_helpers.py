@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
-from cluster_playground.retired import TOUR_COMMANDS
+from cluster_playground.compat.retired import TOUR_COMMANDS
+from playground.extras.labs import hints
 from playground.status.values import Health, Status
-from playground.teaching.labs import hints
 from tui.dashboard.picture import health_color
 from tui.tiles.broken_links import BrokenLinks
 

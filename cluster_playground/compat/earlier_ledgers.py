@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from cluster_playground.earlier_status import ServiceLog
+from cluster_playground.compat.earlier_status import ServiceLog
 from nodes.observation import Observation
 from nodes.world import World
 from playground.session.plugin.system import Section
 from playground.status.timeline import Seat, Timeline, Vacancy
-from playground.systems.replicated import story
-from playground.systems.replicated.report import vacancy_section
+from playground.systems.replicated.narration import event_log as story
+from playground.systems.replicated.narration.report import vacancy_section
 
 
 class ReplicatedLog(ServiceLog, story.ReplicatedLog):

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from nodes.world import World
 from playground.checks.verdict import CheckResult
+from playground.extras.own_code import failed_run as today
+from playground.extras.own_code.programs.transcript import Printed
 from playground.io.keywords import old_keywords
-from playground.own_code import failed_run as today
-from playground.own_code.programs.transcript import Printed
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Expectations

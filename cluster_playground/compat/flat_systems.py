@@ -14,7 +14,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import force_setattr, replace
 
-from cluster_playground.flat_workloads import check_flat_workload, flattened, is_workload
+from cluster_playground.compat.flat_workloads import check_flat_workload, flattened, is_workload
 
 _PARTS = {
     "machines": "server client contacts settings client_settings ranges client_ranges check=validate preset preload"

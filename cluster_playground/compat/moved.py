@@ -14,13 +14,13 @@ may have an entry in turn, so no entry needs to change when its target moves. Ol
 and pickles. The playground's own code uses the new ones.
 """
 
-from cluster_playground.moved_28f93e45 import OF_0_3_0
-from cluster_playground.moved_49eb6c43 import OF_0_2_0
-from cluster_playground.moved_828a549d import OF_0_8_0
-from cluster_playground.moved_c06ae8ac import OF_0_7_0
-from cluster_playground.moved_cdfbf4b6 import OF_0_9_0
-from cluster_playground.moved_f579b7b6 import OF_1_0_0
-from cluster_playground.moved_f575810 import EARLIER
+from cluster_playground.compat.moved_0_1_0 import EARLIER
+from cluster_playground.compat.moved_0_2_0 import OF_0_2_0
+from cluster_playground.compat.moved_0_3_0 import OF_0_3_0
+from cluster_playground.compat.moved_0_7_0 import OF_0_7_0
+from cluster_playground.compat.moved_0_8_0 import OF_0_8_0
+from cluster_playground.compat.moved_0_9_0 import OF_0_9_0
+from cluster_playground.compat.moved_1_0_0 import OF_1_0_0
 
 _NOW_METHODS = {
     "balancer": "server client check check_workload refusal resolve request status",
@@ -197,7 +197,7 @@ MOVED = {
     "playground.checks.models.locks:judge_fenced_lock": ":check_fenced_lock",
     "playground.checks.models.logs:MOVES": "playground.checks.models.kafka",
     "playground.checks.models.logs:OPERATIONS": "playground.checks.models.kafka",
-    "playground.checks.models.logs:UNJUDGED": "cluster_playground.retired",
+    "playground.checks.models.logs:UNJUDGED": "cluster_playground.compat.retired",
     "playground.checks.models.logs:judge_logs": "playground.checks.models.kafka:check_kafka",
     "playground.checks.models.queues:judge_fifo_queue": ":check_fifo_queue",
     "playground.checks.models.queues:judge_queue": ":check_queue",
@@ -217,23 +217,23 @@ MOVED = {
     "playground.cli.handlers.shrink:Shrunk": ":ShrinkResult",
     "playground.debug.reports.page:Observed": ":RunTrace",
     "playground.debug.reports.page:Observers": "playground.debug.reports.trace",
-    "playground.io.output_file:BEGINNINGS": "cluster_playground.retired",
+    "playground.io.output_file:BEGINNINGS": "cluster_playground.compat.retired",
     "playground.io.ranges:MS": "algorithms.units",
-    "playground.runs.chaos.fault_kinds:FaultKind": "cluster_playground.earlier_faults",
+    "playground.runs.chaos.fault_kinds:FaultKind": "cluster_playground.compat.earlier_faults",
     "playground.runs.chaos.fault_kinds:Misfortune": ":FaultKind",
     "playground.runs.chaos.nemesis:PARTITIONS": "playground.runs.chaos.fault_kinds",
     "playground.runs.chaos.profiles": (
-        "playground.runs.chaos.drawing playground.runs.chaos.subject cluster_playground.earlier_faults"
+        "playground.runs.chaos.drawing playground.runs.chaos.subject cluster_playground.compat.earlier_faults"
     ),
     "playground.runs.chaos.profiles:longest_outage": "playground.runs.chaos.drawing:longest_fault",
-    "playground.runs.chaos.programs:ProgramFaults": "cluster_playground.earlier_faults",
-    "playground.runs.chaos.programs:USUAL": "cluster_playground.earlier_faults",
+    "playground.runs.chaos.programs:ProgramFaults": "cluster_playground.compat.earlier_faults",
+    "playground.runs.chaos.programs:USUAL": "cluster_playground.compat.earlier_faults",
     "playground.runs.chaos.schedule": (
         "playground.runs.chaos.profiles playground.runs.chaos.subject playground.runs.chaos.injector "
         "playground.runs.chaos.choices playground.runs.chaos.drawing"
     ),
-    "playground.runs.chaos.schedule:FaultGenerator": "cluster_playground.earlier_faults",
-    "playground.runs.chaos.swarm:Swarm": "cluster_playground.earlier_faults",
+    "playground.runs.chaos.schedule:FaultGenerator": "cluster_playground.compat.earlier_faults",
+    "playground.runs.chaos.swarm:Swarm": "cluster_playground.compat.earlier_faults",
     "playground.runs.chaos.swarm": "playground.runs.chaos.subject",
     "playground.runs.chaos.swarm:Blow": ":Fault",
     "playground.runs.chaos.profiles:Climate": ":SwarmDraw",
@@ -265,11 +265,11 @@ MOVED = {
     "playground.serving.server:JUDGING": ":CHECKING",
     "playground.session.events.happening:Reign": ":Leadership",
     "playground.session.events.service_log:MAX_REIGNS": ":MAX_LEADERSHIPS",
-    "playground.session.language.faults:LinkFault": "cluster_playground.earlier_faults",
-    "playground.session.language.faults:NodeFault": "cluster_playground.earlier_faults",
-    "playground.session.language.faults:OF_LINKS": "cluster_playground.earlier_faults",
-    "playground.session.language.faults:OF_MESSAGES": "cluster_playground.earlier_faults",
-    "playground.session.language.faults:OF_NODES": "cluster_playground.earlier_faults",
+    "playground.session.language.faults:LinkFault": "cluster_playground.compat.earlier_faults",
+    "playground.session.language.faults:NodeFault": "cluster_playground.compat.earlier_faults",
+    "playground.session.language.faults:OF_LINKS": "cluster_playground.compat.earlier_faults",
+    "playground.session.language.faults:OF_MESSAGES": "cluster_playground.compat.earlier_faults",
+    "playground.session.language.faults:OF_NODES": "cluster_playground.compat.earlier_faults",
     "tui.widgets.event_log:MAX_NAMES": "playground.session.events.sentences:MAX_NAMES",
     "playground.session.failure:Door": ":CrashHandler",
     "playground.session.failure:one_door": ":crash_handler",
@@ -324,7 +324,7 @@ MOVED = {
     "playground.systems.replicated.system:check_client": "playground.systems.primary_backup.system:SYSTEM.check",
     "tui.terminal": "tui.terminal.driver",
     "playground.session.plugin.flat": (
-        "cluster_playground.flat_systems cluster_playground.flat_workloads playground.session.stored_workloads"
+        "cluster_playground.compat.flat_systems cluster_playground.compat.flat_workloads playground.session.stored_workloads"
     ),
     "playground.session.plugin.flat:FlatSystem": "playground.session.plugin.system:System",
     "playground.session.plugin.flat:ReleasedWorkload": "playground.session.workload:WorkloadSpec",
@@ -353,7 +353,7 @@ MOVED = {
     "playground.systems.broker.kafka.configs:OF_BROKER": "playground.systems.broker.kafka.topic_settings:AT_START",
     "playground.systems.broker.kafka.groups:DescribeGroups": "playground.systems.broker.kafka.group_administration",
     "playground.systems.broker.kafka.groups:ListGroups": "playground.systems.broker.kafka.group_administration",
-    "playground.systems.broker.kafka.topics:CLUSTER_ID": "cluster_playground.retired",
+    "playground.systems.broker.kafka.topics:CLUSTER_ID": "cluster_playground.compat.retired",
     "playground.systems.broker.kafka.topics:IGNORED": "playground.systems.broker.kafka.configs",
     "playground.systems.broker.kafka.topics:SETTINGS": "playground.systems.broker.kafka.configs",
     "playground.systems.broker.ledger:Acknowledged": ":AcknowledgedRecord",
@@ -364,12 +364,12 @@ MOVED = {
     "playground.systems.keeper.checks.sequence:Held": ":ZnodeVersion",
     "playground.systems.keeper.faults:KeeperStorm": ":KeeperFaults",
     "playground.systems.keeper.zookeeper.jute:MILLISECOND": "algorithms.units:MS",
-    "playground.systems.maelstrom.guests.program:LISTEN_AT": "cluster_playground.retired",
+    "playground.systems.maelstrom.guests.program:LISTEN_AT": "cluster_playground.compat.retired",
     "playground.systems.maelstrom.hosting:FAULTS": "playground.systems.maelstrom.options",
-    "playground.systems.maelstrom.hosting:OWN": "cluster_playground.retired:NODE_SETTINGS",
+    "playground.systems.maelstrom.hosting:OWN": "cluster_playground.compat.retired:NODE_SETTINGS",
     "playground.systems.maelstrom.hosting:SECOND": "algorithms.units",
     "playground.systems.maelstrom.hosting:SHORTHANDS": "playground.systems.maelstrom.options",
-    "playground.systems.maelstrom.settings:Consistency": "cluster_playground.retired",
+    "playground.systems.maelstrom.settings:Consistency": "cluster_playground.compat.retired",
     "playground.systems.paxos.checks.checker:PaxosJudge": ":PaxosChecker",
     "playground.systems.paxos.checks.invariants:PaxosLemmas": ":PaxosInvariants",
     "playground.systems.paxos.checks.rules:Watched": ":ServerState",
@@ -386,10 +386,10 @@ MOVED = {
     "playground.systems.ring.checks.invariants:RingLemmas": ":RingInvariants",
     "playground.systems.ring.faults:RingStorm": ":RingFaults",
     "playground.systems.store.redis.commands:LONGEST_PATTERN": "playground.systems.store.redis.patterns",
-    "playground.systems.store.redis.commands:Value": "cluster_playground.retired",
+    "playground.systems.store.redis.commands:Value": "cluster_playground.compat.retired",
     "playground.systems.store.redis.commands:quoted": "playground.systems.store.redis.plans",
     "playground.systems.store.redis.connection:CONFIGURATION": "playground.systems.store.redis.facts",
-    "playground.systems.store.redis.connection:OWN": "cluster_playground.retired:CONNECTION_COMMANDS",
+    "playground.systems.store.redis.connection:OWN": "cluster_playground.compat.retired:CONNECTION_COMMANDS",
     "playground.systems.store.redis.connection:VERSION": "playground.systems.store.redis.facts",
     "playground.systems.store.redis.gateway:MILLISECOND": "algorithms.units:MS",
     "playground.systems.synod.checks.checker:SynodJudge": ":SynodChecker",
@@ -443,18 +443,18 @@ MOVED = {
     "tui.screens.panes:About": "tui.control.view",
     "tui.control.views": "tui.control.view",
     "tui.dashboard.widgets": "tui.widgets.part tui.widgets.parts",
-    "tui.drawing.signs": "cluster_playground.panes.signs",
-    "tui.frame.frame": "cluster_playground.panes.frame tui.capture.operations",
-    "tui.systems.pane": "cluster_playground.panes.pane tui.systems.display",
+    "tui.drawing.signs": "cluster_playground.compat.panes.signs",
+    "tui.frame.frame": "cluster_playground.compat.panes.frame tui.capture.operations",
+    "tui.systems.pane": "cluster_playground.compat.panes.pane tui.systems.display",
     "tui.systems.pane:Deed": "tui.systems.display:KeyAction",
     "tui.systems.registry:pane_of": ":display_of",
     "tui.screens.comparison:COLUMN": ":LABEL",
-    "tui.systems.usual": "cluster_playground.panes.usual",
-    "tui.widgets.cells": "cluster_playground.panes.drawing cluster_playground.panes.widget tui.widgets.part",
+    "tui.systems.usual": "cluster_playground.compat.panes.usual",
+    "tui.widgets.cells": "cluster_playground.compat.panes.drawing cluster_playground.compat.panes.widget tui.widgets.part",
     "tui.widgets.event_log": "tui.dashboard.events",
-    "tui.widgets.keybar:StatusLine": "cluster_playground.panes.status_line",
-    "tui.widgets.lines": "cluster_playground.panes.lines",
-    "tui.widgets.service_pane": "cluster_playground.panes.widget",
+    "tui.widgets.keybar:StatusLine": "cluster_playground.compat.panes.status_line",
+    "tui.widgets.lines": "cluster_playground.compat.panes.lines",
+    "tui.widgets.service_pane": "cluster_playground.compat.panes.widget",
     "tui.widgets.space_time": "tui.dashboard.space_time",
     "tui.systems.raft.pane": "tui.systems.raft.display",
     "tui.systems.ring.pane": "tui.systems.ring.display",
@@ -466,9 +466,9 @@ MOVED = {
     "tui.systems.primary_backup.pane": "tui.systems.primary_backup.display",
     "tui.systems.program.pane": "tui.systems.program.display",
     "tui.systems.maelstrom.pane": "tui.systems.maelstrom.display",
-    "playground.debug.travel.keyframes:CLOSE": "cluster_playground.retired",
-    "playground.systems.maelstrom.checks:FAIR_TRIAL": "cluster_playground.retired",
-    "tui.live.live:WORK_PER_KEYFRAME": "cluster_playground.retired",
+    "playground.debug.travel.keyframes:CLOSE": "cluster_playground.compat.retired",
+    "playground.systems.maelstrom.checks:FAIR_TRIAL": "cluster_playground.compat.retired",
+    "tui.live.live:WORK_PER_KEYFRAME": "cluster_playground.compat.retired",
     "tui.systems.maelstrom.display:REQUESTS": "playground.systems.maelstrom.portrait",
     "tui.systems.maelstrom.display:kind": "tui.systems.maelstrom.messages:_kind",
     "playground.runs.run:run": "playground.runs.measuring:run_scenario",
@@ -485,12 +485,12 @@ MOVED = {
         "playground.figures.recovery"
     ),
     "playground.runs.statistics:percentile": "playground.figures.latencies",
-    "playground.systems.broker.lookup:lag": "cluster_playground.earlier_figures",
+    "playground.systems.broker.lookup:lag": "cluster_playground.compat.earlier_figures",
     "playground.runs.results.fault_spans:ENDED_BY": "playground.runs.standing_faults",
     "playground.runs.results.fault_spans:Place": "playground.runs.standing_faults",
-    "playground.runs.meter:checked": "cluster_playground.earlier_figures",
+    "playground.runs.meter:checked": "cluster_playground.compat.earlier_figures",
     **{
-        f"playground.debug.travel.comparison:{name}": "cluster_playground.earlier_figures"
+        f"playground.debug.travel.comparison:{name}": "cluster_playground.compat.earlier_figures"
         for name in ("Figures", "figures", "recording_and_figures", "number_text")
     },
     "playground.teaching.labs.submissions": "playground.teaching.labs.archives playground.teaching.labs.layouts",

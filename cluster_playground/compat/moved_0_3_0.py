@@ -1,7 +1,7 @@
 """The modules of 0.3.0 (commit 28f93e45) that have been joined with others. `moved` explains the entries."""
 
 OF_0_3_0 = {
-    "cluster_playground.panes.adapter": "cluster_playground.panes.pane tui.systems.registry",
+    "cluster_playground.compat.panes.adapter": "cluster_playground.compat.panes.pane tui.systems.registry",
     "playground.checks.models.commits": "playground.checks.models.kafka",
     "playground.debug.stored.programs": "playground.debug.stored.saving",
     "playground.runs.chaos.crash_loops": "playground.runs.chaos.sequences",

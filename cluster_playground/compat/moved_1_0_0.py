@@ -29,5 +29,5 @@ OF_1_0_0 = {
     "playground.figures.wording": (
         "playground.figures.words.sentences playground.figures.words.labels playground.figures.words.outages"
     ),
-    "playground.status.faults:absences": "cluster_playground.earlier_figures",
+    "playground.status.faults:absences": "cluster_playground.compat.earlier_figures",
 }

@@ -12,7 +12,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import force_setattr
 
-from cluster_playground.renamed_members import MEMBERS, new_names
+from cluster_playground.compat.renamed_members import MEMBERS, new_names
 from playground.io.keywords import old_keywords
 
 

@@ -26,7 +26,7 @@ MEMBERS = {
     "playground.runs.playing.run:CheckedService": "judges=checkers",
     "playground.runs.scenarios.scenario:Scenario": "climate=swarm_draw storm=fault_schedule",
     "playground.runs.steps.script:Script": "storm=schedule add_storm=add_schedule judged=checked_claims",
-    "playground.serving.server:Server": "judge=run_checks",
+    "playground.extras.serving.server:Server": "judge=run_checks",
     "playground.session.language.resolve:Resolution": "dice=rng",
     "playground.session.language.steps:After": "deeds=actions",
     "playground.session.language.steps:At": "deeds=actions",

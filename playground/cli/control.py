@@ -24,7 +24,7 @@ def do(commands: tuple[str, ...], control: str | None, as_json: bool) -> int:
 
     Put each command in quotes. Exit code 2 if one is mistyped or impossible, 1 if a client's request does not succeed.
     """
-    from playground.serving.running import call
+    from playground.extras.serving.running import call
 
     for command in commands:
         reply = call(control, "/do", {"command": command})
@@ -52,7 +52,7 @@ def ask(question: str | None, within: str | None, verdict: bool, control: str | 
     A question is written like "up(n1)" or "leader(raft)". Exit code 1 if the answer is false or empty, if the wait
     times out, or if the verdict is not "pass".
     """
-    from playground.serving.running import call
+    from playground.extras.serving.running import call
 
     if verdict == (question is not None) or (verdict and within is not None):
         raise BadInput('ask takes a question such as "up(n1)", or else --verdict alone')

@@ -158,7 +158,7 @@ def test(**options: Any) -> int:
     Exit code 0 for a pass, 1 for a failure, 3 if too little was seen to work, 130 after Ctrl-C.
     """
     from playground.cli.handlers.test import test_code
-    from playground.own_code.options import Options
+    from playground.extras.own_code.options import Options
 
     context = click.get_current_context()
     typed = {

@@ -25,7 +25,7 @@ def state_of(system: System) -> type[ServiceState]:
     """The class that describes services of this system. One that declares none is described by its other parts."""
     if system.inspection.state is not ServiceState and not system.inspection.reporter:
         return system.inspection.state
-    from cluster_playground.earlier_status import adapted_state
+    from cluster_playground.compat.earlier_status import adapted_state
 
     return adapted_state(system)
 
@@ -52,6 +52,6 @@ def narrator_of(system: System, timeline: Timeline, tell: Callable[[Line], None]
     """What tells the story of one service."""
     if not system.inspection.reporter:
         return system.inspection.narrator(timeline, tell)
-    from cluster_playground.earlier_status import ReportingNarrator
+    from cluster_playground.compat.earlier_status import ReportingNarrator
 
     return ReportingNarrator(timeline, tell)

@@ -31,7 +31,7 @@ from algorithms.machine import (
     WallClock,
 )
 from algorithms.units import SECOND
-from cluster_playground.flat_workloads import AcceptsFlatFields
+from cluster_playground.compat.flat_workloads import AcceptsFlatFields
 from nodes.node import Factory
 from nodes.random_streams import RandomStream
 from playground.io.escaping import brief

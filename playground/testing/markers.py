@@ -11,6 +11,7 @@ from typing import Any
 import tomli_w
 from msgspec.structs import replace
 
+from playground.extras.hosts.maelstrom import hosting
 from playground.io.errors import BadInput, mistakes_in
 from playground.io.input_file import read_text
 from playground.io.tables import merged, read_toml
@@ -20,7 +21,6 @@ from playground.runs.scenarios.scenario import Scenario, built_in, load, read_sc
 from playground.session.default_cluster import CLUSTERS
 from playground.session.language import read_duration
 from playground.session.recording import cluster_table, workload_table
-from playground.systems.maelstrom import hosting
 
 CHAOS_SETTINGS = {"profile": "swarm", "start": "0s", "duration": "10s", "longest": "2s"}
 """A test begins at once, and is short."""

@@ -11,12 +11,12 @@ from typing import Any
 import pytest
 
 from playground.checks.evidence import Evidence
+from playground.extras.serving.background import Served, serving
+from playground.extras.serving.remedies import ways_out
 from playground.io.errors import BadInput, mistakes_in
 from playground.runs.playing.evidence import decided, evidence_of
 from playground.runs.playing.result import RunResult
 from playground.runs.reports.sentences import summary_lines
-from playground.serving.background import Served, serving
-from playground.serving.remedies import ways_out
 from playground.session.failure import how_to_see
 from playground.testing.markers import beside
 

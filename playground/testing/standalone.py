@@ -14,12 +14,12 @@ from algorithms.units import SECOND
 from nodes.host import SteppingClock, Stuck
 from nodes.host.batches import CAN_SEED_BATCHES
 from nodes.observation import Observer
+from playground.extras.hosts.program.failures import TESTED_TRIO
 from playground.io.errors import BadInput
 from playground.runs.playing.async_cluster import Cluster
 from playground.runs.playing.blocks import block
 from playground.session.session import Session
 from playground.session.spec import Spec
-from playground.systems.program.failures import TESTED_TRIO
 from playground.testing.markers import read_markers
 
 

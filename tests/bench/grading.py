@@ -8,9 +8,9 @@ from pathlib import Path
 
 from figures import Figure
 
-from playground.teaching.labs.grading import grade
-from playground.teaching.labs.lab import find
-from playground.teaching.labs.reports import summary
+from playground.extras.labs.grading import grade
+from playground.extras.labs.lab import find
+from playground.extras.labs.reports import summary
 
 SOLUTIONS = Path(__file__).parents[1] / "helpers" / "solutions"
 WANTED = 60

@@ -17,7 +17,7 @@ from time import process_time
 
 from figures import Figure
 
-from playground.own_code.preparation import prepare_scenario
+from playground.extras.own_code.preparation import prepare_scenario
 from playground.search.own_nodes import Searched, search_node
 
 sys.path.append(str(Path(__file__).parents[1]))  # Not earlier, or tests/playground could hide the package.

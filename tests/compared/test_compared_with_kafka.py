@@ -13,7 +13,7 @@ from helpers.broker.kafka_talk import NOON
 from helpers.dialing import Dial, settled, warmed_up
 from helpers.tiers import cases
 
-from playground.serving.cluster import served_scenario
+from playground.extras.serving.cluster import served_scenario
 from playground.session.language.sockets import SocketClock
 
 PROBES = Path(__file__).with_name("probes")

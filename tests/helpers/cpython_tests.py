@@ -9,9 +9,9 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
+from playground.extras.hosts.program import calls
+from playground.extras.hosts.program.process import Process, Refused
 from playground.session.editions import LATEST_RUNTIME
-from playground.systems.program import calls
-from playground.systems.program.process import Process, Refused
 
 ASYNCIO = ("locks", "queues", "server", "sock_lowlevel", "streams", "taskgroups", "threads", "timeouts", "waitfor")
 MODULES = (

@@ -6,10 +6,10 @@ from msgspec.structs import replace
 
 from algorithms.machine import Answer
 from nodes.observation import Observation, Turn, Watch
+from playground.extras.serving.gateway import HungUp, Written
+from playground.extras.serving.ports import CHUNK, LOOPBACK
+from playground.extras.serving.server import WARM_UP
 from playground.runs.playing.run import Run, RunResult, played_by_itself
-from playground.serving.gateway import HungUp, Written
-from playground.serving.ports import CHUNK, LOOPBACK
-from playground.serving.server import WARM_UP
 from playground.session.digest import Digest
 from playground.session.language.sockets import SocketData, SocketEnded, SocketListens, SocketOpened, SocketReset
 from playground.session.recording import load, save

@@ -24,7 +24,7 @@ TEACHING = (
     "*.md",
     "docs/**/*.md",
     "examples/**/*.*",
-    "playground/teaching/labs/*/*.*",
+    "playground/extras/labs/*/*.*",
     "tests/outside_system/*/**/*.py",
 )
 IMPORT = re.compile(rf"^ *from ((?:{'|'.join(OURS)})[\w.]*) import (\([^)]*\)|.*)", re.MULTILINE)

@@ -8,7 +8,7 @@ from kazoo.protocol import serialization as kazoo
 from kazoo.security import OPEN_ACL_UNSAFE
 
 from helpers.dialing import Dial
-from playground.serving.gateway import framed
+from playground.extras.serving.gateway import framed
 from playground.session.session import Session
 
 

@@ -17,7 +17,7 @@ import sys
 from contextlib import chdir
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 COMPILED = (
     "algorithms/channels/channels.py",
     "algorithms/channels/connection.py",

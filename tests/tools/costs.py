@@ -1,8 +1,8 @@
 """Measures the processor time of each test, of each fixture and of collecting, and says where it goes.
 
     make costs                                  # the tests of `make test-ci`
-    python -m pytest -p tests.costs tests/nodes # any others
-    python -P tests/costs.py [--top 40]         # the report on the last run, again
+    python -m pytest -p tests.tools.costs tests/nodes # any others
+    python -P tests/tools/costs.py [--top 40]         # the report on the last run, again
 
 The time of a test includes the processes that it starts. A fixture that several tests share is charged to the fixture,
 but a cache is charged to the first test that fills it. The report ends with the tests whose mark disagrees with their
@@ -22,7 +22,7 @@ from pathlib import Path
 
 import pytest
 
-FOLDER = Path(os.environ.get("COSTS", Path(__file__).parents[1] / "build" / "costs"))
+FOLDER = Path(os.environ.get("COSTS", Path(__file__).parents[2] / "build" / "costs"))
 TIERS = ("quick", "slow", "long")
 MOST_SECONDS = {"quick": 1.0, "slow": 20.0}
 """A test that costs more belongs to the next tier. Twice what CONTRIBUTING.md asks, since machines differ."""
@@ -185,7 +185,7 @@ def main():
     asked = parser.parse_args()
     rows = [row for path in asked.folder.glob("*.json") for row in json.loads(path.read_text(encoding="utf-8"))]
     if not rows:
-        parser.error(f"{asked.folder} has no costs; run pytest with `-p tests.costs` first")
+        parser.error(f"{asked.folder} has no costs; run pytest with `-p tests.tools.costs` first")
     report(rows, asked.top)
 
 

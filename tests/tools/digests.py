@@ -1,6 +1,6 @@
 """Computes the digest of every built-in scenario with its own seed and two others: `make digests`.
 
-With the beginnings of names (`python -P tests/digests.py raft paxos`) it compares only those scenarios and writes
+With the beginnings of names (`python -P tests/tools/digests.py raft paxos`) it compares only those scenarios and writes
 nothing; with `--write` it also enters them into the table, as a new scenario needs.
 
 A test compares the table, so no history changes unnoticed. A commit that changes a line of it says why.

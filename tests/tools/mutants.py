@@ -1,6 +1,6 @@
 """Bugs that nobody chose: draws small changes of the source, and asks the quick tests, a swarm and the search.
 
-    python -P tests/mutants.py [--count 300] [--draw 0] [--methods tests,chaos,search] [--only TEXT] [PACKAGE...]
+    python -P tests/tools/mutants.py [--count 300] [--draw 0] [--methods tests,chaos,search] [--only TEXT] [PACKAGE...]
 
 A package is a folder of `algorithms`, or `figures` for `playground/figures`, which only its tests can judge. Whoever
 has written tests for the survivors of one draw needs another `--draw` to learn how good the tests are.
@@ -47,7 +47,7 @@ from playground.search.model_checking.search import Search
 from playground.session.planted_bugs.catalogue import PlantedBug, planted_bugs
 from playground.session.planted_bugs.mutation import Mutation, Probe, diff, edited, planted
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 SHARED = {"replicated": "raft", "channels": "keeper"}
 """The system whose random faults test a package that has none of its own."""
 FIGURES = "figures"

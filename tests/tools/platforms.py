@@ -15,7 +15,7 @@ from pathlib import Path
 
 import mypy
 
-ROOT = Path(__file__).parent.parent
+ROOT = Path(__file__).parents[2]
 PACKAGES = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
 STUBS = Path(mypy.__file__).parent / "typeshed" / "stdlib"
 PLATFORMS = ("win32", "darwin")

@@ -1,4 +1,4 @@
-"""Writes the generated part of a release's folder: `python -P tests/release_files.py tests/released/COMMIT`.
+"""Writes the generated part of a release's folder: `python -P tests/tools/release_files.py tests/released/COMMIT`.
 
 Run it with the release's own code. It also adds the release's lessons to the archive under which records are graded.
 `CONTRIBUTING.md` has the other steps of a release.
@@ -22,7 +22,7 @@ from playground.teaching.lessons.lesson import Goal
 from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
 from playground.teaching.lessons.progress import ProgressStore
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 ARCHIVE = ROOT / "playground" / "teaching" / "lessons" / "released.tar.gz"
 SCENARIOS = ROOT / "tests" / "released" / "random-faults"
 SEEDS = 2

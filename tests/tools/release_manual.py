@@ -1,4 +1,4 @@
-"""Keeps the manual of a release as a fixture: `python -P tests/release_manual.py tests/released/manuals/COMMIT.json`.
+"""Keeps the manual of a release as a fixture: `python -P tests/tools/release_manual.py tests/released/manuals/COMMIT.json`.
 
 Run it with the Python in which a clone of the release is installed. For each page it saves the files, the commands, and
 the exit codes that the release gives.
@@ -11,7 +11,7 @@ from pathlib import Path
 
 import playground
 
-sys.path.append(str(Path(__file__).parent))
+sys.path.append(str(Path(__file__).parents[1]))
 
 from helpers.manual import ONLY_OUR_PLUGIN, as_kept, pages, run, write_files
 

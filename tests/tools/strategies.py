@@ -1,6 +1,6 @@
 """Does scheduling by priorities pay? Hunts the museum's bugs with PCTCP, with taPCT and with a random walk.
 
-    python -P tests/strategies.py [--seconds 3] [--depth 3] [BUG|SYSTEM...]
+    python -P tests/tools/strategies.py [--seconds 3] [--depth 3] [BUG|SYSTEM...]
 
 Both strategies need a bounded run in which any event may come next, so all three play the models of `playground
 explore`. A cell has the number of runs until the first violation. Sources: Ozkan and others, "Randomized Testing of

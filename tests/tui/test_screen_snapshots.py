@@ -16,9 +16,9 @@ from helpers.screen.own_raft import own_raft
 from helpers.screen.piloting import main_screen, newcomer, press
 from pytest_textual_snapshot import SVGImageExtension
 
+from playground.extras.serving.cluster import served_scenario
+from playground.extras.serving.ports import Binding
 from playground.runs.scenarios.scenario import load
-from playground.serving.cluster import served_scenario
-from playground.serving.ports import Binding
 from playground.session.spec import Spec
 from playground.session.workload import WorkloadSpec
 from playground.teaching.lessons.library import Course

@@ -10,10 +10,10 @@ from math import inf
 from time import perf_counter
 
 from nodes.host import SteppingClock
+from playground.extras.serving.ports import Binding, Limits, Ports
+from playground.extras.serving.server import Server, warm_up
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
-from playground.serving.ports import Binding, Limits, Ports
-from playground.serving.server import Server, warm_up
 from playground.session.events.happening import Sort
 from tui.capture.log import ScreenLog
 from tui.live.live import LiveRun

@@ -13,8 +13,8 @@ from textual.widgets import Static
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.debug.travel.branches import Branch
-from playground.serving.peers import Port
-from playground.serving.real_time import TOLERATED
+from playground.extras.serving.peers import Port
+from playground.extras.serving.real_time import TOLERATED
 from tui.config import Config
 from tui.control.controls import Controls
 from tui.input.key_commands import CannotNow

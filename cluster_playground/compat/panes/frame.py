@@ -10,7 +10,7 @@ from typing import TypeVar
 
 from msgspec import Struct, field
 
-from cluster_playground.panes.signs import Sign
+from cluster_playground.compat.panes.signs import Sign
 from playground.figures.trend import Performance
 from playground.session.events.happening import Sort
 from playground.status.timeline import Leadership

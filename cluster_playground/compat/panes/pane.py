@@ -14,10 +14,10 @@ from msgspec.structs import asdict, replace
 from textual.geometry import Size
 
 from algorithms.machine import Record
-from cluster_playground.panes import usual
-from cluster_playground.panes.frame import Asking, Frame, LinkFace, NodeFace, PacketFace, ServiceFace, Square
-from cluster_playground.panes.signs import Sign, found_in
-from cluster_playground.panes.widget import CellWidget, ServicePane
+from cluster_playground.compat.panes import usual
+from cluster_playground.compat.panes.frame import Asking, Frame, LinkFace, NodeFace, PacketFace, ServiceFace, Square
+from cluster_playground.compat.panes.signs import Sign, found_in
+from cluster_playground.compat.panes.widget import CellWidget, ServicePane
 from nodes.world import World
 from playground.io.errors import BadInput
 from playground.session.spec import ServiceSpec

@@ -9,9 +9,9 @@ from msgspec import Struct
 from textual.geometry import Size
 
 from algorithms.machine import Record
-from cluster_playground.panes.frame import Asking, CardFace, Frame, NodeFace, ServiceFace, Square
-from cluster_playground.panes.lines import Line, Piece, Spot, draw_lines
-from cluster_playground.panes.widget import ServicePane, tabbed_panel
+from cluster_playground.compat.panes.frame import Asking, CardFace, Frame, NodeFace, ServiceFace, Square
+from cluster_playground.compat.panes.lines import Line, Piece, Spot, draw_lines
+from cluster_playground.compat.panes.widget import ServicePane, tabbed_panel
 from playground.session.spec import ServiceSpec
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import Paper

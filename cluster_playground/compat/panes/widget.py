@@ -9,10 +9,10 @@ from textual.binding import BindingType
 from textual.geometry import Size
 from textual.widget import Widget
 
-from cluster_playground.panes.drawing import panel
-from cluster_playground.panes.frame import Frame
-from cluster_playground.panes.lines import Spot
-from cluster_playground.panes.signs import VALUES, Sign, of_requests, of_roles, of_selection
+from cluster_playground.compat.panes.drawing import panel
+from cluster_playground.compat.panes.frame import Frame
+from cluster_playground.compat.panes.lines import Spot
+from cluster_playground.compat.panes.signs import VALUES, Sign, of_requests, of_roles, of_selection
 from tui.drawing.glyphs import UNICODE, Glyphs
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look

@@ -13,6 +13,11 @@ import msgspec
 
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_scenario
+from playground.extras.own_code.options import Limits
+from playground.extras.own_code.preparation import prepare_scenario
+from playground.extras.own_code.report import search_text
+from playground.extras.own_code.saving import how_to_look, saved
+from playground.extras.own_code.search import Examination
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.memory import peak_memory
@@ -21,11 +26,6 @@ from playground.io.processes import cores
 from playground.io.ranges import WHOLE
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_json, tell
-from playground.own_code.options import Limits
-from playground.own_code.preparation import prepare_scenario
-from playground.own_code.report import search_text
-from playground.own_code.saving import how_to_look, saved
-from playground.own_code.search import Examination
 from playground.search.model_checking.catalogue import SearchReport, model_named, progress_text
 from playground.search.model_checking.model import Model
 from playground.search.model_checking.search import Search

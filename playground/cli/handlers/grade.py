@@ -10,19 +10,19 @@ import msgspec
 
 from algorithms.machine import counted
 from playground.checks.decision import decide
+from playground.extras.labs import reports, solutions
+from playground.extras.labs.archives import ARCHIVE
+from playground.extras.labs.exported_gradebook import Export, read_export
+from playground.extras.labs.gradebook import ERROR, Gradebook, Row, as_csv, report_of
+from playground.extras.labs.grading import Mark, grade
+from playground.extras.labs.lab import find, is_lab
+from playground.extras.labs.layouts import LAYOUTS
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_lines
 from playground.io.output_file import Output, outputs
 from playground.io.processes import cores
 from playground.io.terminal import confirm, say, say_file, say_json, tell
 from playground.session.own_code import OPTIONS
-from playground.teaching.labs import reports, solutions
-from playground.teaching.labs.archives import ARCHIVE
-from playground.teaching.labs.exported_gradebook import Export, read_export
-from playground.teaching.labs.gradebook import ERROR, Gradebook, Row, as_csv, report_of
-from playground.teaching.labs.grading import Mark, grade
-from playground.teaching.labs.lab import find, is_lab
-from playground.teaching.labs.layouts import LAYOUTS
 from playground.teaching.lessons import grading
 from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.library import Course

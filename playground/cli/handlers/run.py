@@ -301,7 +301,7 @@ def _advice_if_unique(running: Run, result: RunResult, outputs: dict[str, Output
     """A failure that its seed does not repeat can only be explained from its recording, so that is saved."""
     if result.verdict != "fail" or all(getattr(section.facts, "reproducible", True) for section in result.sections):
         return ""
-    from playground.own_code.saving import written
+    from playground.extras.own_code.saving import written
 
     try:
         name = node_of(running.scenario.spec)

@@ -65,9 +65,9 @@ def show_programs(
     settings: Sequence[str],
 ) -> int:
     """Show the cluster that `playground test` would test, from its start. The faults are the user's to cause."""
-    from playground.own_code.options import Options
-    from playground.own_code.preparation import prepare
-    from playground.own_code.sources import kind_of
+    from playground.extras.own_code.options import Options
+    from playground.extras.own_code.preparation import prepare
+    from playground.extras.own_code.sources import kind_of
 
     if lines[0] in built_in() or lines[0].endswith((".toml", ".chaos")):
         raise BadInput(f'a scenario is played alone; leave out "{brief(lines[1])}"')

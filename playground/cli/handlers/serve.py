@@ -19,6 +19,15 @@ import msgspec
 from algorithms.units import SECOND
 from playground.cli.handlers.run_files import history_of, saved_after_an_error
 from playground.debug.stored.saving import origin_of
+from playground.extras.serving.chaos import chaos_for
+from playground.extras.serving.cluster import allowing, names_a_cluster, served_scenario
+from playground.extras.serving.control_port import ControlPort
+from playground.extras.serving.drivers import Drivers
+from playground.extras.serving.ports import LOOPBACK, Binding, Limits, Ports
+from playground.extras.serving.program import find_program
+from playground.extras.serving.remedies import ways_out
+from playground.extras.serving.remote import NotYet, Remote
+from playground.extras.serving.server import Server, real_now, warm_up
 from playground.io.console import Report
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief
@@ -34,15 +43,6 @@ from playground.runs.playing.run import Run
 from playground.runs.reports.json_report import as_json
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.scenario import Scenario
-from playground.serving.chaos import chaos_for
-from playground.serving.cluster import allowing, names_a_cluster, served_scenario
-from playground.serving.control_port import ControlPort
-from playground.serving.drivers import Drivers
-from playground.serving.ports import LOOPBACK, Binding, Limits, Ports
-from playground.serving.program import find_program
-from playground.serving.remedies import ways_out
-from playground.serving.remote import NotYet, Remote
-from playground.serving.server import Server, real_now, warm_up
 from playground.session.failure import how_to_see
 from playground.session.language import read_duration
 from playground.session.language.grammar import LONGEST_SENTENCE

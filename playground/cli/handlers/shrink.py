@@ -16,17 +16,17 @@ from algorithms.machine import counted
 from playground.debug.travel.as_script import header_of
 from playground.debug.travel.sharing import as_scenario, named, tidied
 from playground.debug.violations import checked, expectations_of, violation
+from playground.extras.own_code.options import Limits
+from playground.extras.own_code.preparation import prepare_scenario
+from playground.extras.own_code.report import search_text
+from playground.extras.own_code.saving import how_to_look
+from playground.extras.own_code.search import Examination
 from playground.io.errors import BadInput, NothingFails
 from playground.io.escaping import as_argument, visible
 from playground.io.output_file import Output
 from playground.io.processes import cores
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say_file, tell
-from playground.own_code.options import Limits
-from playground.own_code.preparation import prepare_scenario
-from playground.own_code.report import search_text
-from playground.own_code.saving import how_to_look
-from playground.own_code.search import Examination
 from playground.runs.playing.result import STEPS
 from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.search.own_nodes import can_search

@@ -18,17 +18,17 @@ from playground.cli.habits import UNITS as UNITS  # A release offers it here.
 from playground.cli.habits import read_seconds
 from playground.cli.handlers.sweep_files import Files, as_case
 from playground.debug.reports.cases import annotate
+from playground.extras.own_code.options import Limits
+from playground.extras.own_code.preparation import Experiment, prepare_scenario
+from playground.extras.own_code.report import search_text
+from playground.extras.own_code.saving import how_to_look, saved
+from playground.extras.own_code.search import Examination
 from playground.io.errors import BUG, BadInput, how_to_install
 from playground.io.escaping import brief
 from playground.io.processes import Workers, cores, processes
 from playground.io.ranges import WHOLE
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import tell
-from playground.own_code.options import Limits
-from playground.own_code.preparation import Experiment, prepare_scenario
-from playground.own_code.report import search_text
-from playground.own_code.saving import how_to_look, saved
-from playground.own_code.search import Examination
 from playground.runs.playing.run import refuse_unknown_checks
 from playground.runs.scenarios.compared_designs import first_design
 from playground.runs.scenarios.scenario import Scenario, load

@@ -16,6 +16,20 @@ from rich.text import Text
 
 from playground.cli.habits import STANDARD_OUTPUT
 from playground.debug.reports.cases import Suite, junit
+from playground.extras.own_code import report
+from playground.extras.own_code.failure import Failure
+from playground.extras.own_code.memory import Memory
+from playground.extras.own_code.options import OF_THE_EFFORT, OF_THE_REPORT, Limits, Options, limits_of
+from playground.extras.own_code.preparation import Experiment, prepare
+from playground.extras.own_code.programs.setup import setup_of, stem_of
+from playground.extras.own_code.recipe import flags_of, is_a_failure_file, recipe_in, version_of
+from playground.extras.own_code.retrial import Retrial
+from playground.extras.own_code.run_report import Row
+from playground.extras.own_code.saving import saved
+from playground.extras.own_code.search import Examination
+from playground.extras.own_code.second_look import is_only_slow
+from playground.extras.own_code.slowness import SlowDryRun, where_the_time_goes
+from playground.extras.own_code.sources import IN_WORDS, Kind, kind_of
 from playground.io.console import Report
 from playground.io.deadline import TimeIsUp, deadline
 from playground.io.errors import BadInput
@@ -24,20 +38,6 @@ from playground.io.long_computations import LONG_COMPUTATIONS, without_long_comp
 from playground.io.output_file import Output, outputs
 from playground.io.run_limits import without_real_io
 from playground.io.terminal import say_json, tell
-from playground.own_code import report
-from playground.own_code.failure import Failure
-from playground.own_code.memory import Memory
-from playground.own_code.options import OF_THE_EFFORT, OF_THE_REPORT, Limits, Options, limits_of
-from playground.own_code.preparation import Experiment, prepare
-from playground.own_code.programs.setup import setup_of, stem_of
-from playground.own_code.recipe import flags_of, is_a_failure_file, recipe_in, version_of
-from playground.own_code.retrial import Retrial
-from playground.own_code.run_report import Row
-from playground.own_code.saving import saved
-from playground.own_code.search import Examination
-from playground.own_code.second_look import is_only_slow
-from playground.own_code.slowness import SlowDryRun, where_the_time_goes
-from playground.own_code.sources import IN_WORDS, Kind, kind_of
 from playground.search.causes import refuse_empty
 from playground.search.sweeps.progress import SweepProgress, span
 from playground.session.own_code import NO_OPTIONS, node_options
@@ -107,7 +107,7 @@ def test_code(
     facts, suite = partial(report.facts, examination, saved_at), partial(report.suite, examination, rows, again)
     _write(facts, suite, files, prints_json)
     if options.pdb is not None and not examination.is_interrupted:
-        from playground.own_code.debugger import debug
+        from playground.extras.own_code.debugger import debug
 
         debug(examination, options.pdb)
     return examination.exit_code

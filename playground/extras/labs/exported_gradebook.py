@@ -20,11 +20,11 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from algorithms.machine import counted
+from playground.extras.labs.gradebook import ERROR, Row
+from playground.extras.labs.submissions import Submission, listed
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.io.input_file import MB, read_text
-from playground.teaching.labs.gradebook import ERROR, Row
-from playground.teaching.labs.submissions import Submission, listed
 
 LARGEST = 20 * MB
 NUMBER = re.compile(r"\d{1,6}(?:[.,]\d{1,5})?")

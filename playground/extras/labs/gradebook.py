@@ -13,18 +13,18 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
+from playground.extras.labs import reports
+from playground.extras.labs.archives import File, in_download
+from playground.extras.labs.grading import LabError, Mark, grade, unearned
+from playground.extras.labs.lab import Lab
+from playground.extras.labs.layouts import read_class
+from playground.extras.labs.submissions import Missing, Submission, copy_code
+from playground.extras.labs.validation import validate
 from playground.io.errors import BadInput
 from playground.io.escaping import as_cell, brief, visible
 from playground.io.own_files import REPORT_HEADING
 from playground.io.processes import spread
 from playground.io.run_limits import NO_RETURN, NO_TIME_LEFT, EndlessTurn
-from playground.teaching.labs import reports
-from playground.teaching.labs.archives import File, in_download
-from playground.teaching.labs.grading import LabError, Mark, grade, unearned
-from playground.teaching.labs.lab import Lab
-from playground.teaching.labs.layouts import read_class
-from playground.teaching.labs.submissions import Missing, Submission, copy_code
-from playground.teaching.labs.validation import validate
 
 ERROR = "error"
 """The status of a row without a mark, because the lab or the playground has failed."""

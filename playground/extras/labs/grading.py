@@ -21,6 +21,10 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.checks.decision import decide
 from playground.checks.verdict import CheckResult
+from playground.extras.labs.feedback import MISCONDUCT, Feedback, feedback
+from playground.extras.labs.hints import search_hint
+from playground.extras.labs.lab import Lab, PartSearch
+from playground.extras.labs.validation import validate, validate_requests
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.input_file import read_text
@@ -32,10 +36,6 @@ from playground.runs.scenarios.scenario import Scenario, load
 from playground.search.own_nodes import SIZES, can_search, search_node
 from playground.session.own_code import OPTIONS, SECRET, hosting
 from playground.session.spec import Spec
-from playground.teaching.labs.feedback import MISCONDUCT, Feedback, feedback
-from playground.teaching.labs.hints import search_hint
-from playground.teaching.labs.lab import Lab, PartSearch
-from playground.teaching.labs.validation import validate, validate_requests
 
 POINTS = 100
 """The points of a whole lab."""

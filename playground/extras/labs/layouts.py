@@ -17,12 +17,8 @@ from typing import NamedTuple
 
 import msgspec
 
-from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible
-from playground.io.input_file import MB
-from playground.io.notices import warn
-from playground.teaching.labs.archives import ARCHIVE, File
-from playground.teaching.labs.submissions import (
+from playground.extras.labs.archives import ARCHIVE, File
+from playground.extras.labs.submissions import (
     PYTHON,
     Submission,
     defines_a_node,
@@ -32,6 +28,10 @@ from playground.teaching.labs.submissions import (
     may_hold_code,
     original_name,
 )
+from playground.io.errors import BadInput
+from playground.io.escaping import brief, visible
+from playground.io.input_file import MB
+from playground.io.notices import warn
 
 METADATA = "submission_metadata.yml"
 LAYOUTS = {

@@ -8,9 +8,9 @@ from itertools import dropwhile, groupby
 from textwrap import fill, indent, shorten
 
 from playground.debug.reports.cases import Case, Suite, junit
-from playground.teaching.labs.feedback import MISCONDUCT
-from playground.teaching.labs.grading import STUCK_SHARE, UNSAFE_SHARE, Mark
-from playground.teaching.labs.lab import Lab
+from playground.extras.labs.feedback import MISCONDUCT
+from playground.extras.labs.grading import STUCK_SHARE, UNSAFE_SHARE, Mark
+from playground.extras.labs.lab import Lab
 
 WIDTH = 94
 """Columns of an explanation, which is indented by six."""

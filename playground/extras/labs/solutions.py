@@ -10,15 +10,15 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from playground.extras.labs import reports
+from playground.extras.labs.gradebook import status_of
+from playground.extras.labs.grading import SEARCH, LabError, Mark, grade
+from playground.extras.labs.lab import Lab, short_name
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.io.notices import warn
 from playground.io.processes import spread
 from playground.io.wording import listed
-from playground.teaching.labs import reports
-from playground.teaching.labs.gradebook import status_of
-from playground.teaching.labs.grading import SEARCH, LabError, Mark, grade
-from playground.teaching.labs.lab import Lab, short_name
 
 CORRECT, WRONG = "correct", "wrong"
 LAYOUT = f"{CORRECT}/NAME.py or {WRONG}/PART/NAME.py"

@@ -13,9 +13,9 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from playground.extras.labs.archives import ARCHIVE, File, inside
 from playground.io.errors import BadInput
 from playground.io.input_file import MB
-from playground.teaching.labs.archives import ARCHIVE, File, inside
 
 PYTHON = re.compile(r"(?:\.py)+(?:\.txt)?$", re.IGNORECASE)
 """The ending of a Python file. Windows hides endings, so its editors add a second one unseen."""

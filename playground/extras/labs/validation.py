@@ -11,11 +11,11 @@
 
 from __future__ import annotations
 
+from playground.extras.labs.lab import Lab
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.language.steps import introduced, requests
 from playground.session.own_code import NodeOptions, hosting, is_hosted, node_options
-from playground.teaching.labs.lab import Lab
 
 
 def validate(lab: Lab) -> None:

@@ -6,16 +6,16 @@ from collections import Counter
 from collections.abc import Iterable
 
 from playground.checks.evidence import LEADER, Evidence
+from playground.extras.hosts.maelstrom.consistency import CONSISTENCY
+from playground.extras.hosts.maelstrom.evidence import ELECTED
+from playground.extras.hosts.maelstrom.rules.declared import declared_in
+from playground.extras.hosts.maelstrom.specs import settings_of
+from playground.extras.hosts.program.checks import HEARTBEAT, IN_ORDER, ONE_HOLDER
+from playground.extras.hosts.program.checks.variables import CUT_SHORT
+from playground.extras.hosts.variables.safety import OF_LOGS
+from playground.extras.own_code.preparation import Experiment
 from playground.io.wording import listed
-from playground.own_code.preparation import Experiment
 from playground.session.own_code import is_hosted
-from playground.systems.maelstrom.consistency import CONSISTENCY
-from playground.systems.maelstrom.evidence import ELECTED
-from playground.systems.maelstrom.rules.declared import declared_in
-from playground.systems.maelstrom.specs import settings_of
-from playground.systems.program.checks import HEARTBEAT, IN_ORDER, ONE_HOLDER
-from playground.systems.program.checks.variables import CUT_SHORT
-from playground.systems.variables.safety import OF_LOGS
 
 OF_CONDUCT = {
     "no-crash": "no crash",

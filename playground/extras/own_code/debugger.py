@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from playground.debug.stopping import Step, stop_at_breakpoints, stop_in_run, stop_in_story
+from playground.extras.own_code.search import Examination
 from playground.io.terminal import tell
-from playground.own_code.search import Examination
 from playground.search.own_nodes import Counterexample
 from playground.session.debugging import BREAKPOINT
 

@@ -13,11 +13,14 @@ from algorithms.machine import Started
 from nodes.observation import Observation, Turn, Watch
 from playground.checks.evidence import Remark
 from playground.checks.verdict import CheckResult
+from playground.extras.hosts.program.activity import Activity
+from playground.extras.hosts.program.pitfalls import torn_files
+from playground.extras.hosts.program.process import traced
+from playground.extras.own_code.programs.trace import Happening, Trace
+from playground.extras.own_code.programs.transcript import Printed, Transcript
 from playground.io.deadline import TimeIsUp, deadline, part_way
 from playground.io.errors import BadInput
 from playground.io.run_limits import OVER_LIMIT
-from playground.own_code.programs.trace import Happening, Trace
-from playground.own_code.programs.transcript import Printed, Transcript
 from playground.runs.chaos.program_lives import Lives
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.run import Run
@@ -28,9 +31,6 @@ from playground.search.shrinking.shrinker import Shrinker
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
-from playground.systems.program.activity import Activity
-from playground.systems.program.pitfalls import torn_files
-from playground.systems.program.process import traced
 
 TIME_LIMIT = "The time limit"
 

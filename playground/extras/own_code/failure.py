@@ -13,14 +13,14 @@ from msgspec.structs import replace
 from playground.checks.verdict import CheckResult
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_scenario, tidied
-from playground.own_code.plan import Circumstance
-from playground.own_code.recipe import Recipe
-from playground.own_code.severity import has_crash, is_outage
-from playground.own_code.sweep import Found
+from playground.extras.hosts.maelstrom.search.following import Schedule
+from playground.extras.own_code.plan import Circumstance
+from playground.extras.own_code.recipe import Recipe
+from playground.extras.own_code.severity import has_crash, is_outage
+from playground.extras.own_code.sweep import Found
 from playground.search.own_nodes import Counterexample
 from playground.search.stored_story import save_with_story
 from playground.session.recording import Recording, save
-from playground.systems.maelstrom.search.following import Schedule
 
 NUMBERED = "Its steps name messages by their numbers, so it fits only this version of the code."
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from algorithms.maelstrom.protocol import CONVERGENT, LWW_KV, SEQ_KV
 from playground.checks.evidence import Remark
+from playground.extras.hosts.maelstrom import hosting
+from playground.extras.hosts.maelstrom.consistency import CONSISTENCY
+from playground.extras.hosts.maelstrom.specs import settings_of
 from playground.io.escaping import as_argument
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.own_code import node_of
-from playground.systems.maelstrom import hosting
-from playground.systems.maelstrom.consistency import CONSISTENCY
-from playground.systems.maelstrom.specs import settings_of
 
 ONE_FINAL_READ = "recovery=10s"
 SEEDS = 10

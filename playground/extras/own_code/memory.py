@@ -8,11 +8,11 @@ from hashlib import blake2b
 
 import msgspec
 
+from playground.extras.own_code.options import OF_THE_CODE, Options
+from playground.extras.own_code.recipe import Recipe, flags_of
+from playground.extras.own_code.retrial import Retrial
 from playground.io import output_file
 from playground.io.folders import state_folder
-from playground.own_code.options import OF_THE_CODE, Options
-from playground.own_code.recipe import Recipe, flags_of
-from playground.own_code.retrial import Retrial
 
 
 class Memory:

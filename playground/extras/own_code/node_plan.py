@@ -8,9 +8,9 @@ from msgspec.structs import replace
 
 from algorithms.maelstrom.protocol import INDEPENDENT
 from playground.checks.evidence import Evidence, Remark, heard
-from playground.own_code.observations import NodeObservations
-from playground.own_code.plan import Choice, Plan
-from playground.own_code.sources import NodeSyntax
+from playground.extras.own_code.observations import NodeObservations
+from playground.extras.own_code.plan import Choice, Plan
+from playground.extras.own_code.sources import NodeSyntax
 from playground.search.own_nodes import SIZES
 
 OF_A_CLASS = "partition+network+pause"

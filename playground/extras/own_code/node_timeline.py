@@ -13,15 +13,15 @@ from nodes.observation import Observation, Turn
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import Finding
 from playground.debug.event_report import what_led
+from playground.extras.hosts.maelstrom.rules.declared import ASSERTIONS
+from playground.extras.hosts.maelstrom.search.values import Writer
+from playground.extras.hosts.maelstrom.server import NO_CRASH, PROTOCOL
+from playground.extras.hosts.maelstrom.specs import settings_of
+from playground.extras.own_code.failed_run import FailedRun
+from playground.extras.own_code.run_report import LONGEST_LINE, LONGEST_TRACEBACK, Row
 from playground.io.escaping import visible
-from playground.own_code.failed_run import FailedRun
-from playground.own_code.run_report import LONGEST_LINE, LONGEST_TRACEBACK, Row
 from playground.runs.playing.result import LIVENESS
 from playground.session.session import replay
-from playground.systems.maelstrom.rules.declared import ASSERTIONS
-from playground.systems.maelstrom.search.values import Writer
-from playground.systems.maelstrom.server import NO_CRASH, PROTOCOL
-from playground.systems.maelstrom.specs import settings_of
 
 MOST_REQUESTS = 8
 MOST_BETWEEN = 6

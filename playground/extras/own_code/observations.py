@@ -6,11 +6,11 @@ To let `playground test` notice something new, follow `saves` through this packa
    which their `DryRun` fills in. Record the fact there, not what follows from it.
 2. If a run under faults may be the first to show it, count it in `Evidence`, and read that in
    `NodeObservations.updated`. The search then begins again with the wider plan.
-3. Draw the conclusion in `playground/own_code/node_plan.py` or `playground/own_code/programs/plan.py`, unless a flag
+3. Draw the conclusion in `playground/extras/own_code/node_plan.py` or `playground/extras/own_code/programs/plan.py`, unless a flag
    has settled it. Add a `Choice` with the reason and that flag. Set `narrows` if it leaves something untested, so that
    a pass says so. Set `suspect_in` if it could make correct code fail, so that the failure gives the flag.
-4. If it switches on a check, add the words for the headline to `playground/own_code/coverage.py`.
-5. Add a row to `tests/playground/own_code/test_plans.py`, which needs no simulation. Then test with a small program
+4. If it switches on a check, add the words for the headline to `playground/extras/own_code/coverage.py`.
+5. Add a row to `tests/playground/extras/own_code/test_plans.py`, which needs no simulation. Then test with a small program
    that the dry run does see it.
 
 A new flag is an option in `playground/cli/test.py` and a field of `Options`.
@@ -24,15 +24,15 @@ from typing import NamedTuple
 from algorithms.maelstrom.protocol import INDEPENDENT
 from algorithms.units import SECOND
 from playground.checks.evidence import Evidence
-from playground.own_code.sources import NodeSyntax
+from playground.extras.hosts.maelstrom.dry_run import DryRun
+from playground.extras.hosts.maelstrom.hosting import states
+from playground.extras.hosts.maelstrom.recognition import class_in
+from playground.extras.hosts.maelstrom.specs import settings_of
+from playground.extras.hosts.maelstrom.system import SYSTEM
+from playground.extras.own_code.sources import NodeSyntax
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import SIZES
 from playground.session.spec import Spec
-from playground.systems.maelstrom.dry_run import DryRun
-from playground.systems.maelstrom.hosting import states
-from playground.systems.maelstrom.recognition import class_in
-from playground.systems.maelstrom.specs import settings_of
-from playground.systems.maelstrom.system import SYSTEM
 
 LONGEST, LONGEST_IN_REAL_TIME = 20 * SECOND, 5 * SECOND
 """The first election may be slow."""

@@ -9,11 +9,11 @@ from typing import Literal, NamedTuple
 from msgspec import Struct
 
 from playground.checks.evidence import Remark
+from playground.extras.hosts.maelstrom.options import read_changes
 from playground.io.deadline import OUT_OF_TIME
 from playground.io.processes import cores
 from playground.io.ranges import WHOLE
 from playground.search.own_nodes import USUAL_STEPS
-from playground.systems.maelstrom.options import read_changes
 
 SEEDS = 100
 STEPS = 600_000

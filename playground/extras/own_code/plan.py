@@ -17,7 +17,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from playground.checks.evidence import Evidence, Remark
-from playground.own_code.programs.setup import Setup
+from playground.extras.own_code.programs.setup import Setup
 
 Circumstance = Literal["several-servers", "restart", "no-fault"]
 """What a failure has needed."""

@@ -7,24 +7,24 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.checks.evidence import Evidence, Remark
+from playground.extras.hosts.maelstrom import hosting
+from playground.extras.hosts.maelstrom.options import read_changes
+from playground.extras.hosts.maelstrom.recognition import is_python_file, recognise
+from playground.extras.own_code.node_plan import plan_node
+from playground.extras.own_code.observations import NodeObservations, observe_node
+from playground.extras.own_code.options import Options
+from playground.extras.own_code.plan import Plan, Scope
+from playground.extras.own_code.programs.arrangement import observe_programs
+from playground.extras.own_code.programs.plan import plan_programs
+from playground.extras.own_code.programs.setup import scenario_of, setup_of
+from playground.extras.own_code.sources import IN_WORDS, Kind, node_syntax
+from playground.extras.serving.cluster import allowing
 from playground.io.escaping import as_argument, visible
-from playground.own_code.node_plan import plan_node
-from playground.own_code.observations import NodeObservations, observe_node
-from playground.own_code.options import Options
-from playground.own_code.plan import Plan, Scope
-from playground.own_code.programs.arrangement import observe_programs
-from playground.own_code.programs.plan import plan_programs
-from playground.own_code.programs.setup import scenario_of, setup_of
-from playground.own_code.sources import IN_WORDS, Kind, node_syntax
 from playground.runs.scenarios.scenario import Scenario, built_in, load
 from playground.search.own_nodes import can_search
-from playground.serving.cluster import allowing
 from playground.session.own_code import OPTIONS, NodeOptions, node_of, node_options
 from playground.session.plugin.registry import system_of
 from playground.session.timings import timings_in_words
-from playground.systems.maelstrom import hosting
-from playground.systems.maelstrom.options import read_changes
-from playground.systems.maelstrom.recognition import is_python_file, recognise
 
 
 class Experiment(NamedTuple):

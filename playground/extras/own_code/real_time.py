@@ -9,10 +9,10 @@ from collections.abc import Generator, Sequence
 from concurrent.futures import FIRST_COMPLETED, wait
 from time import monotonic
 
+from playground.extras.own_code.failed_run import FailedRun, failure_of
+from playground.extras.own_code.severity import distinct_causes
 from playground.io.deadline import check_time
 from playground.io.processes import processes
-from playground.own_code.failed_run import FailedRun, failure_of
-from playground.own_code.severity import distinct_causes
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.sweeps.batch import SeedResult, pack, run_batch, version
 from playground.search.sweeps.sweep import PULSE, WORKERS_DIED

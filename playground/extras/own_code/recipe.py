@@ -14,15 +14,15 @@ from typing import Any
 import msgspec
 from msgspec.structs import asdict, replace
 
+from playground.extras.hosts.maelstrom.hosting import code_of
+from playground.extras.hosts.maelstrom.search.following import Schedule
+from playground.extras.own_code.options import OF_THE_CODE, OF_THE_EFFORT, OF_THE_REPORT, Options
+from playground.extras.own_code.plan import Scope
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.input_file import RECORDING, read_text
-from playground.own_code.options import OF_THE_CODE, OF_THE_EFFORT, OF_THE_REPORT, Options
-from playground.own_code.plan import Scope
 from playground.session.origin import PackedLines
 from playground.session.recording import Intervention
-from playground.systems.maelstrom.hosting import code_of
-from playground.systems.maelstrom.search.following import Schedule
 
 HEADING = "# For `playground test CODE THIS-FILE`, which tries this failure again after an edit:"
 IN_A_FILE = re.compile(r'^#: (\S+)|"recipe": *"([^"]+)"', re.MULTILINE)

@@ -11,23 +11,23 @@ from algorithms.units import SECOND
 from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.debug.reports.cases import Case, Suite
+from playground.extras.own_code import coverage
+from playground.extras.own_code.failure import Failure, exception_in
+from playground.extras.own_code.node_timeline import timeline_rows
+from playground.extras.own_code.options import Limits, Options
+from playground.extras.own_code.programs.streaks import LOOK_FOR
+from playground.extras.own_code.retrial import Retrial
+from playground.extras.own_code.run_report import Row, cause_rows, run_rows
+from playground.extras.own_code.saving import how_to_look
+from playground.extras.own_code.search import THIN, Examination, summary
+from playground.extras.own_code.slowness import blaming_a_flood
+from playground.extras.own_code.sweep import Found
+from playground.extras.serving.remedies import remedy_for
 from playground.io.escaping import as_argument, visible
 from playground.io.run_limits import OVER_LIMIT, TooManyMessages
 from playground.io.wording import listed
-from playground.own_code import coverage
-from playground.own_code.failure import Failure, exception_in
-from playground.own_code.node_timeline import timeline_rows
-from playground.own_code.options import Limits, Options
-from playground.own_code.programs.streaks import LOOK_FOR
-from playground.own_code.retrial import Retrial
-from playground.own_code.run_report import Row, cause_rows, run_rows
-from playground.own_code.saving import how_to_look
-from playground.own_code.search import THIN, Examination, summary
-from playground.own_code.slowness import blaming_a_flood
-from playground.own_code.sweep import Found
 from playground.search.own_nodes import Counterexample, can_search
 from playground.search.sweeps.progress import span
-from playground.serving.remedies import remedy_for
 from playground.session.own_code import RUN_PROGRAMS
 from playground.session.plugin.catalogue import PROGRAM
 

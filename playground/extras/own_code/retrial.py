@@ -22,20 +22,20 @@ from algorithms.machine import counted
 from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.verdict import CheckResult
+from playground.extras.hosts.maelstrom.search.following import Schedule
+from playground.extras.hosts.maelstrom.search.searching import follow
+from playground.extras.own_code.failed_run import FailedRun, played, without_harmless_switches
+from playground.extras.own_code.failure import Failure, exception_in
+from playground.extras.own_code.preparation import Experiment
+from playground.extras.own_code.recipe import Recipe
+from playground.extras.own_code.severity import has_crash
+from playground.extras.own_code.sweep import Found, is_only_late
 from playground.io.deadline import TimeIsUp, deadline
 from playground.io.errors import BadInput
-from playground.own_code.failed_run import FailedRun, played, without_harmless_switches
-from playground.own_code.failure import Failure, exception_in
-from playground.own_code.preparation import Experiment
-from playground.own_code.recipe import Recipe
-from playground.own_code.severity import has_crash
-from playground.own_code.sweep import Found, is_only_late
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.causes import cause_of, failed_checks
 from playground.search.own_nodes import can_search
 from playground.session.recording import Recording
-from playground.systems.maelstrom.search.following import Schedule
-from playground.systems.maelstrom.search.searching import follow
 
 VARIANTS = 12
 """Runs with the saved faults under other seeds."""

@@ -14,21 +14,21 @@ from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.checks.evidence import Evidence
 from playground.checks.verdict import LINEARIZABLE
+from playground.extras.hosts.program.tracebacks import outside_libraries
+from playground.extras.own_code.failed_run import FailedRun, Fault
+from playground.extras.own_code.programs.setup import LOSSES
+from playground.extras.own_code.programs.trace import decisive
+from playground.extras.own_code.programs.transcript import Printed
+from playground.extras.own_code.sweep import SeedSweep, has_deadline
 from playground.io.amounts import duration
 from playground.io.escaping import brief, visible
 from playground.io.wording import listed
-from playground.own_code.failed_run import FailedRun, Fault
-from playground.own_code.programs.setup import LOSSES
-from playground.own_code.programs.trace import decisive
-from playground.own_code.programs.transcript import Printed
-from playground.own_code.sweep import SeedSweep, has_deadline
 from playground.search.causes import OF_CONSENSUS
 from playground.search.shrinking.edits import command_of
 from playground.session.language import write
 from playground.session.language.values import OnNodes
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention
-from playground.systems.program.tracebacks import outside_libraries
 
 BEFORE, AFTER = 3, 2
 """Lines of output that are shown around each fault and around the violation."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 from hashlib import blake2b
 from pathlib import Path
 
+from playground.extras.own_code.failure import Failure
+from playground.extras.own_code.programs.setup import stem_of
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.folders import state_folder
 from playground.io.output_file import Output
-from playground.own_code.failure import Failure
-from playground.own_code.programs.setup import stem_of
 
 
 def written(content: bytes, output: Output | None, node: str, suffix: str) -> str:

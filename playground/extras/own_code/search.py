@@ -14,29 +14,29 @@ from algorithms.units import SECOND
 from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.holds import Verdict
+from playground.extras.hosts.program.no_crash import NO_CRASH
+from playground.extras.own_code import coverage
+from playground.extras.own_code.failed_run import FailedRun
+from playground.extras.own_code.failure import Failure
+from playground.extras.own_code.final_reads import stale_final_reads
+from playground.extras.own_code.options import ENDLESS, LEAST_STEPS, Limits
+from playground.extras.own_code.plan import Plan
+from playground.extras.own_code.preparation import Experiment
+from playground.extras.own_code.programs.setup import scenario_of
+from playground.extras.own_code.retrial import Retrial
+from playground.extras.own_code.severity import is_outage
+from playground.extras.own_code.slowness import blaming_a_flood, where_the_time_goes
+from playground.extras.own_code.sweep import Found, SeedSweep
+from playground.extras.own_code.without_faults import new_failure_in, without_faults
 from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
 from playground.io.escaping import brief
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import tell
 from playground.io.wording import listed
-from playground.own_code import coverage
-from playground.own_code.failed_run import FailedRun
-from playground.own_code.failure import Failure
-from playground.own_code.final_reads import stale_final_reads
-from playground.own_code.options import ENDLESS, LEAST_STEPS, Limits
-from playground.own_code.plan import Plan
-from playground.own_code.preparation import Experiment
-from playground.own_code.programs.setup import scenario_of
-from playground.own_code.retrial import Retrial
-from playground.own_code.severity import is_outage
-from playground.own_code.slowness import blaming_a_flood, where_the_time_goes
-from playground.own_code.sweep import Found, SeedSweep
-from playground.own_code.without_faults import new_failure_in, without_faults
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.causes import cause_of
 from playground.search.own_nodes import Searched, can_search, search_node
 from playground.search.sweeps.progress import SweepProgress, span
-from playground.systems.program.no_crash import NO_CRASH
 
 ALONE, MOST_STEPS_ALONE = 0.2, 4_000
 """The share of the schedule search that goes to a single server, if the plan has one. Little can happen there."""

@@ -9,14 +9,14 @@ from collections.abc import Sequence
 from contextlib import suppress
 from math import inf
 
+from playground.extras.hosts.maelstrom.hosting import forget
+from playground.extras.own_code.failure import Failure
+from playground.extras.own_code.preparation import Experiment
+from playground.extras.own_code.retrial import Retrial
 from playground.io.deadline import TimeIsUp, deadline
 from playground.io.long_computations import LONG_COMPUTATIONS, how_to_get_more_time, long_limit
 from playground.io.run_limits import EndlessTurn
 from playground.io.terminal import tell
-from playground.own_code.failure import Failure
-from playground.own_code.preparation import Experiment
-from playground.own_code.retrial import Retrial
-from playground.systems.maelstrom.hosting import forget
 
 
 def is_only_slow(failures: Sequence[Failure], experiment: Experiment) -> bool:

@@ -16,12 +16,12 @@ from collections.abc import Sequence
 from enum import IntEnum
 
 from playground.checks.verdict import CheckResult
+from playground.extras.hosts.program.no_crash import NO_CRASH
+from playground.extras.own_code.failed_run import FailedRun
 from playground.io.run_limits import OVER_LIMIT
-from playground.own_code.failed_run import FailedRun
 from playground.runs.playing.result import LIVENESS, RunResult
 from playground.search.causes import CONSEQUENCES, is_minor
 from playground.session.own_code import is_hosted
-from playground.systems.program.no_crash import NO_CRASH
 
 STALLS = (LIVENESS, "progress", "eventually")
 

@@ -15,20 +15,20 @@ from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.evidence import Evidence, Remark
+from playground.extras.hosts.program.activity import Activity
+from playground.extras.hosts.program.machine import SLEEP, START, Durable
+from playground.extras.hosts.program.packets import Data, Datagram
+from playground.extras.hosts.program.payloads import in_words
+from playground.extras.hosts.program.process import traced
+from playground.extras.own_code.programs.observations import SLOWEST
+from playground.extras.own_code.programs.streaks import MESSAGE_FLOOD, Streaks
 from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
 from playground.io.escaping import brief
-from playground.own_code.programs.observations import SLOWEST
-from playground.own_code.programs.streaks import MESSAGE_FLOOD, Streaks
 from playground.runs.chaos.program_lives import Lives
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.sweeps.progress import span
 from playground.session.plugin.catalogue import PROGRAM
-from playground.systems.program.activity import Activity
-from playground.systems.program.machine import SLEEP, START, Durable
-from playground.systems.program.packets import Data, Datagram
-from playground.systems.program.payloads import in_words
-from playground.systems.program.process import traced
 
 SHORTEST_LOOK, LONGEST_LOOK = 1.0, 20.0
 """Real seconds. A run is watched for a tenth of the test's time, within these bounds."""

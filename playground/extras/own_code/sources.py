@@ -10,17 +10,17 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Literal, NamedTuple
 
+from playground.extras.hosts.maelstrom.dry_run import mentions
+from playground.extras.hosts.maelstrom.recognition import recognise, without_comments
+from playground.extras.hosts.program.real_ports import how_to_serve
+from playground.extras.hosts.program.start_line import StartLine, start_line
+from playground.extras.own_code.options import Options
+from playground.extras.own_code.programs.setup import words_of
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.python_sources import MOST_FILES, own_sources
 from playground.io.python_syntax import bare_code
 from playground.io.ranges import NODES
-from playground.own_code.options import Options
-from playground.own_code.programs.setup import words_of
-from playground.systems.maelstrom.dry_run import mentions
-from playground.systems.maelstrom.recognition import recognise, without_comments
-from playground.systems.program.real_ports import how_to_serve
-from playground.systems.program.start_line import StartLine, start_line
 
 Kind = Literal["class", "machine", "python-program", "other-program", "programs"]
 """All but the last are the code of one server that speaks Maelstrom's protocol. `programs` are plain Python programs:

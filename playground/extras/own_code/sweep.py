@@ -14,12 +14,9 @@ from algorithms.units import SECOND
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
-from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
-from playground.io.errors import BadInput, RunFailed
-from playground.io.processes import processes
-from playground.io.run_limits import EndlessTurn
-from playground.io.wording import listed
-from playground.own_code.failed_run import (
+from playground.extras.hosts.maelstrom.hosting import is_real_time
+from playground.extras.hosts.program.checks.elections import RUNAWAY
+from playground.extras.own_code.failed_run import (
     TIME_LIMIT,
     FailedRun,
     failure_of,
@@ -27,9 +24,14 @@ from playground.own_code.failed_run import (
     without_drawn_settings,
     without_harmless_switches,
 )
-from playground.own_code.options import SHRINK_TIME
-from playground.own_code.real_time import in_rounds
-from playground.own_code.severity import Severity, distinct_causes, severity_of
+from playground.extras.own_code.options import SHRINK_TIME
+from playground.extras.own_code.real_time import in_rounds
+from playground.extras.own_code.severity import Severity, distinct_causes, severity_of
+from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
+from playground.io.errors import BadInput, RunFailed
+from playground.io.processes import processes
+from playground.io.run_limits import EndlessTurn
+from playground.io.wording import listed
 from playground.runs.chaos.profiles import PEERS
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
@@ -43,8 +45,6 @@ from playground.session.own_code import programs_of
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import changed
 from playground.session.spec import Spec
-from playground.systems.maelstrom.hosting import is_real_time
-from playground.systems.program.checks.elections import RUNAWAY
 
 NEVER_TRUE = "never-true"
 LONG_PATIENCE = 150 * SECOND

@@ -13,11 +13,11 @@ from msgspec.structs import replace
 
 from playground.checks.evidence import REQUEST, Remark
 from playground.checks.verdict import CheckResult
-from playground.own_code.failed_run import FailedRun, played, shrunk
-from playground.own_code.failure import Failure
-from playground.own_code.options import Limits
-from playground.own_code.preparation import Experiment
-from playground.own_code.sweep import Found, is_only_late
+from playground.extras.own_code.failed_run import FailedRun, played, shrunk
+from playground.extras.own_code.failure import Failure
+from playground.extras.own_code.options import Limits
+from playground.extras.own_code.preparation import Experiment
+from playground.extras.own_code.sweep import Found, is_only_late
 from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.search.causes import cause_of, new_causes
 from playground.search.own_nodes import Counterexample, search_node

@@ -20,18 +20,24 @@ from typing import Any, TypeVar, overload
 
 from msgspec.structs import replace
 
+from playground.extras.serving.chaos import chaos_for
+from playground.extras.serving.cluster import (
+    allowing,
+    for_real_clients,
+    served_scenario,
+    with_real_timings,
+    without_steps,
+)
+from playground.extras.serving.control_port import ControlPort
+from playground.extras.serving.ports import Binding, Limits, Ports
+from playground.extras.serving.remote import HasEnded, NotYet, Remote
+from playground.extras.serving.server import Server, script_check, warm_up, with_checks
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import NODES
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
-from playground.serving.chaos import chaos_for
-from playground.serving.cluster import allowing, for_real_clients, served_scenario, with_real_timings, without_steps
-from playground.serving.control_port import ControlPort
-from playground.serving.ports import Binding, Limits, Ports
-from playground.serving.remote import HasEnded, NotYet, Remote
-from playground.serving.server import Server, script_check, warm_up, with_checks
 from playground.session.plugin.running import Done
 from playground.session.session import Session
 from playground.session.spec import Spec, with_gateways

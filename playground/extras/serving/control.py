@@ -12,11 +12,11 @@ import msgspec
 import trio
 
 from algorithms.units import SECOND
+from playground.extras.serving.http_server import Refused
+from playground.extras.serving.remote import HasEnded, Remote
+from playground.extras.serving.running import WITHIN
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.serving.http_server import Refused
-from playground.serving.remote import HasEnded, Remote
-from playground.serving.running import WITHIN
 from playground.session.language import read_duration
 from playground.session.plugin.running import Done
 

@@ -7,9 +7,9 @@ import selectors
 import socket
 import threading
 
+from playground.extras.serving.remote import Remote
+from playground.extras.serving.running import CONTROL, HOST, TOKEN
 from playground.io.errors import BadInput
-from playground.serving.remote import Remote
-from playground.serving.running import CONTROL, HOST, TOKEN
 
 
 class ControlPort:
@@ -48,7 +48,7 @@ class ControlPort:
                 selector.register(self._closed, selectors.EVENT_READ)
                 if any(key.fileobj is self._closed for key, _ in selector.select()):
                     return
-            from playground.serving.control import Control
-            from playground.serving.http_server import HttpServer
+            from playground.extras.serving.control import Control
+            from playground.extras.serving.http_server import HttpServer
 
             HttpServer(Control(self._remote, self._is_strict).handle, self.token).run(self._socket, self._closed)

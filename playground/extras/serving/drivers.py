@@ -7,15 +7,15 @@ from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 
 from playground.checks.verdict import CheckResult
+from playground.extras.serving.control_port import ControlPort
+from playground.extras.serving.program import Program
+from playground.extras.serving.remote import Remote
+from playground.extras.serving.running import announced
+from playground.extras.serving.server import Server, has_story, script_check, with_checks
 from playground.runs.chaos.schedule import Chaos
 from playground.runs.playing.evidence import decided, evidence_of
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
-from playground.serving.control_port import ControlPort
-from playground.serving.program import Program
-from playground.serving.remote import Remote
-from playground.serving.running import announced
-from playground.serving.server import Server, has_story, script_check, with_checks
 
 
 class Drivers:

@@ -30,8 +30,8 @@ from algorithms.machine import (
     counted,
 )
 from playground.checks.evidence import Remark
-from playground.serving.experience import UNNAMED, Admitted, Experience, Experiences, Progress
-from playground.serving.intake import Intake
+from playground.extras.serving.experience import UNNAMED, Admitted, Experience, Experiences, Progress
+from playground.extras.serving.intake import Intake
 from playground.session import editions
 from playground.session.events import common_sentences as sentences
 from playground.session.language import read_duration

@@ -17,7 +17,7 @@ from typing import Any
 import h11
 import trio
 
-from playground.serving.ports import LOOPBACK
+from playground.extras.serving.ports import LOOPBACK
 
 LARGEST_HEAD, LARGEST_BODY = 16 << 10, 1 << 20
 MOST_UNKNOWN, MOST_KNOWN = 100, 100

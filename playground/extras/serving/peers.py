@@ -7,7 +7,7 @@ import time
 from typing import Any
 
 from algorithms.machine import Machine
-from playground.serving.gateway import Connection, Gateway
+from playground.extras.serving.gateway import Connection, Gateway
 
 CHUNK = 32_768
 """Bytes that are read from one socket at once. In base64 they fit into a line of the command language."""

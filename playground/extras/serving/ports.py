@@ -21,10 +21,10 @@ from typing import Any, NamedTuple
 
 from algorithms.machine import Answer, Machine
 from nodes.observation import Observation, Turn, Watch
+from playground.extras.serving.gateway import OUTSIDE, Aborted, Gateway, HungUp, Written
+from playground.extras.serving.peers import CHUNK, Peer, Port
 from playground.io.errors import BadInput
 from playground.io.memory import peak_memory
-from playground.serving.gateway import OUTSIDE, Aborted, Gateway, HungUp, Written
-from playground.serving.peers import CHUNK, Peer, Port
 from playground.session.language.sockets import (
     SocketClock,
     SocketData,

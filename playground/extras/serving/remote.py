@@ -11,11 +11,11 @@ from functools import cache
 from typing import Any, TypeVar
 
 from algorithms.machine import Failed, Ok, Record, Unknown
+from playground.extras.serving.server import Server, real_now
 from playground.runs.conditions.asked_by_tests import TextQuestion
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.reports.json_report import as_json
-from playground.serving.server import Server, real_now
 from playground.session.language.names import IT
 from playground.session.language.values import Group
 from playground.session.plugin.running import Done

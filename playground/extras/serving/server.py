@@ -13,14 +13,14 @@ from algorithms.units import SECOND
 from nodes.observation import Watch
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
+from playground.extras.serving.chaos import begin_chaos
+from playground.extras.serving.experience import Experience
+from playground.extras.serving.ports import Ports
+from playground.extras.serving.real_time import RealTime, marked
 from playground.runs.chaos.schedule import Chaos
 from playground.runs.playing.real_clients import ClientReport
 from playground.runs.playing.result import LIVENESS, RunResult
 from playground.runs.playing.run import Run
-from playground.serving.chaos import begin_chaos
-from playground.serving.experience import Experience
-from playground.serving.ports import Ports
-from playground.serving.real_time import RealTime, marked
 from playground.session.language import write_step
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.wire import target_of_fault, verb_of_fault

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 
-from cluster_playground.renamed_members import actions_method
+from cluster_playground.compat.renamed_members import actions_method
 from nodes.random_streams import RandomStream
 from playground.runs.chaos.choices import Choices
 from playground.runs.chaos.drawing import SwarmDraw

@@ -18,7 +18,7 @@ from msgspec import field
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from cluster_playground.renamed_fields import AcceptsOldField
+from cluster_playground.compat.renamed_fields import AcceptsOldField
 from playground.checks.retired import successors
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument, visible, visible_lines

@@ -13,7 +13,7 @@ from msgspec import field
 
 from algorithms import kv
 from algorithms.machine import Record
-from cluster_playground.renamed_fields import AcceptsOldField
+from cluster_playground.compat.renamed_fields import AcceptsOldField
 from nodes.faults import Latency
 
 # ---------------------------------------------------------------- which nodes

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from algorithms.machine import Record, type_name
-from cluster_playground.flat_systems import AcceptsFlatKeywords
+from cluster_playground.compat.flat_systems import AcceptsFlatKeywords
 from playground.io.errors import BadInput, closest, how_to_install
 from playground.io.problems import unsupported
 from playground.io.release import Release

@@ -14,8 +14,8 @@ from algorithms.machine import Record, counted
 from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
 from playground.systems.broker.assumptions import ASSUMPTIONS, DIFFERENCES
+from playground.systems.broker.real_setting_names import SPELLING
 from playground.systems.broker.settings import REAL_TIMINGS
-from playground.systems.broker.spelling import SPELLING
 from playground.systems.broker.workload import BrokerWorkload
 
 TOPIC, GROUP = "orders", "billing"

@@ -42,7 +42,7 @@ from playground.systems.broker.checks.checker import BrokerChecker
 from playground.systems.broker.checks.reading import BrokerReading, answer
 from playground.systems.broker.checks.watcher import BrokerWatcher
 from playground.systems.broker.checks.weaknesses import weaknesses
-from playground.systems.broker.cure import caveats, cure
+from playground.systems.broker.dashboard_defaults import SHOWING
 from playground.systems.broker.faults import variations as group_variations
 from playground.systems.broker.faults.kinds import faults_for
 from playground.systems.broker.faults.live import LiveBrokerFaults, operator_of
@@ -51,16 +51,16 @@ from playground.systems.broker.language.consumers import USUAL_GROUP, client_set
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.language.welcome import farewell, welcome
 from playground.systems.broker.lookup import brokers, carried, controllers, groups, has_diverging_follower, newest_image
+from playground.systems.broker.narration.event_log import BrokerLog
+from playground.systems.broker.narration.report import BrokerLedger, recovery_in, section_of
+from playground.systems.broker.narration.what_happened.narrator import BrokerNarrator
 from playground.systems.broker.production import PRODUCTION
-from playground.systems.broker.report import BrokerLedger, recovery_in, section_of
+from playground.systems.broker.safer_settings import caveats, cure
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
-from playground.systems.broker.showing import SHOWING
 from playground.systems.broker.state.backlog import GroupBacklog
 from playground.systems.broker.state.deliveries import GroupDeliveries
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.state.settling import BrokerSettling, repair_time, replica_lags
-from playground.systems.broker.story.events import BrokerLog
-from playground.systems.broker.story.narrator import BrokerNarrator
 from playground.systems.broker.validation import PLACES, VERBS, place, refusal, request, resolve
 from playground.systems.broker.workload import BrokerWorkload, BrokerWorkloads
 
@@ -132,7 +132,7 @@ class BrokerRequests(Requests):
 
 
 class BrokerMessaging(Messaging):
-    sayings = "playground.systems.broker.speech"
+    sayings = "playground.systems.broker.narration.messages"
     types = MESSAGES
     log = BrokerLog
     payload = staticmethod(carried)
@@ -325,7 +325,7 @@ SYSTEM = System(
     inspection=BrokerInspection(),
     checking=BrokerChecking(),
     fault_model=BrokerFaultModel(),
-    following="playground.systems.broker.following",
+    following="playground.systems.broker.narration.request_walkthrough",
     typed_client="playground.systems.broker.typed_client",
     demo=Demo(
         workload=BrokerWorkload(keys=12, start=1_000_000),
@@ -333,7 +333,7 @@ SYSTEM = System(
         settings={"auto_create_topics_enable": True, "num_partitions": 3, "retention_bytes": 65_536},
         showing=SHOWING,
     ),
-    adapter="playground.systems.broker.kafka.adapter",
+    adapter="playground.extras.protocols.kafka.adapter",
     real_timings=REAL_TIMINGS,
     production=PRODUCTION,
     settings_before={"0.5.0": {"flush_on_roll": False}, "0.8.0": {"stripe_replicas": False}},

@@ -45,10 +45,10 @@ from playground.systems.keeper.checks.watcher import KeeperWatcher
 from playground.systems.keeper.faults.kinds import KeeperFaults
 from playground.systems.keeper.language.forms import FORMS
 from playground.systems.keeper.lookup import carried
-from playground.systems.keeper.report import KeeperLedger, section_of
+from playground.systems.keeper.narration.report import KeeperLedger, section_of
+from playground.systems.keeper.narration.what_happened import KeeperLog, KeeperNarrator
 from playground.systems.keeper.settings import RANGES, REAL_TIMINGS, check
 from playground.systems.keeper.state import KeeperSettling, KeeperState
-from playground.systems.keeper.story import KeeperLog, KeeperNarrator
 from playground.systems.keeper.validation import PLACES, place, refusal, request, resolve
 from playground.systems.keeper.workload import KeeperWorkload, KeeperWorkloads
 
@@ -120,7 +120,7 @@ class KeeperRequests(Requests):
 
 
 class KeeperMessaging(Messaging):
-    sayings = "playground.systems.keeper.speech"
+    sayings = "playground.systems.keeper.narration.messages"
     types = MESSAGES
     log = KeeperLog
     payload = staticmethod(carried)
@@ -251,13 +251,13 @@ SYSTEM = System(
     inspection=KeeperInspection(),
     checking=KeeperChecking(),
     fault_model=KeeperFaultModel(),
-    following="playground.systems.keeper.following",
+    following="playground.systems.keeper.narration.request_walkthrough",
     typed_client="playground.systems.keeper.typed_client",
     demo=Demo(
         workload=DEMO,
         showing=Showing(place=5, workload=replace(DEMO, rate=3, start=200_000), client={"connect_on_demand": True}),
     ),
-    adapter="playground.systems.keeper.zookeeper.gateway",
+    adapter="playground.extras.protocols.zookeeper.gateway",
     real_timings=REAL_TIMINGS,
     client_libraries=("kazoo",),
 )

@@ -26,9 +26,9 @@ from playground.session.plugin.system import (
 from playground.session.workload import KvWorkload
 from playground.systems.paxos.checks import NAMES, PaxosChecker
 from playground.systems.paxos.checks.watcher import PaxosWatcher
-from playground.systems.paxos.report import PaxosLedger, section_of
+from playground.systems.paxos.narration.report import PaxosLedger, section_of
+from playground.systems.paxos.narration.what_happened import PaxosLog, PaxosNarrator
 from playground.systems.paxos.state import PaxosState
-from playground.systems.paxos.story import PaxosLog, PaxosNarrator
 from playground.systems.replicated.checks.agreement import SAME_STORE
 from playground.systems.replicated.checks.checker import OneCopy, SameStore
 from playground.systems.replicated.lookup import log_views
@@ -96,7 +96,7 @@ class PaxosMachines(LogMachines):
 
 
 class PaxosMessaging(Messaging):
-    sayings = "playground.systems.paxos.speech"
+    sayings = "playground.systems.paxos.narration.messages"
     types = get_args(Message)
     log = PaxosLog
 
@@ -182,6 +182,6 @@ SYSTEM = store_on_a_log(
     inspection=PaxosInspection("Paxos"),
     checking=PaxosChecking(),
     fault_model=PaxosFaultModel(),
-    following="playground.systems.paxos.following",
+    following="playground.systems.paxos.narration.request_walkthrough",
     demo=Demo(workload=DEMO, showing=Showing(place=4, workload=KvWorkload(keys=3, append=0, rate=3, start=200_000))),
 )

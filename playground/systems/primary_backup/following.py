@@ -15,7 +15,7 @@ from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.story import cites
 from playground.status.words import listed, they
-from playground.systems.replicated.following import Tries, effect_of, holds, label_of, noun_of
+from playground.systems.replicated.narration.request_walkthrough import Tries, effect_of, holds, label_of, noun_of
 
 
 class PrimaryTracer(Tracer):

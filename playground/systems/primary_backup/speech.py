@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.primary_backup.messages import Acknowledgement, StateUpdate
 from playground.session.plugin.speech import Saying, Sayings
-from playground.systems.replicated.speech import REPLICATED
+from playground.systems.replicated.narration.messages import REPLICATED
 
 SAYINGS: Sayings = {
     **REPLICATED,

@@ -13,7 +13,7 @@ from playground.status.story import Narrator, cites
 from playground.status.values import Health
 from playground.status.words import lasting, listed, they
 from playground.systems.primary_backup.state import PrimaryBackupState
-from playground.systems.replicated.story import ReplicatedLog
+from playground.systems.replicated.narration.event_log import ReplicatedLog
 
 PRIMARY_BACKUP = Chapter(
     "primary_backup",

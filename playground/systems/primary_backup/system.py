@@ -107,5 +107,5 @@ SYSTEM = System(
     checking=PrimaryBackupChecking(),
     fault_model=PrimaryBackupFaultModel(),
     following="playground.systems.primary_backup.following",
-    adapter="playground.systems.replicated.gateway",
+    adapter="playground.extras.protocols.redis.on_log",
 )

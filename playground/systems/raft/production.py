@@ -20,7 +20,7 @@ from playground.session.plugin.timings import RealTimings
 from playground.session.spec import ServiceSpec
 from playground.session.workload import KvWorkload
 from playground.systems.raft.assumptions import ASSUMPTIONS, DIFFERENCES
-from playground.systems.raft.spelling import SPELLING
+from playground.systems.raft.real_setting_names import SPELLING
 from playground.systems.raft.wiped import guard_start
 
 

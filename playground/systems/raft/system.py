@@ -45,12 +45,12 @@ from playground.session.workload import KvWorkload
 from playground.systems.raft.checks.checker import CHECKS, AlwaysTrue
 from playground.systems.raft.checks.safety import RaftInvariants
 from playground.systems.raft.checks.weaknesses import weaknesses
+from playground.systems.raft.narration.what_happened import RaftLog, RaftNarrator
 from playground.systems.raft.production import ETCD_TIMINGS, PRODUCTION
 from playground.systems.raft.state import RaftSettling, RaftState
-from playground.systems.raft.story import RaftLog, RaftNarrator
 from playground.systems.replicated.checks.checker import OneCopy, SameStore
 from playground.systems.replicated.lookup import log_views
-from playground.systems.replicated.report import vacancy_section
+from playground.systems.replicated.narration.report import vacancy_section
 from playground.systems.replicated.system import (
     DEMO,
     RANGES,
@@ -145,7 +145,7 @@ class RaftMachines(LogMachines):
 
 
 class RaftMessaging(Messaging):
-    sayings = "playground.systems.raft.speech"
+    sayings = "playground.systems.raft.narration.messages"
     types = (
         *get_args(Message),
         *(Connect, Connected, GoAway, RequestTimedOut, AnswerSent),
@@ -264,8 +264,8 @@ SYSTEM = store_on_a_log(
     fault_model=RaftFaultModel(),
     script_timings=ETCD_TIMINGS,
     production=PRODUCTION,
-    following="playground.systems.raft.following",
-    replicas="playground.systems.raft.replicas",
+    following="playground.systems.raft.narration.request_walkthrough",
+    replicas="playground.systems.raft.narration.one_key",
     typed_client="playground.systems.raft.typed_client",
     demo=Demo(
         workload=DEMO, showing=Showing(place=2, workload=KvWorkload(keys=3, get=1, cas=0, append=0, start=250_000))

@@ -227,6 +227,6 @@ def store_on_a_log(title: str, **own: Any) -> System:
         "checking": LogChecking(),
         "fault_model": LogFaultModel(),
         "demo": Demo(workload=DEMO),
-        "adapter": "playground.systems.replicated.gateway",
+        "adapter": "playground.extras.protocols.redis.on_log",
     }
     return System(**{**usual, **own})

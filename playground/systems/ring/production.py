@@ -13,7 +13,7 @@ from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
 from playground.session.plugin.timings import RealTimings
 from playground.systems.ring.assumptions import ASSUMPTIONS
-from playground.systems.ring.spelling import PERCENTILE_99, SPELLING
+from playground.systems.ring.real_setting_names import PERCENTILE_99, SPELLING
 from playground.systems.ring.workload import RingWorkload
 
 KEYS = 240

@@ -28,12 +28,12 @@ from playground.status.state import WHOLE, Heading, Member, Past, ServiceState
 from playground.status.stoppage import Lack, Stoppage, Work
 from playground.status.values import DETECTING, SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
-from playground.systems.ring.blocked_move import BlockedMove, blocked_move, unfinished_gainers
 from playground.systems.ring.checks.reads import PROBE_KEY
 from playground.systems.ring.checks.replicas import JUST_NOW, is_same, waits_for_an_operator
-from playground.systems.ring.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.lookup import Store, alive, live_keys, newest, servers, store_of, table
 from playground.systems.ring.movement import Change, copies_of, movement
+from playground.systems.ring.narration.blocked_move import BlockedMove, blocked_move, unfinished_gainers
+from playground.systems.ring.narration.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.shards import down_for_coordinators, down_ranges, range_names, range_of
 
 if TYPE_CHECKING:

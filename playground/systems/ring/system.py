@@ -49,16 +49,16 @@ from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.reading import RingReading, answer
 from playground.systems.ring.checks.watcher import RingWatcher
 from playground.systems.ring.checks.weaknesses import as_shown, weaknesses
-from playground.systems.ring.cure import caveats, cure
+from playground.systems.ring.dashboard_defaults import SHOWING
 from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.lookup import servers, store_of, value
+from playground.systems.ring.narration.report import holdings, recovery_in, removed_in, section_of
+from playground.systems.ring.narration.what_happened import RingLog, RingNarrator
 from playground.systems.ring.production import CASSANDRA_TIMINGS, PRODUCTION
-from playground.systems.ring.report import holdings, recovery_in, removed_in, section_of
+from playground.systems.ring.safer_settings import caveats, cure
 from playground.systems.ring.settings import CLIENT_RANGES, RANGES, VARIABLES, check
-from playground.systems.ring.showing import SHOWING
 from playground.systems.ring.state import RingSettling, RingState, backlog
-from playground.systems.ring.story import RingLog, RingNarrator
 from playground.systems.ring.validation import VERBS, files, place, refusal, request, resolve
 from playground.systems.ring.workload import RingWorkload, RingWorkloads, as_request
 
@@ -155,7 +155,7 @@ class RingRequests(Requests):
 
 
 class RingMessaging(Messaging):
-    sayings = "playground.systems.ring.speech"
+    sayings = "playground.systems.ring.narration.messages"
     types = (*get_args(Message), *get_args(CassandraMessage), RingResponse, ClientAck, Disconnected, ConnectionReset)
     log = RingLog
 
@@ -291,9 +291,9 @@ SYSTEM = System(
     fault_model=RingFaultModel(),
     script_timings=CASSANDRA_TIMINGS,
     production=PRODUCTION,
-    following="playground.systems.ring.following",
-    replicas="playground.systems.ring.replicas",
+    following="playground.systems.ring.narration.request_walkthrough",
+    replicas="playground.systems.ring.narration.one_key",
     typed_client="playground.systems.ring.typed_client",
     demo=Demo(workload=RingWorkload(keys=12, get=4, put=3, delete=0, start=500_000), showing=SHOWING),
-    adapter="playground.systems.ring.gateway",
+    adapter="playground.extras.protocols.redis.on_ring",
 )

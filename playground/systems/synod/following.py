@@ -27,7 +27,7 @@ from nodes.world import World
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Reaction, Tracer, Trail, notes, rule_of, sends, shown, values
 from playground.status.words import are_needed, listed, they
-from playground.systems.replicated.quorum_reaction import QuorumReaction
+from playground.systems.replicated.narration.fault_walkthrough import QuorumReaction
 
 COLOURS = ("red", "blue", "green")
 

@@ -23,7 +23,7 @@ from playground.teaching.lessons.parser import read_cover, read_lesson
 
 ENDING = ".md"
 RELEASED = HOME / "released.tar.gz"
-"""Every released edition of the built-in lessons, as NAME/EDITION.md. `tests/release_files.py` adds to it."""
+"""Every released edition of the built-in lessons, as NAME/EDITION.md. `tests/tools/release_files.py` adds to it."""
 INDEX = "releases.json"
 """The file in that archive which has each lesson's edition by release, the oldest release first."""
 

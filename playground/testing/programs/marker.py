@@ -16,16 +16,16 @@ from urllib.parse import quote
 
 import pytest
 
+from playground.extras.own_code.options import Limits, Options
+from playground.extras.own_code.preparation import prepare
+from playground.extras.own_code.programs.setup import PROMISES
+from playground.extras.own_code.report import failure_rows, file_rows, verdict_rows
+from playground.extras.own_code.search import Examination
+from playground.extras.own_code.sweep import NEVER_TRUE
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
 from playground.io.output_file import replace
-from playground.own_code.options import Limits, Options
-from playground.own_code.preparation import prepare
-from playground.own_code.programs.setup import PROMISES
-from playground.own_code.report import failure_rows, file_rows, verdict_rows
-from playground.own_code.search import Examination
-from playground.own_code.sweep import NEVER_TRUE
 from playground.runs.chaos.profiles import PROFILES
 from playground.testing.programs import function
 

@@ -10,7 +10,7 @@ from textwrap import dedent
 
 import pytest
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[3]
 
 TABLE = {
     "shop.basket": "shop.sales.basket",
@@ -23,7 +23,7 @@ TABLE = {
     "shop.stays:total": "shop.sales.sales",
 }
 FILES = {
-    "__init__": f"import sys\nfrom cluster_playground.aliases import *\nsys.meta_path.insert(0, Aliases({TABLE}))",
+    "__init__": f"import sys\nfrom cluster_playground.compat.aliases import *\nsys.meta_path.insert(0, Aliases({TABLE}))",
     "stays": "own = 1",
     "sales/__init__": "",
     "sales/sales": "total, basket = 7, 'no module'",
@@ -112,7 +112,7 @@ EVERY_ENTRY = """
 import gc, sys
 gc.disable()  # It would visit two thousand modules again and again.
 from importlib import import_module
-from cluster_playground.moved import MOVED
+from cluster_playground.compat.moved import MOVED
 
 def ours():
     modules = [each for name, each in sys.modules.items() if name.startswith(("playground", "algorithms", "tui"))]

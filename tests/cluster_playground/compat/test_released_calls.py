@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from nodes.random_streams import RandomStream
 from playground import Scenario
-from playground.own_code.failed_run import failure_of
+from playground.extras.own_code.failed_run import failure_of
 from playground.runs.chaos.drawing import as_stated
 from playground.runs.chaos.profiles import Chaos
 from playground.runs.chaos.schedule import random_faults
@@ -19,7 +19,7 @@ from playground.runs.scenario import load, read_scenario
 from playground.runs.script import Script
 from playground.session.session import Session
 
-LISTS = sorted((Path(__file__).parents[1] / "surface").glob("*.calls"))
+LISTS = sorted((Path(__file__).parents[2] / "surface").glob("*.calls"))
 
 
 @pytest.mark.slow

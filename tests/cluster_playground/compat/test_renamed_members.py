@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from algorithms.kv import Get
-from cluster_playground.renamed_members import MEMBERS, actions_method, new_names
+from cluster_playground.compat.renamed_members import MEMBERS, actions_method, new_names
 from playground.session.language.steps import At, StepAction
 from playground.session.language.values import Ask, Calm
 from playground.session.planted_bugs.mutation import Collection

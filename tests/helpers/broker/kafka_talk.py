@@ -16,9 +16,9 @@ from msgspec.structs import replace
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.topics import TopicPartition
 from helpers.dialing import Dial, cluster_of, warmed_up
-from playground.serving.gateway import framed
+from playground.extras.protocols.kafka.adapter import CALLS
+from playground.extras.serving.gateway import framed
 from playground.systems.broker import lookup
-from playground.systems.broker.kafka.adapter import CALLS
 
 APIS = {each.__name__: each for each in CALLS.values()}
 USUAL_VERSIONS = {

@@ -13,7 +13,7 @@ import pytest
 from helpers.histories import as_edn, as_log, simulated
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from references import CASES
+from tools.references import CASES
 
 from playground.checks.histories import edn
 from playground.checks.models import check

@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 import pytest
 from helpers.histories import simulated
 from helpers.tiers import cases
-from references import CASES, compare, names, one_of
+from tools.references import CASES, compare, names, one_of
 
 from playground.checks import zones
 from playground.checks.histories import edn

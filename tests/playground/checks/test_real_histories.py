@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 from helpers.histories import as_edn, simulated
-from references import CASES
+from tools.references import CASES
 
 from playground.checks.histories import edn
 from playground.checks.models import check

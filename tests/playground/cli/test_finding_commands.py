@@ -9,9 +9,9 @@ import pytest
 
 from playground.cli.contents import GROUPS, summary
 from playground.cli.main import _main, app
+from playground.extras.serving.cluster import served_scenario
 from playground.runs.scenarios.listing import entries
 from playground.runs.scenarios.scenario import load
-from playground.serving.cluster import served_scenario
 from playground.session.plugin.catalogue import BUILT_IN, INTRODUCTIONS, other_names
 from playground.teaching.lessons.library import load as load_lesson
 

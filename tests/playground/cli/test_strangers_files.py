@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from playground.cli.main import _main
+from playground.extras.hosts.maelstrom.guests import sandbox
 from playground.io import processes, terminal
 from playground.io.errors import BadInput
 from playground.io.input_file import opened
@@ -22,7 +23,6 @@ from playground.search.sweeps.batch import SeedResult, pack
 from playground.search.sweeps.store import open_store, usual_path
 from playground.session.own_code import RUN_PROGRAMS, SECRET, hosting
 from playground.session.session import Session
-from playground.systems.maelstrom.guests import sandbox
 from playground.teaching.lessons import consent, library
 from playground.teaching.lessons.progress import Sitting, as_csv
 from playground.teaching.lessons.scene import Scene

@@ -21,6 +21,9 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from playground.cli.repeat_line import without_command
+from playground.extras.hosts.maelstrom.guests.guest import Input
+from playground.extras.hosts.maelstrom.guests.python_class import Code
+from playground.extras.hosts.maelstrom.guests.sandbox import Sandbox
 from playground.io import output_file, processes, sandbox
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, as_command, command_words
@@ -28,9 +31,6 @@ from playground.io.terminal import Outlet, say, say_file, say_json
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import load
 from playground.session.own_code import hosting, with_node
-from playground.systems.maelstrom.guests.guest import Input
-from playground.systems.maelstrom.guests.python_class import Code
-from playground.systems.maelstrom.guests.sandbox import Sandbox
 
 pytestmark = pytest.mark.filterwarnings("ignore:the sandbox could not install")
 

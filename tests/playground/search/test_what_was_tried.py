@@ -11,20 +11,20 @@ from helpers.programs import skip_shrinking
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult, Finding
 from playground.cli.main import _main
-from playground.own_code.programs.setup import Setup, scenario_of
+from playground.extras.hosts.program.failures import which_exception
+from playground.extras.own_code.programs.setup import Setup, scenario_of
+from playground.extras.serving.chaos import begin_chaos, chaos_for
+from playground.extras.serving.cluster import served_scenario
 from playground.runs.chaos.fault_kinds import KINDS, ending
 from playground.runs.chaos.tally import injected
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
 from playground.search.causes import cause_of, new_causes
 from playground.search.shrinking.edits import whole_faults
-from playground.serving.chaos import begin_chaos, chaos_for
-from playground.serving.cluster import served_scenario
 from playground.session.language import parse, write
 from playground.session.plugin.registry import system_of
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
-from playground.systems.program.failures import which_exception
 
 CLUSTER = 'title = "t"\n[cluster]\nnodes = 3\n[workload]\nrate = 10\nuntil = "1s"\n'
 PROXY = """from algorithms.maelstrom.examples import Proxy

@@ -6,7 +6,7 @@ import pickle
 import pytest
 from msgspec.structs import replace
 
-from cluster_playground.flat_systems import PLACES
+from cluster_playground.compat.flat_systems import PLACES
 from playground.io.errors import BadInput
 from playground.session import recording
 from playground.session.plugin.registry import system_of

@@ -18,7 +18,7 @@ from playground.io.errors import BadInput
 from playground.runs.narration.story.monitor import Monitor
 from playground.session.session import Session
 from playground.status.response import SHORTEST, Stage
-from playground.systems.ring.response import Traces
+from playground.systems.ring.narration.since_fault import Traces
 from tui.input.actions import add_machine
 from tui.input.key_commands import CannotNow
 

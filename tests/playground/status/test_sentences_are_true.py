@@ -6,18 +6,18 @@ import pytest
 from helpers.screen.hunting import MS, Hunt
 from helpers.tiers import cases
 
+from playground.extras.protocols.redis_server import following as redis
 from playground.runs.narration.story import actions
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.scenarios.scenario import load
 from playground.session.session import Session
 from playground.status.servers import Servers
 from playground.status.words import listed
-from playground.systems.broker import following as broker
+from playground.systems.broker.narration import request_walkthrough as broker
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.primary_backup.following import PrimaryTracer
-from playground.systems.raft.following import RaftLogs
-from playground.systems.redis_server import following as redis
-from playground.systems.ring import story
+from playground.systems.raft.narration.request_walkthrough import RaftLogs
+from playground.systems.ring.narration import what_happened as story
 from playground.systems.ring.state import RingState
 
 SERVICES = {

@@ -9,9 +9,9 @@ import pytest
 from helpers.own_nodes import subclass
 from helpers.screen.piloting import main_screen
 
+from playground.extras.hosts.maelstrom.guests.guest import INHERITED
+from playground.extras.labs.grading import SECRET
 from playground.runs.scenarios.scenario import load
-from playground.systems.maelstrom.guests.guest import INHERITED
-from playground.teaching.labs.grading import SECRET
 from tui.app import PlaygroundApp
 from tui.config import Config, from_environment
 from tui.live.pace import Pace

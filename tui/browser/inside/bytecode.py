@@ -34,7 +34,7 @@ WANTED = (
     "playground/systems/*/system.py",
     "playground/systems/*/language/*.py",
     "playground/systems/*/checks/*.py",
-    "playground/systems/broker/lag_words.py",
+    "playground/systems/broker/narration/lag.py",
 )
 """With what these import. Any other module is compiled in the page, if it is ever needed."""
 UNWANTED = (*HOSTS, "serving", "__init__")

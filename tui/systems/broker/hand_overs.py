@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from algorithms.broker.topics import TopicPartition
+from playground.systems.broker.narration.since_fault import Duties, duties_of
 from playground.systems.broker.state.service import BrokerState
-from playground.systems.broker.story.response import Duties, duties_of
 from tui.systems.broker.readers import Group
 
 

@@ -15,9 +15,9 @@ from algorithms.broker.messages.consumer_group import ConsumerMember, partitions
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.view import BrokerClientView
 from playground.io.escaping import visible
+from playground.systems.broker.narration.event_log import BrokerLog
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.service import BrokerState
-from playground.systems.broker.story.events import BrokerLog
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
 

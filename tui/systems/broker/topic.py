@@ -11,8 +11,8 @@ from rich.style import Style
 from algorithms.broker.groups.group import REBALANCING
 from algorithms.broker.records import RecordBatch
 from playground.io.escaping import visible
+from playground.systems.broker.narration.event_log import BrokerLog
 from playground.systems.broker.state.service import BrokerState
-from playground.systems.broker.story.events import BrokerLog
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip

@@ -8,7 +8,7 @@ from math import inf
 from typing import NamedTuple
 
 from algorithms.broker.topics import TopicPartition
-from playground.systems.broker.story.events import BrokerLog
+from playground.systems.broker.narration.event_log import BrokerLog
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene

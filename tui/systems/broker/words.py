@@ -11,7 +11,7 @@ from algorithms.broker.messages import MetadataQuorum, Request, Response
 from algorithms.broker.messages.consumer_group import JOINING, partitions_of
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Record, counted
-from playground.systems.broker.speech.data import record_count
+from playground.systems.broker.narration.messages.data import record_count
 from tui.systems.broker.messages import KINDS, broker_kind, refusal
 from tui.systems.display import Label
 from tui.systems.raft.messages import raft_words

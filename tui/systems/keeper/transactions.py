@@ -12,7 +12,7 @@ from algorithms.keeper.zxid import Zxid
 from algorithms.machine import Record, Saved
 from playground.io.escaping import visible
 from playground.systems.keeper.lookup import zxid_words
-from playground.systems.keeper.words import txn_words
+from playground.systems.keeper.narration.abbreviations import txn_words
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
 from tui.tiles.logs import Entry, Log, Logs, Terms

@@ -12,7 +12,7 @@ from algorithms.keeper.tree.znode import Znode
 from algorithms.machine import counted
 from playground.io.escaping import visible
 from playground.systems.keeper.lookup import zxid_words
-from playground.systems.keeper.words import DIGITS, is_sequential, short_name
+from playground.systems.keeper.narration.abbreviations import DIGITS, is_sequential, short_name
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Kind

@@ -7,15 +7,15 @@ from typing import NamedTuple
 
 from rich.cells import cell_len
 
+from playground.extras.hosts.maelstrom.portrait import LogTail, Portrait, portrait_of
+from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
+from playground.extras.hosts.maelstrom.specs import hosted, settings_of
+from playground.extras.hosts.maelstrom.state import title_of
 from playground.io.escaping import visible
 from playground.runs.commands.topology import arrange
 from playground.search.told import Attributes, Timers, Told, ToldStep
 from playground.session.recording import Recording
 from playground.session.session import Session
-from playground.systems.maelstrom.portrait import LogTail, Portrait, portrait_of
-from playground.systems.maelstrom.settings import SERVICES_NODE
-from playground.systems.maelstrom.specs import hosted, settings_of
-from playground.systems.maelstrom.state import title_of
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.glyphs import Kind
 from tui.drawing.theme import ink

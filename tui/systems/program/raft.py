@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from playground.systems.maelstrom.portrait import LogTail, portrait_of
-from playground.systems.program.state import ProgramState
+from playground.extras.hosts.maelstrom.portrait import LogTail, portrait_of
+from playground.extras.hosts.program.state import ProgramState
 from tui.frame.scene import Scene
 from tui.systems.own_servers import Changes, ShownCluster, ShownServer
 from tui.tiles.member import Member

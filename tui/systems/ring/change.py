@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from playground.systems.ring.eviction import Countdown
+from playground.systems.ring.narration.eviction import Countdown
 from playground.systems.ring.state import RingState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow

@@ -17,9 +17,9 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, first_ring, placement, position_of
 from playground.session.spec import ServiceSpec
 from playground.status.timeline import Timeline
-from playground.systems.ring.beats import NAMED, Beats
 from playground.systems.ring.lookup import deleted_keys, store_of
 from playground.systems.ring.movement import Change
+from playground.systems.ring.narration.member_change import NAMED, Beats
 from tui.frame.moment import Moment
 from tui.systems.ring.frame import Circle
 from tui.systems.ring.keys import HINT_CELL, Cells

@@ -10,8 +10,8 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.table import placement
+from playground.systems.ring.narration.what_happened import Rebalance, RingLog
 from playground.systems.ring.state import RingState
-from playground.systems.ring.story import Rebalance, RingLog
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import mix
 from tui.frame.scene import Scene

@@ -8,11 +8,11 @@ from importlib.util import find_spec
 
 from playground.checks.histories import edn
 from playground.cli import placement
+from playground.extras.serving import experience, http_server
+from playground.extras.serving.ports import Limits
 from playground.io import amounts, input_file, ranges, tables, unpacking
 from playground.io.limits import Limit, size
 from playground.io.ranges import MOST_JOBS
-from playground.serving import experience, http_server
-from playground.serving.ports import Limits
 from playground.session.language import grammar
 from playground.session.origin import MOST_KEPT
 from playground.session.plugin.catalogue import BUILT_IN, LANGUAGE_PACKAGES

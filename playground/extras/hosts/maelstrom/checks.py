@@ -16,16 +16,16 @@ from playground.checks.evidence import Evidence, leaders
 from playground.checks.findings import Findings
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult, Finding, Lead, with_guarantees
+from playground.extras.hosts.maelstrom.client import WindDown
+from playground.extras.hosts.maelstrom.consistency import CONSISTENCY, consistency
+from playground.extras.hosts.maelstrom.evidence import has_succeeded, of_elections, of_peers, of_requests, of_servers
+from playground.extras.hosts.maelstrom.local_services import Status
+from playground.extras.hosts.maelstrom.report import Ledger, lives, overload, repeated_requests, rounded
+from playground.extras.hosts.maelstrom.rules.declared import ASSERTIONS
+from playground.extras.hosts.maelstrom.rules.results import results_of
+from playground.extras.hosts.maelstrom.server import NO_CRASH, PROTOCOL, Offence, Server
+from playground.extras.hosts.program.failures import which_exception
 from playground.io.escaping import brief
-from playground.systems.maelstrom.client import WindDown
-from playground.systems.maelstrom.consistency import CONSISTENCY, consistency
-from playground.systems.maelstrom.evidence import has_succeeded, of_elections, of_peers, of_requests, of_servers
-from playground.systems.maelstrom.local_services import Status
-from playground.systems.maelstrom.report import Ledger, lives, overload, repeated_requests, rounded
-from playground.systems.maelstrom.rules.declared import ASSERTIONS
-from playground.systems.maelstrom.rules.results import results_of
-from playground.systems.maelstrom.server import NO_CRASH, PROTOCOL, Offence, Server
-from playground.systems.program.failures import which_exception
 
 ONE_LEADER, SAME_STORE, AVAILABILITY, TARGETS = "one-leader", "same-store", "availability", "targets"
 

@@ -28,19 +28,19 @@ from algorithms.machine import (
 from algorithms.maelstrom.protocol import DEFINITE, MALFORMED, OWN, WORKLOADS, Body, ErrorCode, Message, Rpc, encode
 from nodes.random_streams import RandomStream
 from playground.checks.histories.history import Compound
+from playground.extras.hosts.maelstrom.delivery import Delivery
+from playground.extras.hosts.maelstrom.keys import ActiveKeys
+from playground.extras.hosts.maelstrom.retrying import ERROR_START
+from playground.extras.hosts.maelstrom.rules.declared import requests_of
+from playground.extras.hosts.maelstrom.rules.requests import content_of
+from playground.extras.hosts.maelstrom.server import PROTOCOL, Offence
+from playground.extras.hosts.maelstrom.setting_up import next_look
+from playground.extras.hosts.maelstrom.settings import Setup
+from playground.extras.hosts.maelstrom.shared import Shared
+from playground.extras.hosts.maelstrom.shared_services import Services
+from playground.extras.hosts.maelstrom.workloads import Draw, Generator, OwnRequest, Request, json_of, request, value_of
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
-from playground.systems.maelstrom.delivery import Delivery
-from playground.systems.maelstrom.keys import ActiveKeys
-from playground.systems.maelstrom.retrying import ERROR_START
-from playground.systems.maelstrom.rules.declared import requests_of
-from playground.systems.maelstrom.rules.requests import content_of
-from playground.systems.maelstrom.server import PROTOCOL, Offence
-from playground.systems.maelstrom.setting_up import next_look
-from playground.systems.maelstrom.settings import Setup
-from playground.systems.maelstrom.shared import Shared
-from playground.systems.maelstrom.shared_services import Services
-from playground.systems.maelstrom.workloads import Draw, Generator, OwnRequest, Request, json_of, request, value_of
 
 PER_LIFE = 1_000_000
 """Each life of a client has this many message ids and values to itself."""

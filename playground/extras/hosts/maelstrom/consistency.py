@@ -22,11 +22,11 @@ from playground.checks.holds import WORST_FIRST, as_verdict
 from playground.checks.models import check
 from playground.checks.search import never
 from playground.checks.verdict import MOST, CheckResult, Finding, linearizability_result
+from playground.extras.hosts.maelstrom.rules.declared import declared_in
+from playground.extras.hosts.maelstrom.rules.requests import checked
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
+from playground.extras.hosts.maelstrom.workloads import json_of
 from playground.io.errors import BadInput
-from playground.systems.maelstrom.rules.declared import declared_in
-from playground.systems.maelstrom.rules.requests import checked
-from playground.systems.maelstrom.settings import MaelstromSettings
-from playground.systems.maelstrom.workloads import json_of
 
 CONSISTENCY = "consistency"
 

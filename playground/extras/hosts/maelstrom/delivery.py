@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections import Counter
 
 from algorithms.maelstrom.protocol import Message, Numbered
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 from playground.io.escaping import brief
-from playground.systems.maelstrom.settings import MaelstromSettings
 
 
 class Delivery:

@@ -16,10 +16,10 @@ from algorithms.machine import Send
 from algorithms.maelstrom.protocol import INDEPENDENT, SHARED_SERVICES, WORKLOADS, ErrorCode, Message
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn, Watch
+from playground.extras.hosts.maelstrom.report import lives
+from playground.extras.hosts.maelstrom.specs import hosted, settings_of
 from playground.runs.playing.run import Run
 from playground.session.spec import Spec
-from playground.systems.maelstrom.report import lives
-from playground.systems.maelstrom.specs import hosted, settings_of
 
 BY_DEMAND = (
     "txn-list-append", "txn-rw-register", "kafka", "lock", "g-counter", "g-set", "broadcast", "lin-kv", "unique-ids",

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from algorithms.maelstrom.protocol import INDEPENDENT
 from playground.checks.evidence import NO_LEADER, Evidence, Remark, Seen, answered, heard
 from playground.checks.histories.history import Operation
-from playground.systems.maelstrom.rules.results import of_rules
-from playground.systems.maelstrom.server import Lives
+from playground.extras.hosts.maelstrom.rules.results import of_rules
+from playground.extras.hosts.maelstrom.server import Lives
 
 ELECTED = "elected"
 """The kind of `Seen` for the runs of an election in which a check has had a leader to look at."""

@@ -14,6 +14,21 @@ from msgspec.structs import replace
 
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import OWN, WORKLOADS
+from playground.extras.hosts.maelstrom.client import Call
+from playground.extras.hosts.maelstrom.dry_run import find_workload
+from playground.extras.hosts.maelstrom.guests.guest import ADMITTED, INHERITED, Guest
+from playground.extras.hosts.maelstrom.guests.program import Command, Program
+from playground.extras.hosts.maelstrom.guests.python_class import ClassGuest, Code
+from playground.extras.hosts.maelstrom.guests.python_program import PythonProgram, invocation_of
+from playground.extras.hosts.maelstrom.guests.transcript import MOST, forget_transcripts, unpacked
+from playground.extras.hosts.maelstrom.options import faults_of, read_changes
+from playground.extras.hosts.maelstrom.options import varied as varied
+from playground.extras.hosts.maelstrom.recognition import class_in, recognise, without_comments
+from playground.extras.hosts.maelstrom.rules.declared import declared_in, requests_of
+from playground.extras.hosts.maelstrom.rules.lab_files import validate_lab_rules as validate_lab_rules
+from playground.extras.hosts.maelstrom.rules.rulebook import EXAMPLE, with_declarations
+from playground.extras.hosts.maelstrom.settings import NAME, REPEATABLE, MaelstromSettings, Mode
+from playground.extras.hosts.maelstrom.specs import settings_of, with_clients, with_settings
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument, visible, written
 from playground.io.input_file import read_text
@@ -23,21 +38,6 @@ from playground.runs.scenarios.scenario import load
 from playground.session.language.values import PluginRequest
 from playground.session.own_code import OPTIONS, NodeOptions, node_options
 from playground.session.spec import Spec
-from playground.systems.maelstrom.client import Call
-from playground.systems.maelstrom.dry_run import find_workload
-from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED, Guest
-from playground.systems.maelstrom.guests.program import Command, Program
-from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
-from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
-from playground.systems.maelstrom.guests.transcript import MOST, forget_transcripts, unpacked
-from playground.systems.maelstrom.options import faults_of, read_changes
-from playground.systems.maelstrom.options import varied as varied
-from playground.systems.maelstrom.recognition import class_in, recognise, without_comments
-from playground.systems.maelstrom.rules.declared import declared_in, requests_of
-from playground.systems.maelstrom.rules.lab_files import validate_lab_rules as validate_lab_rules
-from playground.systems.maelstrom.rules.rulebook import EXAMPLE, with_declarations
-from playground.systems.maelstrom.settings import NAME, REPEATABLE, MaelstromSettings, Mode
-from playground.systems.maelstrom.specs import settings_of, with_clients, with_settings
 
 CODE: dict[str, Code] = {}
 """By the setting `node`: the class that was admitted last."""
@@ -78,7 +78,7 @@ def with_node(
 
 @contextmanager
 def confined(path: str) -> Iterator[Callable[[Spec], Spec]]:
-    from playground.systems.maelstrom.guests.sandbox import Sandbox
+    from playground.extras.hosts.maelstrom.guests.sandbox import Sandbox
 
     code = CODE[visible(path)] = Code(path, read_text(path))
     with closing(Sandbox(code)) as sandbox:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.systems.maelstrom.settings import MaelstromSettings
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 
 KEY_LIFE = 2_000_000
 """Unless a setting says otherwise, transactions move on by one key after this time (us)."""

@@ -1,14 +1,14 @@
 """The rows of users' own nodes in the table of limits."""
 
+from playground.extras.hosts.maelstrom.guests import program, sandbox, supervision, transcript
+from playground.extras.hosts.maelstrom.relays import MOST_RELAYS
+from playground.extras.hosts.maelstrom.search.cluster import MOST_STEPS
+from playground.extras.hosts.maelstrom.server import FLOOD
+from playground.extras.hosts.program.flood import ONE_WAY, SURPLUS
 from playground.io import sandbox as confinement
 from playground.io.limits import Limit, size
 from playground.io.long_computations import LONG_COMPUTATION
 from playground.io.run_limits import MEMORY, OUTPUT
-from playground.systems.maelstrom.guests import program, sandbox, supervision, transcript
-from playground.systems.maelstrom.relays import MOST_RELAYS
-from playground.systems.maelstrom.search.cluster import MOST_STEPS
-from playground.systems.maelstrom.server import FLOOD
-from playground.systems.program.flood import ONE_WAY, SURPLUS
 
 ENDS = "The node ends, and the check `no-crash` fails."
 

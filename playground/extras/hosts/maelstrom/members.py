@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from nodes.world import World
+from playground.extras.hosts.maelstrom.report import lives
+from playground.extras.hosts.maelstrom.shared import MembersChanged
 from playground.io.errors import BadInput
-from playground.systems.maelstrom.report import lives
-from playground.systems.maelstrom.shared import MembersChanged
 
 ADD, REMOVE = "add node", "remove node"
 

@@ -13,6 +13,9 @@ from algorithms.maelstrom.protocol import OWN
 from algorithms.units import MS, SECOND
 from nodes.draws import typical
 from nodes.faults import Constant
+from playground.extras.hosts.maelstrom.recognition import class_in
+from playground.extras.hosts.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, MaelstromSettings
+from playground.extras.hosts.maelstrom.specs import hosted, with_settings
 from playground.io.amounts import read_latency
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
@@ -27,9 +30,6 @@ from playground.session.language.steps import Now, StepAction, StepActions, Wait
 from playground.session.language.values import Named, OnLinks
 from playground.session.recording import changed
 from playground.session.spec import Spec
-from playground.systems.maelstrom.recognition import class_in
-from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, MaelstromSettings
-from playground.systems.maelstrom.specs import hosted, with_settings
 
 FAULTS = {**GROUPS, "none": ()}
 """Words for several kinds of faults. There is also `all`."""

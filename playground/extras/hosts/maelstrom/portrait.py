@@ -13,10 +13,10 @@ from itertools import pairwise
 from typing import Any, NamedTuple
 
 from algorithms.maelstrom.protocol import WORKLOADS
+from playground.extras.hosts.maelstrom.search.values import Writer, text
+from playground.extras.hosts.variables import names as raft
+from playground.extras.hosts.variables.names import NAMES, normal
 from playground.io.escaping import visible
-from playground.systems.maelstrom.search.values import Writer, text
-from playground.systems.variables import names as raft
-from playground.systems.variables.names import NAMES, normal
 
 TAIL = 70
 """Entries at the end of a log. The widest screen shows fewer."""

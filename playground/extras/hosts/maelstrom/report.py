@@ -12,18 +12,18 @@ from nodes.faults import Pause
 from nodes.observation import Injected, Observation, Turn
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder, Operation
+from playground.extras.hosts.maelstrom.client import ClientLives, WindDown
+from playground.extras.hosts.maelstrom.evidence import has_succeeded
+from playground.extras.hosts.maelstrom.local_services import contents
+from playground.extras.hosts.maelstrom.server import Lives, Server
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
+from playground.extras.hosts.maelstrom.workloads import MaelstromReading, json_of
+from playground.extras.hosts.program.tracebacks import Tracebacks
 from playground.figures.measure.latencies import percentile
 from playground.io.escaping import visible
 from playground.runs.checking.statistics import latencies
 from playground.session.language import write_duration
 from playground.session.plugin.system import Section
-from playground.systems.maelstrom.client import ClientLives, WindDown
-from playground.systems.maelstrom.evidence import has_succeeded
-from playground.systems.maelstrom.local_services import contents
-from playground.systems.maelstrom.server import Lives, Server
-from playground.systems.maelstrom.settings import MaelstromSettings
-from playground.systems.maelstrom.workloads import MaelstromReading, json_of
-from playground.systems.program.tracebacks import Tracebacks
 
 SETS = ("broadcast", "g-set")
 LONG_FAILURE = 10

@@ -11,10 +11,10 @@ from algorithms.machine import Failed, Record, Unknown
 from algorithms.maelstrom.protocol import OWN, ErrorCode, encode
 from algorithms.units import MS, SECOND
 from playground.checks.histories.history import Operation
-from playground.systems.maelstrom.rules.declared import declared_in
-from playground.systems.maelstrom.rules.requests import drawn
-from playground.systems.maelstrom.settings import MaelstromSettings
-from playground.systems.maelstrom.workloads import is_refusal, json_of
+from playground.extras.hosts.maelstrom.rules.declared import declared_in
+from playground.extras.hosts.maelstrom.rules.requests import drawn
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
+from playground.extras.hosts.maelstrom.workloads import is_refusal, json_of
 
 ERROR_START = "error {}"
 """How the reason of an outcome begins, with the code of the reply. It is part of digests."""

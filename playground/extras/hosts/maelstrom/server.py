@@ -49,19 +49,26 @@ from algorithms.maelstrom.protocol import (
 )
 from algorithms.units import MS, SECOND
 from playground.checks.evidence import MOST_REMARKS, Remark
+from playground.extras.hosts.maelstrom.delivery import Delivery
+from playground.extras.hosts.maelstrom.guests.guest import (
+    ADMITTED,
+    LONGEST_LOG_LINE,
+    MOST_LOG_LINES,
+    Guest,
+    Input,
+    Output,
+)
+from playground.extras.hosts.maelstrom.guests.python_class import ClassGuest
+from playground.extras.hosts.maelstrom.guests.transcript import Transcript, known, next_key
+from playground.extras.hosts.maelstrom.local_services import Disk, Status, Timers, contents, timer_request
+from playground.extras.hosts.maelstrom.rules.declared import ASSERTIONS, Violation
+from playground.extras.hosts.maelstrom.setting_up import next_look
+from playground.extras.hosts.maelstrom.settings import REPEATABLE, Setup
+from playground.extras.hosts.maelstrom.shared import MembersChanged, Shared
+from playground.extras.hosts.variables.copies import value_of
 from playground.io.deadline import check_time
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible, visible_lines
-from playground.systems.maelstrom.delivery import Delivery
-from playground.systems.maelstrom.guests.guest import ADMITTED, LONGEST_LOG_LINE, MOST_LOG_LINES, Guest, Input, Output
-from playground.systems.maelstrom.guests.python_class import ClassGuest
-from playground.systems.maelstrom.guests.transcript import Transcript, known, next_key
-from playground.systems.maelstrom.local_services import Disk, Status, Timers, contents, timer_request
-from playground.systems.maelstrom.rules.declared import ASSERTIONS, Violation
-from playground.systems.maelstrom.setting_up import next_look
-from playground.systems.maelstrom.settings import REPEATABLE, Setup
-from playground.systems.maelstrom.shared import MembersChanged, Shared
-from playground.systems.variables.copies import value_of
 
 NO_CRASH, PROTOCOL = "no-crash", "protocol"
 POLL, HANDSHAKE, WAKE, NEWS, OTHERS = "(poll)", "(handshake)", "(wake)", "(members)", "(others)"

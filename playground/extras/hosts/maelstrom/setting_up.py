@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from algorithms.machine import SetTimer
 from algorithms.units import MS
 from nodes.node import Node
-from playground.systems.maelstrom.settings import MaelstromSettings
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 
 LOOK = 5 * MS
 """Servers and clients look so often whether all are ready. A message cannot tell them, since faults may hit it."""

@@ -14,11 +14,9 @@ from typing import TYPE_CHECKING
 
 from algorithms.machine import Failed, Record, Unknown
 from algorithms.maelstrom.protocol import CONVERGENT, OWN, encode
-from playground.io.wording import listed
-from playground.session.language.values import Ask, PluginRequest
-from playground.systems.maelstrom.consistency import consistency
-from playground.systems.maelstrom.report import Ledger, lives, servers
-from playground.systems.maelstrom.retrying import (
+from playground.extras.hosts.maelstrom.consistency import consistency
+from playground.extras.hosts.maelstrom.report import Ledger, lives, servers
+from playground.extras.hosts.maelstrom.retrying import (
     Demand,
     Words,
     allowance,
@@ -28,9 +26,11 @@ from playground.systems.maelstrom.retrying import (
     own_words,
     possible_holders,
 )
-from playground.systems.maelstrom.server import HANDSHAKE
-from playground.systems.maelstrom.settings import SERVICES_NODE
-from playground.systems.maelstrom.workloads import json_of, positions_after
+from playground.extras.hosts.maelstrom.server import HANDSHAKE
+from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
+from playground.extras.hosts.maelstrom.workloads import json_of, positions_after
+from playground.io.wording import listed
+from playground.session.language.values import Ask, PluginRequest
 
 if TYPE_CHECKING:
     from nodes.world import World

@@ -5,12 +5,12 @@ from __future__ import annotations
 from functools import partial
 
 from algorithms.machine import Record
-from playground.systems.maelstrom.relays import Relays
-from playground.systems.maelstrom.rules.declared import declared_in
-from playground.systems.maelstrom.rules.referee import Referee
-from playground.systems.maelstrom.rules.rulebook import rulebook
-from playground.systems.maelstrom.setting_up import SettingUp
-from playground.systems.maelstrom.settings import MaelstromSettings
+from playground.extras.hosts.maelstrom.relays import Relays
+from playground.extras.hosts.maelstrom.rules.declared import declared_in
+from playground.extras.hosts.maelstrom.rules.referee import Referee
+from playground.extras.hosts.maelstrom.rules.rulebook import rulebook
+from playground.extras.hosts.maelstrom.setting_up import SettingUp
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 
 
 class MembersChanged(Record, frozen=True):

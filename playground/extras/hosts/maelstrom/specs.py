@@ -7,9 +7,9 @@ from typing import Any, TypeVar
 from msgspec.structs import replace
 
 from algorithms.machine import Record
+from playground.extras.hosts.maelstrom.settings import NAME, MaelstromSettings
 from playground.io.errors import BadInput
 from playground.session.spec import ServiceSpec, Spec
-from playground.systems.maelstrom.settings import NAME, MaelstromSettings
 
 Settings = TypeVar("Settings", bound=Record)
 

@@ -14,14 +14,14 @@ from algorithms.maelstrom.protocol import Message
 from nodes.agenda import Arrival
 from nodes.node import Node
 from nodes.observation import Turn
+from playground.extras.hosts.maelstrom.portrait import REQUESTS, LogTail, Portrait, portrait_of
+from playground.extras.hosts.maelstrom.server import DIES, LEADS, REPORTS, RESIGNS, Server
+from playground.extras.hosts.variables.copies import value_of
 from playground.io.escaping import brief
 from playground.status.state import Leader, Member, ServiceState
 from playground.status.story import Narrator
 from playground.status.values import Health, Status
 from playground.status.words import lasting
-from playground.systems.maelstrom.portrait import REQUESTS, LogTail, Portrait, portrait_of
-from playground.systems.maelstrom.server import DIES, LEADS, REPORTS, RESIGNS, Server
-from playground.systems.variables.copies import value_of
 
 ELECTION = "election"
 MOST_CAMPAIGNS = 3

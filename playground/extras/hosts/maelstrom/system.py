@@ -16,6 +16,28 @@ from nodes.node import Factory
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.histories.history import Compound, HistoryRecorder, Key
+from playground.extras.hosts.maelstrom.checks import GUARANTEES, Answers, Conduct
+from playground.extras.hosts.maelstrom.client import ENDED, Call, ClientLives, FinalRead, WindDown
+from playground.extras.hosts.maelstrom.guests.guest import ADMITTED, INHERITED
+from playground.extras.hosts.maelstrom.guests.transcript import known, packed
+from playground.extras.hosts.maelstrom.members import ADD, REMOVE, change, must_be_possible
+from playground.extras.hosts.maelstrom.report import Ledger, excuse, lives, section, servers
+from playground.extras.hosts.maelstrom.rules.declared import declared_in, requests_of
+from playground.extras.hosts.maelstrom.server import DIES, LEADS, REPORTS, RESIGNS, Lives
+from playground.extras.hosts.maelstrom.settings import (
+    NAME,
+    RANGES,
+    SERVICES_NODE,
+    MaelstromClientSettings,
+    MaelstromSettings,
+    Setup,
+    check,
+)
+from playground.extras.hosts.maelstrom.settling import Settling, repair_time
+from playground.extras.hosts.maelstrom.shared import MembersChanged
+from playground.extras.hosts.maelstrom.state import MaelstromNarrator, MaelstromState
+from playground.extras.hosts.maelstrom.workloads import Draws, MaelstromReading
+from playground.extras.hosts.variables.copies import copy_of
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.python_sources import own_sources
@@ -40,28 +62,6 @@ from playground.session.plugin.system import (
     Welcome,
     Workloads,
 )
-from playground.systems.maelstrom.checks import GUARANTEES, Answers, Conduct
-from playground.systems.maelstrom.client import ENDED, Call, ClientLives, FinalRead, WindDown
-from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED
-from playground.systems.maelstrom.guests.transcript import known, packed
-from playground.systems.maelstrom.members import ADD, REMOVE, change, must_be_possible
-from playground.systems.maelstrom.report import Ledger, excuse, lives, section, servers
-from playground.systems.maelstrom.rules.declared import declared_in, requests_of
-from playground.systems.maelstrom.server import DIES, LEADS, REPORTS, RESIGNS, Lives
-from playground.systems.maelstrom.settings import (
-    NAME,
-    RANGES,
-    SERVICES_NODE,
-    MaelstromClientSettings,
-    MaelstromSettings,
-    Setup,
-    check,
-)
-from playground.systems.maelstrom.settling import Settling, repair_time
-from playground.systems.maelstrom.shared import MembersChanged
-from playground.systems.maelstrom.state import MaelstromNarrator, MaelstromState
-from playground.systems.maelstrom.workloads import Draws, MaelstromReading
-from playground.systems.variables.copies import copy_of
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
@@ -196,7 +196,7 @@ class MaelstromWorkloads(Workloads):
 
 
 class MaelstromMessaging(Messaging):
-    sayings = "playground.systems.maelstrom.speech"
+    sayings = "playground.extras.hosts.maelstrom.speech"
     log = MaelstromLog
 
 

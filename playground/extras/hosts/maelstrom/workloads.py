@@ -15,12 +15,12 @@ from algorithms.machine import Failed, Ok, Record, Unknown
 from algorithms.maelstrom.protocol import Body, Message, Rpc
 from nodes.random_streams import RandomStream
 from playground.checks.histories.history import Argument, Compound, Details, Key, Reading, Value, without_result
+from playground.extras.hosts.maelstrom.keys import ActiveKeys
+from playground.extras.hosts.maelstrom.rules.declared import requests_of
+from playground.extras.hosts.maelstrom.rules.requests import content_of, drawn
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 from playground.io.ranges import WHOLE
 from playground.session.workload import Operations, WorkloadSpec
-from playground.systems.maelstrom.keys import ActiveKeys
-from playground.systems.maelstrom.rules.declared import requests_of
-from playground.systems.maelstrom.rules.requests import content_of, drawn
-from playground.systems.maelstrom.settings import MaelstromSettings
 
 
 class Draw(Record, frozen=True):

@@ -6,7 +6,7 @@ import re
 from collections import Counter
 
 from playground.checks.evidence import Remark
-from playground.systems.program.calls import (
+from playground.extras.hosts.program.calls import (
     ERROR,
     NOTHING,
     Change,
@@ -21,7 +21,7 @@ from playground.systems.program.calls import (
     Used,
     Wrote,
 )
-from playground.systems.program.tracebacks import Tracebacks
+from playground.extras.hosts.program.tracebacks import Tracebacks
 
 MOST_PATHS = 20
 NEXT, TERM, LEADER = "next", "term", "leader"

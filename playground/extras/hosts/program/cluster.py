@@ -8,23 +8,29 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from playground.extras.hosts.program.calls import NEXT_TERMINAL, Launch
+from playground.extras.hosts.program.checks.rules import rules_in
+from playground.extras.hosts.program.settings import (
+    ClientSettings,
+    ServerSettings,
+    is_module_or_command,
+    programs,
+    scripts,
+)
+from playground.extras.hosts.program.start_line import CURL, start_line
 from playground.io.escaping import brief
 from playground.io.fresh.commands import command_called
 from playground.io.fresh.libraries import HARMLESS, libraries_of, with_later_imports
 from playground.io.tables import Table
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ClientSpec
-from playground.systems.program.calls import NEXT_TERMINAL, Launch
-from playground.systems.program.checks.rules import rules_in
-from playground.systems.program.settings import ClientSettings, ServerSettings, is_module_or_command, programs, scripts
-from playground.systems.program.start_line import CURL, start_line
 
 if TYPE_CHECKING:
     from playground.session.plugin.adapter import Adapter
     from playground.session.spec import ServiceSpec, Spec
 
 ADMIN = "admin"
-CURL_MODULE = "playground.systems.program.curl"
+CURL_MODULE = "playground.extras.hosts.program.curl"
 ALSO_AT = {6379: (26379,)}
 """Further ports that lead to a service. At that of Sentinel, Redis can then say that there is none."""
 

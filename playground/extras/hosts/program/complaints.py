@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from playground.systems.program.calls import ERROR, HANDLING, INFO, WARNING
+from playground.extras.hosts.program.calls import ERROR, HANDLING, INFO, WARNING
 
 
 def _any_of(words: str) -> str:

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from enum import Enum, auto
 from itertools import takewhile
 
+from playground.extras.hosts.program.calls import COMPUTE_LIMIT, Launch
 from playground.io.long_computations import are_allowed, long_limit
-from playground.systems.program.calls import COMPUTE_LIMIT, Launch
 
 HASTE = 0.05
 """A program that has exceeded a limit gets only this share of its time in the same function. Otherwise each node

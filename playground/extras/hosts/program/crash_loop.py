@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.systems.program import calls
+from playground.extras.hosts.program import calls
 
 ATTEMPTS = 3
 CONTACT = frozenset((calls.Connect, calls.Packet, calls.Accepted, calls.StillInUse, calls.Request, calls.Piped))

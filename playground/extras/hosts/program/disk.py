@@ -12,7 +12,7 @@ from collections.abc import Sequence
 
 from algorithms.machine import Append, Effect, Erase, Record, Save, Saved
 from nodes.random_streams import RandomStream
-from playground.systems.program.calls import (
+from playground.extras.hosts.program.calls import (
     FOLDER,
     Change,
     Files,

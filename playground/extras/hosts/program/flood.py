@@ -6,10 +6,10 @@ from collections import Counter
 from collections.abc import Sequence
 
 from algorithms.units import SECOND
+from playground.extras.hosts.program.calls import Accepted, Bytes, Call, Connect, News, Packet
+from playground.extras.hosts.program.failures import sentence
 from playground.io.escaping import brief
 from playground.io.run_limits import TooManyMessages
-from playground.systems.program.calls import Accepted, Bytes, Call, Connect, News, Packet
-from playground.systems.program.failures import sentence
 
 SURPLUS = 5_000
 """How many more messages than it gets a program may send in reaction to them, in a virtual second."""

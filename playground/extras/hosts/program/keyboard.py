@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterable
 
-from playground.systems.program.calls import Launch
+from playground.extras.hosts.program.calls import Launch
 
 KEY, VALUE = "{key}", "{value}"
 KEYS = 2

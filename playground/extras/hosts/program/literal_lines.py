@@ -7,10 +7,10 @@ import shlex
 from typing import Any
 
 from algorithms.machine import Record
+from playground.extras.hosts.program.start_line import VARIABLE, WRAPPERS, start_line
 from playground.io.release import writer_of
 from playground.io.tables import Table
 from playground.session import editions
-from playground.systems.program.start_line import VARIABLE, WRAPPERS, start_line
 
 EDITION = "runtime_edition"
 WITH_REDIRECTIONS = "0.6.0"

@@ -31,24 +31,24 @@ from algorithms.machine import (
     WallClock,
 )
 from nodes.random_streams import RandomStream
+from playground.extras.hosts.program import calls, pitfalls
+from playground.extras.hosts.program.activity import Activity
+from playground.extras.hosts.program.calls import EPOCH, NEXT_TERMINAL, Launch, News, script_of
+from playground.extras.hosts.program.crash_loop import CrashLoop
+from playground.extras.hosts.program.disk import WRITEBACK_DELAY, Journal
+from playground.extras.hosts.program.failures import exception_of
+from playground.extras.hosts.program.keyboard import Keyboard
+from playground.extras.hosts.program.network import Network
+from playground.extras.hosts.program.packets import Datagram, Directory, Segment
+from playground.extras.hosts.program.process import Process
+from playground.extras.hosts.program.transport import Transport
+from playground.extras.hosts.program.views import FUNCTIONS, ClientView, Flush, ProgramView
+from playground.extras.hosts.variables.reading import Reading
 from playground.io.run_limits import OVER_LIMIT
 from playground.session.debugging import passed_over
-from playground.systems.program import calls, pitfalls
-from playground.systems.program.activity import Activity
-from playground.systems.program.calls import EPOCH, NEXT_TERMINAL, Launch, News, script_of
-from playground.systems.program.crash_loop import CrashLoop
-from playground.systems.program.disk import WRITEBACK_DELAY, Journal
-from playground.systems.program.failures import exception_of
-from playground.systems.program.keyboard import Keyboard
-from playground.systems.program.network import Network
-from playground.systems.program.packets import Datagram, Directory, Segment
-from playground.systems.program.process import Process
-from playground.systems.program.transport import Transport
-from playground.systems.program.views import FUNCTIONS, ClientView, Flush, ProgramView
-from playground.systems.variables.reading import Reading
 
 if TYPE_CHECKING:
-    from playground.systems.program.trio_sockets import Interface
+    from playground.extras.hosts.program.trio_sockets import Interface
 
 SLEEP, RETRANSMIT, START, WRITEBACK, REQUEST = "sleep", "retransmit", "start", "writeback", "request "
 """The timers. That of a request ends with its id."""
@@ -418,7 +418,7 @@ class ProgramMachine(WallClock):
     @property
     def interface(self) -> Interface:
         """The node's network for the tasks of a test."""
-        from playground.systems.program.trio_sockets import Interface  # It loads Trio, which only tests need.
+        from playground.extras.hosts.program.trio_sockets import Interface  # It loads Trio, which only tests need.
 
         launch = self._launch
         return Interface(launch.node, launch.addresses, RandomStream(self._seed, "tasks"), self._network.transport)

@@ -12,11 +12,9 @@ from collections.abc import Container
 from algorithms.machine import Answer, Effect, Note, Record
 from nodes.random_streams import RandomStream
 from playground.checks.evidence import Remark
-from playground.serving.gateway import OUTSIDE, HungUp, Written
-from playground.session.language.sockets import SocketData, SocketEnded, SocketReset
-from playground.systems.program import pitfalls
-from playground.systems.program.activity import Activity
-from playground.systems.program.calls import (
+from playground.extras.hosts.program import pitfalls
+from playground.extras.hosts.program.activity import Activity
+from playground.extras.hosts.program.calls import (
     TIME_WAIT,
     WINDOW,
     Accepted,
@@ -37,7 +35,7 @@ from playground.systems.program.calls import (
     TimeWait,
     Used,
 )
-from playground.systems.program.packets import (
+from playground.extras.hosts.program.packets import (
     Data,
     Datagram,
     Dial,
@@ -51,7 +49,9 @@ from playground.systems.program.packets import (
     ServerAdded,
     Syn,
 )
-from playground.systems.program.transport import Connection, Endpoint, KeepAlive, Transport
+from playground.extras.hosts.program.transport import Connection, Endpoint, KeepAlive, Transport
+from playground.extras.serving.gateway import OUTSIDE, HungUp, Written
+from playground.session.language.sockets import SocketData, SocketEnded, SocketReset
 
 UNKIND_RUNS = 0.5
 """The share of runs in which writes may travel apart, and of those in which a new process meets TIME_WAIT.

@@ -10,11 +10,11 @@ from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
+from playground.extras.hosts.program.activity import Activity
+from playground.extras.hosts.program.failures import exception_of, which_exception
+from playground.extras.hosts.program.views import ProgramView
 from playground.runs.chaos.program_lives import machine_on
 from playground.session.plugin.system import AllUp
-from playground.systems.program.activity import Activity
-from playground.systems.program.failures import exception_of, which_exception
-from playground.systems.program.views import ProgramView
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running

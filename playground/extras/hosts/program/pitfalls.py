@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from playground.checks.evidence import Remark
+from playground.extras.hosts.program.activity import Activity
 from playground.io.escaping import brief
 from playground.io.wording import listed
 from playground.runs.chaos.program_lives import Life
-from playground.systems.program.activity import Activity
 
 
 def time_wait(node: str, port: int) -> Remark:

@@ -16,18 +16,7 @@ from time import monotonic
 from typing import Any
 
 from nodes.world import Unsimulable
-from playground.io import fresh
-from playground.io.deadline import check_time
-from playground.io.endless_loops import is_in_endless_loop
-from playground.io.environments import borrowed_folders
-from playground.io.errors import BadInput
-from playground.io.long_computations import LONG_COMPUTATIONS, are_allowed, how_to_get_more_time
-from playground.io.notices import inform
-from playground.io.python_sources import is_own, own_sources
-from playground.io.run_limits import EndlessTurn, TooMuchMemory, TooMuchOutput, memory_limit
-from playground.session.debugging import DEBUGGING, Debugging
-from playground.session.plugin.catalogue import BUILT_IN
-from playground.systems.program.calls import (
+from playground.extras.hosts.program.calls import (
     EPOCH,
     Debug,
     Exit,
@@ -44,12 +33,23 @@ from playground.systems.program.calls import (
     encode,
     script_of,
 )
-from playground.systems.program.compute_time import Allowance, ComputeTime, calls_in
-from playground.systems.program.failures import ALTERNATIVE, place, sentence
-from playground.systems.program.flood import Flood
-from playground.systems.program.real_ports import how_to_serve
+from playground.extras.hosts.program.compute_time import Allowance, ComputeTime, calls_in
+from playground.extras.hosts.program.failures import ALTERNATIVE, place, sentence
+from playground.extras.hosts.program.flood import Flood
+from playground.extras.hosts.program.real_ports import how_to_serve
+from playground.io import fresh
+from playground.io.deadline import check_time
+from playground.io.endless_loops import is_in_endless_loop
+from playground.io.environments import borrowed_folders
+from playground.io.errors import BadInput
+from playground.io.long_computations import LONG_COMPUTATIONS, are_allowed, how_to_get_more_time
+from playground.io.notices import inform
+from playground.io.python_sources import is_own, own_sources
+from playground.io.run_limits import EndlessTurn, TooMuchMemory, TooMuchOutput, memory_limit
+from playground.session.debugging import DEBUGGING, Debugging
+from playground.session.plugin.catalogue import BUILT_IN
 
-START = "playground.systems.program.runtime.start"
+START = "playground.extras.hosts.program.runtime.start"
 SCHEDULER = os.path.join("runtime", "scheduler.py")
 """The file in which all threads wait but the one that runs."""
 SERVED_TO = {"confluent_kafka": {9092: "broker"}}

@@ -14,6 +14,9 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from algorithms.machine import Microseconds, Record
+from playground.extras.hosts.program.calls import COMPUTE_LIMIT
+from playground.extras.hosts.program.checks.settings import PromiseSettings, check_promises
+from playground.extras.hosts.program.start_line import CURL, QUOTE_IT, StartLine, start_line
 from playground.io.browser import IN_BROWSER
 from playground.io.environments import use_environment
 from playground.io.errors import BadInput, nearest
@@ -26,9 +29,6 @@ from playground.io.ranges import TIME, Range
 from playground.io.tables import Table
 from playground.session import editions
 from playground.session.own_code import ONLY_READING, RUN_PROGRAMS
-from playground.systems.program.calls import COMPUTE_LIMIT
-from playground.systems.program.checks.settings import PromiseSettings, check_promises
-from playground.systems.program.start_line import CURL, QUOTE_IT, StartLine, start_line
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
@@ -210,7 +210,7 @@ def _checked(line: StartLine, folder: Path) -> StartLine:
     except BadInput as error:
         raise BadInput(f'"< {brief(line.input, 200)}" redirects the input, but {error}; {QUOTE_IT}') from None
     if line.words[0] == CURL:
-        from playground.systems.program import curl  # It loads `http.client`.
+        from playground.extras.hosts.program import curl  # It loads `http.client`.
 
         curl.parse(line.words[1:])
         return line

@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, TypeVar
 
 from msgspec.structs import replace
 
+from playground.extras.hosts.program.settings import ClientSettings, ServerSettings, portable_line, programs, scripts
+from playground.extras.hosts.program.start_line import start_line
 from playground.io.environments import borrowed_folders
 from playground.io.python_sources import own_sources
-from playground.systems.program.settings import ClientSettings, ServerSettings, portable_line, programs, scripts
-from playground.systems.program.start_line import start_line
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from algorithms.machine import counted
+from playground.extras.hosts.program.packets import Ack, Data, Datagram, Fin, Probe, Reset, Syn
+from playground.extras.hosts.program.payloads import in_words
 from playground.session.plugin.speech import Saying, Sayings
-from playground.systems.program.packets import Ack, Data, Datagram, Fin, Probe, Reset, Syn
-from playground.systems.program.payloads import in_words
 
 
 def _content(packet: Data | Datagram) -> str:

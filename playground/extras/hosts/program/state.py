@@ -9,13 +9,13 @@ from msgspec.structs import replace
 
 from algorithms.machine import Rule
 from nodes.observation import Turn
+from playground.extras.hosts.program.calls import STDERR, STDOUT, script_of
+from playground.extras.hosts.variables.reading import Reading
 from playground.io.escaping import brief
 from playground.status.state import Member, ServiceState
 from playground.status.story import Narrator
 from playground.status.values import SENTENCE, Health, Status
 from playground.status.words import they
-from playground.systems.program.calls import STDERR, STDOUT, script_of
-from playground.systems.variables.reading import Reading
 
 
 class ProgramState(ServiceState):

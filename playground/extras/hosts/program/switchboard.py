@@ -21,20 +21,10 @@ from algorithms.machine import Machine, Record, Send
 from nodes.agenda import Arrival
 from nodes.faults import Fault, Kill, PowerLoss, Restart
 from nodes.world import World
-from playground.serving.gateway import HungUp, Written
-from playground.session.language.sockets import (
-    SocketClock,
-    SocketData,
-    SocketEnded,
-    SocketListens,
-    SocketOpened,
-    SocketReset,
-)
-from playground.session.plugin.registry import system_of
-from playground.systems.program.calls import EPOCH
-from playground.systems.program.cluster import addresses, served
-from playground.systems.program.disk import JOURNAL, power_loss
-from playground.systems.program.packets import (
+from playground.extras.hosts.program.calls import EPOCH
+from playground.extras.hosts.program.cluster import addresses, served
+from playground.extras.hosts.program.disk import JOURNAL, power_loss
+from playground.extras.hosts.program.packets import (
     Dial,
     Dialled,
     Directory,
@@ -45,8 +35,18 @@ from playground.systems.program.packets import (
     Reset,
     ServerAdded,
 )
-from playground.systems.program.time_wait import BusyPorts
-from playground.systems.program.transport import Transport
+from playground.extras.hosts.program.time_wait import BusyPorts
+from playground.extras.hosts.program.transport import Transport
+from playground.extras.serving.gateway import HungUp, Written
+from playground.session.language.sockets import (
+    SocketClock,
+    SocketData,
+    SocketEnded,
+    SocketListens,
+    SocketOpened,
+    SocketReset,
+)
+from playground.session.plugin.registry import system_of
 
 if TYPE_CHECKING:
     from playground.session.plugin.adapter import Adapter

@@ -12,6 +12,29 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.verdict import LINEARIZABLE
+from playground.extras.hosts.program import checks
+from playground.extras.hosts.program.calls import Launch
+from playground.extras.hosts.program.checks.checker import ProgramWatcher, PromiseChecker, checker_of
+from playground.extras.hosts.program.checks.settling import PromiseSettling
+from playground.extras.hosts.program.cluster import complete, situated
+from playground.extras.hosts.program.literal_lines import with_literal_lines
+from playground.extras.hosts.program.machine import ProgramMachine
+from playground.extras.hosts.program.no_crash import NO_CRASH, NoCrash, Settling
+from playground.extras.hosts.program.packets import PACKETS
+from playground.extras.hosts.program.settings import (
+    RANGES,
+    ClientSettings,
+    ServerSettings,
+    files,
+    input_of,
+    locate,
+    programs,
+)
+from playground.extras.hosts.program.sources import fingerprint, portable
+from playground.extras.hosts.program.start_line import StartLine, start_line
+from playground.extras.hosts.program.state import ProgramNarrator, ProgramState
+from playground.extras.hosts.program.switchboard import connect
+from playground.extras.hosts.program.views import FUNCTIONS, ProgramView
 from playground.io.escaping import brief
 from playground.session import editions
 from playground.session.language.values import Ask
@@ -28,29 +51,6 @@ from playground.session.plugin.system import (
     Workloads,
 )
 from playground.session.workload import KvWorkload
-from playground.systems.program import checks
-from playground.systems.program.calls import Launch
-from playground.systems.program.checks.checker import ProgramWatcher, PromiseChecker, checker_of
-from playground.systems.program.checks.settling import PromiseSettling
-from playground.systems.program.cluster import complete, situated
-from playground.systems.program.literal_lines import with_literal_lines
-from playground.systems.program.machine import ProgramMachine
-from playground.systems.program.no_crash import NO_CRASH, NoCrash, Settling
-from playground.systems.program.packets import PACKETS
-from playground.systems.program.settings import (
-    RANGES,
-    ClientSettings,
-    ServerSettings,
-    files,
-    input_of,
-    locate,
-    programs,
-)
-from playground.systems.program.sources import fingerprint, portable
-from playground.systems.program.start_line import StartLine, start_line
-from playground.systems.program.state import ProgramNarrator, ProgramState
-from playground.systems.program.switchboard import connect
-from playground.systems.program.views import FUNCTIONS, ProgramView
 from playground.systems.replicated.checks.checker import OneCopy
 from playground.systems.servers.language.verbs import ShutDown, terminate
 
@@ -105,7 +105,7 @@ class ProgramCode(UserCode):
     connect = staticmethod(connect)
 
     def sockets(self, host: Host, service: str, here: Callable[[], str]) -> AbstractContextManager[None]:
-        from playground.systems.program.tasks import sockets_for_tasks  # It loads Trio, which only tests need.
+        from playground.extras.hosts.program.tasks import sockets_for_tasks  # It loads Trio, which only tests need.
 
         return sockets_for_tasks(host, service, here)
 
@@ -124,7 +124,7 @@ class Programs(Record, frozen=True):
 
 
 class ProgramMessaging(Messaging):
-    sayings = "playground.systems.program.speech"
+    sayings = "playground.extras.hosts.program.speech"
     types = PACKETS
 
 

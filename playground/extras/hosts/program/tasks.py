@@ -17,9 +17,9 @@ import trio
 
 from nodes.host import Host
 from nodes.observation import Observation, Turn, Watch
-from playground.systems.program.machine import ProgramMachine
-from playground.systems.program.trio_sockets import Interface, Socket
-from playground.systems.program.views import Flush
+from playground.extras.hosts.program.machine import ProgramMachine
+from playground.extras.hosts.program.trio_sockets import Interface, Socket
+from playground.extras.hosts.program.views import Flush
 
 
 class TaskSockets(trio.abc.SocketFactory, trio.abc.HostnameResolver):

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from playground.systems.program.calls import TIME_WAIT
-from playground.systems.program.packets import PortBusy, PortUse
+from playground.extras.hosts.program.calls import TIME_WAIT
+from playground.extras.hosts.program.packets import PortBusy, PortUse
 
 
 class BusyPorts:

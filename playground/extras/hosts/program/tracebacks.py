@@ -7,8 +7,8 @@ import re
 import sysconfig
 from collections.abc import Iterable, Iterator
 
+from playground.extras.hosts.program.failures import Frame, place
 from playground.io.release import PACKAGES
-from playground.systems.program.failures import Frame, place
 
 BEGINNING = "Traceback (most recent call last):"
 FRAME = re.compile(r'[\s|]+File "(.+)", line (\d+)')

@@ -16,7 +16,7 @@ import msgspec
 
 from algorithms.machine import Send
 from nodes.random_streams import RandomStream
-from playground.systems.program.packets import Ack, Data, Datagram, Fin, Probe, Reset, Segment, Syn
+from playground.extras.hosts.program.packets import Ack, Data, Datagram, Fin, Probe, Reset, Segment, Syn
 
 
 class KeepAlive:

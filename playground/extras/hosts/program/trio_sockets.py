@@ -19,7 +19,7 @@ import trio
 from trio.lowlevel import Abort, Task
 
 from nodes.random_streams import RandomStream
-from playground.systems.program.transport import BUFFER, Connection, Endpoint, Transport
+from playground.extras.hosts.program.transport import BUFFER, Connection, Endpoint, Transport
 
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
 EPHEMERAL = range(32_768, 61_000)

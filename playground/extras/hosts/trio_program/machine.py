@@ -33,10 +33,10 @@ from algorithms.machine import (
     WallClock,
 )
 from nodes.random_streams import RandomStream
-from playground.systems.program.packets import Datagram, Segment
-from playground.systems.program.trio_sockets import Interface
-from playground.systems.program.views import FUNCTIONS, ClientView, Flush, ProgramView
-from playground.systems.trio_program.program import Program
+from playground.extras.hosts.program.packets import Datagram, Segment
+from playground.extras.hosts.program.trio_sockets import Interface
+from playground.extras.hosts.program.views import FUNCTIONS, ClientView, Flush, ProgramView
+from playground.extras.hosts.trio_program.program import Program
 
 SLEEP, RETRANSMIT = "sleep", "retransmit"
 LONGEST_SLEEP = 1 << 52

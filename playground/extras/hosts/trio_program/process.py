@@ -19,7 +19,7 @@ import trio
 from trio import run as run_trio
 
 from nodes.host.clock import MICROSECONDS
-from playground.systems.program.trio_sockets import Interface
+from playground.extras.hosts.program.trio_sockets import Interface
 
 PATIENCE = 120.0
 """Wall seconds for which a program may run without waiting."""

@@ -15,14 +15,14 @@ from msgspec.structs import astuple
 
 from algorithms import kv
 from algorithms.machine import Answer, Effect, Failed, Note, Ok, Record, Saved, Unknown
+from playground.extras.hosts.program.failures import first_of, sentence
+from playground.extras.hosts.program.settings import compiled
+from playground.extras.hosts.program.trio_sockets import Interface
+from playground.extras.hosts.program.views import FUNCTIONS
+from playground.extras.hosts.trio_program.folder import FOLDER, Folder
+from playground.extras.hosts.trio_program.process import Killed, Process
+from playground.extras.hosts.trio_program.surroundings import Surroundings
 from playground.io.escaping import brief
-from playground.systems.program.failures import first_of, sentence
-from playground.systems.program.settings import compiled
-from playground.systems.program.trio_sockets import Interface
-from playground.systems.program.views import FUNCTIONS
-from playground.systems.trio_program.folder import FOLDER, Folder
-from playground.systems.trio_program.process import Killed, Process
-from playground.systems.trio_program.surroundings import Surroundings
 
 LONGEST_LINE = 300
 FRAMES = 6

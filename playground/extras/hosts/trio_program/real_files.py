@@ -15,14 +15,14 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
 
 from algorithms.machine import Cell, Erase, Save, Saved
+from playground.extras.hosts.program.calls import Files, Launch, Refuse
+from playground.extras.hosts.program.machine import ProgramMachine
+from playground.extras.hosts.program.process import Process, Refused
+from playground.extras.hosts.program.settings import scripts
+from playground.extras.hosts.trio_program.folder import FOLDER, Folder
 from playground.io import fresh
 from playground.io.errors import Recoverable
 from playground.io.python_sources import own_sources
-from playground.systems.program.calls import Files, Launch, Refuse
-from playground.systems.program.machine import ProgramMachine
-from playground.systems.program.process import Process, Refused
-from playground.systems.program.settings import scripts
-from playground.systems.trio_program.folder import FOLDER, Folder
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Literal
 
+from playground.extras.hosts.program.settings import ClientSettings, ServerSettings
 from playground.session import editions
-from playground.systems.program.settings import ClientSettings, ServerSettings
 
 
 class ProgramSettings(ServerSettings, frozen=True):

@@ -28,9 +28,9 @@ import trio
 from cluster_playground.clashes import PACKAGES, namesakes_in
 from nodes.host.batches import seeded_batches
 from nodes.random_streams import RandomStream
-from playground.systems.program.calls import EPOCH
-from playground.systems.program.trio_sockets import ANY, Interface, Socket
-from playground.systems.trio_program.process import Process
+from playground.extras.hosts.program.calls import EPOCH
+from playground.extras.hosts.program.trio_sockets import ANY, Interface, Socket
+from playground.extras.hosts.trio_program.process import Process
 
 OURS = frozenset((*PACKAGES, "cluster_playground"))
 """These packages are shared even if a script is beside them."""

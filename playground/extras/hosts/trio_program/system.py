@@ -9,15 +9,15 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from nodes.node import Factory
+from playground.extras.hosts.program import system as program
+from playground.extras.hosts.program.cluster import addresses, situated
+from playground.extras.hosts.program.failures import TESTED_TRIO
+from playground.extras.hosts.trio_program.real_files import REFUSED, MachineWithFolder, place_of_subprocess
+from playground.extras.hosts.trio_program.settings import ProgramClientSettings, ProgramSettings
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.notices import warn
 from playground.io.tables import Table
-from playground.systems.program import system as program
-from playground.systems.program.cluster import addresses, situated
-from playground.systems.program.failures import TESTED_TRIO
-from playground.systems.trio_program.real_files import REFUSED, MachineWithFolder, place_of_subprocess
-from playground.systems.trio_program.settings import ProgramClientSettings, ProgramSettings
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec, Spec
@@ -33,7 +33,7 @@ class TrioMachines(program.ProgramMachines):
             return partial(MachineWithFolder, situated(launch._replace(is_for_trio=True), service, spec, seed))
         # These load Trio.
         from nodes.host.batches import CAN_SEED_BATCHES
-        from playground.systems.trio_program.machine import Launch, ProgramMachine
+        from playground.extras.hosts.trio_program.machine import Launch, ProgramMachine
 
         if not CAN_SEED_BATCHES:
             raise BadInput(f"the playground's shared runtime does not support this Trio yet; {TESTED_TRIO}")

@@ -16,10 +16,10 @@ from functools import lru_cache
 from types import MemberDescriptorType, ModuleType, SimpleNamespace
 from typing import Any
 
+from playground.extras.hosts.variables import names
+from playground.extras.hosts.variables.copies import LEFT_OUT, SCALARS, Copier, Fields
+from playground.extras.hosts.variables.names import LOG, NAMES, ROLE, ROLES, TERM, Hints, normal, role_called
 from playground.io.python_sources import is_own
-from playground.systems.variables import names
-from playground.systems.variables.copies import LEFT_OUT, SCALARS, Copier, Fields
-from playground.systems.variables.names import LOG, NAMES, ROLE, ROLES, TERM, Hints, normal, role_called
 
 Path = tuple[str, ...]
 """The attributes or keys that lead from the holder to a variable."""

@@ -14,8 +14,8 @@ from functools import lru_cache
 from itertools import zip_longest
 from typing import Any, NamedTuple
 
-from playground.systems.variables.copies import Fields, value_of
-from playground.systems.variables.names import (
+from playground.extras.hosts.variables.copies import Fields, value_of
+from playground.extras.hosts.variables.names import (
     APPLIED,
     BOOKKEEPING,
     COMMIT,

@@ -15,9 +15,9 @@ from itertools import takewhile
 from typing import Any, Literal, NamedTuple
 
 from playground.checks.verdict import Finding, Lead
-from playground.systems.variables.copies import shortened, written
-from playground.systems.variables.names import BASE, CANDIDATE, LEADER
-from playground.systems.variables.reading import Reading, are_same
+from playground.extras.hosts.variables.copies import shortened, written
+from playground.extras.hosts.variables.names import BASE, CANDIDATE, LEADER
+from playground.extras.hosts.variables.reading import Reading, are_same
 
 GUARANTEES = {
     "one-vote": "no server votes for two candidates in one term",

@@ -6,5 +6,5 @@ whose result is the value in `observations`. `plan` and `peers` decide from that
 takes the former for proof of work, unless they show `rejections`. `streaks` notices messages that never pause.
 `topics` chooses where the input goes.
 
-How a program runs inside a simulation is not here, but in `playground.systems.program`.
+How a program runs inside a simulation is not here, but in `playground.extras.hosts.program`.
 """

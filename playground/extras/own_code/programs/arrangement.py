@@ -15,19 +15,19 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.checks.evidence import Remark
+from playground.extras.hosts.program.failures import is_own_import_mistake
+from playground.extras.own_code.plan import Choice, Plan
+from playground.extras.own_code.programs.dry_run import DryRun
+from playground.extras.own_code.programs.observations import ProgramObservations
+from playground.extras.own_code.programs.peers import as_cluster, with_leader
+from playground.extras.own_code.programs.rejections import crash_on_input
+from playground.extras.own_code.programs.setup import Setup
+from playground.extras.own_code.programs.topics import with_input
+from playground.extras.own_code.programs.writes import with_writes
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.own_code.plan import Choice, Plan
-from playground.own_code.programs.dry_run import DryRun
-from playground.own_code.programs.observations import ProgramObservations
-from playground.own_code.programs.peers import as_cluster, with_leader
-from playground.own_code.programs.rejections import crash_on_input
-from playground.own_code.programs.setup import Setup
-from playground.own_code.programs.topics import with_input
-from playground.own_code.programs.writes import with_writes
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import system_of
-from playground.systems.program.failures import is_own_import_mistake
 
 PROBE = 5 * SECOND
 """For how long the programs run beside all services, to see which they connect to."""

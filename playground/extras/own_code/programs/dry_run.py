@@ -11,21 +11,21 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from nodes.observation import Watch
+from playground.extras.hosts.program.checks.variables import Steps
+from playground.extras.hosts.program.process import telling_caught
+from playground.extras.hosts.variables.names import AUTO
+from playground.extras.own_code.programs.elections import Proposal, leader_pattern
+from playground.extras.own_code.programs.observations import SLOWEST, STEADY, ProgramObservations
+from playground.extras.own_code.programs.setup import CLIENTS, Setup, scenario_of
+from playground.extras.own_code.programs.transcript import Printed, Transcript
+from playground.extras.own_code.slowness import SlowDryRun
+from playground.extras.own_code.sources import has_elections
+from playground.extras.serving.gateway import Gateway
 from playground.io.deadline import TimeIsUp
-from playground.own_code.programs.elections import Proposal, leader_pattern
-from playground.own_code.programs.observations import SLOWEST, STEADY, ProgramObservations
-from playground.own_code.programs.setup import CLIENTS, Setup, scenario_of
-from playground.own_code.programs.transcript import Printed, Transcript
-from playground.own_code.slowness import SlowDryRun
-from playground.own_code.sources import has_elections
 from playground.runs.chaos.program_lives import Life, Lives
 from playground.runs.playing.run import LOOK, Run
-from playground.serving.gateway import Gateway
 from playground.session.language import read_duration
 from playground.session.plugin.catalogue import PROGRAM
-from playground.systems.program.checks.variables import Steps
-from playground.systems.program.process import telling_caught
-from playground.systems.variables.names import AUTO
 
 HORIZON = 30 * SECOND
 """A program that has not ended by then is taken for a service, which runs until it is stopped."""

@@ -6,8 +6,8 @@ import re
 from collections import defaultdict
 from typing import NamedTuple
 
-from playground.own_code.programs.transcript import Printed
-from playground.systems.program.calls import ERROR
+from playground.extras.hosts.program.calls import ERROR
+from playground.extras.own_code.programs.transcript import Printed
 
 ROLE = r"(?:(?:the|a|new|now)\s+)*['\"]?(?:\w+\.)?(?:leader|primary|master|coordinator)\b"
 ITSELF = re.compile(

@@ -7,13 +7,13 @@ from dataclasses import dataclass, field
 
 from algorithms.units import SECOND
 from playground.checks.histories.history import Operation
-from playground.own_code.programs.elections import Proposal
-from playground.own_code.programs.setup import CLIENTS, Setup
-from playground.own_code.programs.transcript import Printed
+from playground.extras.hosts.program.complaints import DEAD_LETTER_TOPIC
+from playground.extras.hosts.variables.safety import Step
+from playground.extras.own_code.programs.elections import Proposal
+from playground.extras.own_code.programs.setup import CLIENTS, Setup
+from playground.extras.own_code.programs.transcript import Printed
+from playground.extras.serving.intake import Intake
 from playground.runs.chaos.program_lives import Life
-from playground.serving.intake import Intake
-from playground.systems.program.complaints import DEAD_LETTER_TOPIC
-from playground.systems.variables.safety import Step
 
 STEADY = 4
 """A program that was heard so often, and until the end, is expected to go on."""

@@ -7,7 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Collection
 from typing import NamedTuple
 
-from playground.own_code.programs.transcript import Printed
+from playground.extras.own_code.programs.transcript import Printed
 
 NAME = r"record-\d+"
 FEWEST = 3

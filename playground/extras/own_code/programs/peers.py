@@ -8,16 +8,16 @@ from statistics import median_low
 
 from algorithms.units import MS, SECOND
 from playground.checks.evidence import Remark
+from playground.extras.hosts.program.calls import ERROR
+from playground.extras.own_code.plan import Choice, Plan
+from playground.extras.own_code.programs.observations import STEADY, ProgramObservations
+from playground.extras.own_code.programs.setup import Setup
+from playground.extras.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief
 from playground.io.wording import listed
-from playground.own_code.plan import Choice, Plan
-from playground.own_code.programs.observations import STEADY, ProgramObservations
-from playground.own_code.programs.setup import Setup
-from playground.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
 from playground.runs.chaos.timeouts import LEAST_PATIENCE, LONGEST, ClientTimeouts
 from playground.session.language import write_duration
-from playground.systems.program.calls import ERROR
 
 FASTEST = 100 * MS
 """The least pace. The dry run looks no more often."""

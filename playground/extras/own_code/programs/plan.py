@@ -13,17 +13,16 @@ from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
 from playground.checks.evidence import Remark
-from playground.io.errors import BadInput
-from playground.io.escaping import brief
-from playground.io.run_limits import TooManyMessages
-from playground.io.wording import listed
-from playground.own_code.plan import Choice, Plan
-from playground.own_code.programs.observations import ProgramObservations
-from playground.own_code.programs.peers import more_to_check, with_lasting_progress
-from playground.own_code.programs.setup import Setup
-from playground.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
-from playground.own_code.programs.variables import with_variables
-from playground.own_code.programs.work import (
+from playground.extras.hosts.program import pitfalls
+from playground.extras.hosts.program.failures import exception_of
+from playground.extras.hosts.program.no_crash import NO_CRASH
+from playground.extras.own_code.plan import Choice, Plan
+from playground.extras.own_code.programs.observations import ProgramObservations
+from playground.extras.own_code.programs.peers import more_to_check, with_lasting_progress
+from playground.extras.own_code.programs.setup import Setup
+from playground.extras.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
+from playground.extras.own_code.programs.variables import with_variables
+from playground.extras.own_code.programs.work import (
     checking_input,
     checking_jobs,
     demanding_work,
@@ -32,13 +31,14 @@ from playground.own_code.programs.work import (
     is_unproven,
     unnoticed_loss,
 )
-from playground.own_code.programs.writes import doubting_idleness, without_writes
+from playground.extras.own_code.programs.writes import doubting_idleness, without_writes
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.io.run_limits import TooManyMessages
+from playground.io.wording import listed
 from playground.runs.playing.run import LOOK
 from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
-from playground.systems.program import pitfalls
-from playground.systems.program.failures import exception_of
-from playground.systems.program.no_crash import NO_CRASH
 
 NO_PROPERTIES = ("ends", "patience", "variables")
 SWITCHED_ON_BY = {

@@ -12,15 +12,15 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from algorithms.units import MS
+from playground.extras.hosts.program.calls import CAUGHT, ERROR
+from playground.extras.hosts.program.complaints import DEAD_LETTER_TOPIC, alarming_names, complaint_in
+from playground.extras.hosts.program.tracebacks import BEGINNING, FRAME
+from playground.extras.own_code.programs.observations import ProgramObservations
+from playground.extras.own_code.programs.patterns import NAME
+from playground.extras.own_code.programs.setup import BURSTS, Setup, topic_of_record
+from playground.extras.own_code.programs.transcript import Printed
 from playground.io.escaping import brief
 from playground.io.wording import listed
-from playground.own_code.programs.observations import ProgramObservations
-from playground.own_code.programs.patterns import NAME
-from playground.own_code.programs.setup import BURSTS, Setup, topic_of_record
-from playground.own_code.programs.transcript import Printed
-from playground.systems.program.calls import CAUGHT, ERROR
-from playground.systems.program.complaints import DEAD_LETTER_TOPIC, alarming_names, complaint_in
-from playground.systems.program.tracebacks import BEGINNING, FRAME
 
 BATCH = 100 * MS
 """Records that are named so shortly after each other may be rejected together."""

@@ -16,6 +16,11 @@ from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
 from playground.checks.log_anomalies import consequences_of
+from playground.extras.hosts.program.keyboard import KEY, VALUE
+from playground.extras.hosts.program.start_line import CURL, start_line
+from playground.extras.hosts.variables.safety import OF_LOGS, ONE_VOTE
+from playground.extras.own_code.options import Options
+from playground.extras.serving.cluster import NODES, SETTLE, allowing, for_real_clients, served_scenario
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
 from playground.io.fresh.libraries import has_unknown_imports, libraries_of
@@ -23,12 +28,10 @@ from playground.io.input_file import read_text
 from playground.io.notices import warn
 from playground.io.python_sources import own_sources
 from playground.io.tables import read_toml
-from playground.own_code.options import Options
 from playground.runs.chaos.profiles import DEPLOYMENTS, PEERS, PROFILES, PROGRAMS
 from playground.runs.playing.run import check_names
 from playground.runs.scenarios.built_in import source_of
 from playground.runs.scenarios.scenario import Scenario, built_in, load, read_scenario
-from playground.serving.cluster import NODES, SETTLE, allowing, for_real_clients, served_scenario
 from playground.session.language import read_duration, write_duration
 from playground.session.language.grammar import is_bare
 from playground.session.language.names import IT
@@ -38,9 +41,6 @@ from playground.session.plugin.registry import system_of
 from playground.session.recording import cluster_table
 from playground.session.spec_tables import LONGEST_NAME
 from playground.session.timings import REAL_SETTLE, REAL_START
-from playground.systems.program.keyboard import KEY, VALUE
-from playground.systems.program.start_line import CURL, start_line
-from playground.systems.variables.safety import OF_LOGS, ONE_VOTE
 
 OPERATOR = "admin"
 """The client that creates topics and produces the input."""

@@ -14,12 +14,12 @@ from algorithms.machine import Answer, Received, Send, SetTimer, TimerFired
 from algorithms.units import MS
 from nodes.observation import Turn
 from playground.checks.evidence import Remark
+from playground.extras.hosts.program.machine import SLEEP
+from playground.extras.hosts.program.packets import Data, Datagram, Dial, Dialled, Reset, Syn
+from playground.extras.hosts.program.payloads import in_words
+from playground.extras.serving.gateway import Written
 from playground.io.escaping import brief
-from playground.serving.gateway import Written
 from playground.session.language.sockets import SocketData
-from playground.systems.program.machine import SLEEP
-from playground.systems.program.packets import Data, Datagram, Dial, Dialled, Reset, Syn
-from playground.systems.program.payloads import in_words
 
 MESSAGE_FLOOD = "flood"
 """The kind of remark."""

@@ -8,11 +8,11 @@ from difflib import get_close_matches
 from msgspec.structs import replace
 
 from playground.checks.evidence import Remark
+from playground.extras.own_code.plan import Choice, Plan
+from playground.extras.own_code.programs.dry_run import DryRun
+from playground.extras.own_code.programs.patterns import NAME
+from playground.extras.own_code.programs.setup import topic_of_record
 from playground.io.wording import listed
-from playground.own_code.plan import Choice, Plan
-from playground.own_code.programs.dry_run import DryRun
-from playground.own_code.programs.patterns import NAME
-from playground.own_code.programs.setup import topic_of_record
 
 INTERNAL = re.compile(r"(^|-)__|-(changelog|repartition)$")
 """The names that frameworks give to their own topics."""

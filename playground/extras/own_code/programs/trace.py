@@ -13,14 +13,14 @@ from typing import Any, NamedTuple
 from algorithms.machine import Received, Send
 from nodes.observation import Observation, Turn
 from nodes.world import World
+from playground.extras.hosts.maelstrom.search.values import Writer, changes
+from playground.extras.hosts.program.checks.variables import Steps
+from playground.extras.hosts.program.machine import ProgramMachine
+from playground.extras.hosts.program.packets import Data, Datagram
+from playground.extras.hosts.program.payloads import in_words
+from playground.extras.hosts.variables.names import LEADER, PROGRESS_OF_PEERS
+from playground.extras.hosts.variables.safety import Step
 from playground.runs.chaos.program_lives import machine_on
-from playground.systems.maelstrom.search.values import Writer, changes
-from playground.systems.program.checks.variables import Steps
-from playground.systems.program.machine import ProgramMachine
-from playground.systems.program.packets import Data, Datagram
-from playground.systems.program.payloads import in_words
-from playground.systems.variables.names import LEADER, PROGRESS_OF_PEERS
-from playground.systems.variables.safety import Step
 
 LAST_CHANGES, LAST_ELECTIONS, LAST_MESSAGES = 10, 3, 6
 REACTION = 10_000

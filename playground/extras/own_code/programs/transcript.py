@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn, Watch
+from playground.extras.hosts.program.calls import ERROR
+from playground.extras.hosts.program.tracebacks import Tracebacks
 from playground.session.plugin.catalogue import PROGRAM
-from playground.systems.program.calls import ERROR
-from playground.systems.program.tracebacks import Tracebacks
 
 
 class Printed(NamedTuple):

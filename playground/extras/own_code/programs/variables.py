@@ -10,13 +10,13 @@ from itertools import combinations
 
 from playground.checks.evidence import Remark
 from playground.checks.verdict import Finding
+from playground.extras.hosts.variables.names import APPLIED, AUTO, CANDIDATE, COMMIT, ESSENTIAL, NOWHERE, read_hints
+from playground.extras.hosts.variables.safety import GUARANTEES, SAME_COMMITS, Counting, Logs, Step
+from playground.extras.own_code.plan import Choice, Plan
+from playground.extras.own_code.programs.observations import ProgramObservations
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.wording import listed
-from playground.own_code.plan import Choice, Plan
-from playground.own_code.programs.observations import ProgramObservations
-from playground.systems.variables.names import APPLIED, AUTO, CANDIDATE, COMMIT, ESSENTIAL, NOWHERE, read_hints
-from playground.systems.variables.safety import GUARANTEES, SAME_COMMITS, Counting, Logs, Step
 
 EXAMPLE = "--variables Server,term=NAME,role=NAME,leader=VALUE"
 FLAG = "--variables NAME"

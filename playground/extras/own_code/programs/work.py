@@ -11,24 +11,24 @@ import re
 from msgspec.structs import replace
 
 from playground.checks.evidence import Evidence, Remark, Seen
-from playground.io.escaping import as_argument, brief
-from playground.io.wording import listed
-from playground.own_code.plan import Choice, Plan
-from playground.own_code.programs.observations import PATTERNS, ProgramObservations
-from playground.own_code.programs.patterns import NAME, Verb, job_verbs, processed_pattern
-from playground.own_code.programs.rejections import (
+from playground.extras.hosts.program.calls import ERROR, INFO
+from playground.extras.hosts.program.checks import PROMISE, RECORDS_PROCESSED
+from playground.extras.hosts.program.complaints import complaint_in
+from playground.extras.own_code.plan import Choice, Plan
+from playground.extras.own_code.programs.observations import PATTERNS, ProgramObservations
+from playground.extras.own_code.programs.patterns import NAME, Verb, job_verbs, processed_pattern
+from playground.extras.own_code.programs.rejections import (
     Complaints,
     complaints_about_input,
     crash_on_input,
     harmless_names,
     rejection_of_input,
 )
-from playground.own_code.programs.setup import RECORDS
-from playground.own_code.programs.transcript import Printed
+from playground.extras.own_code.programs.setup import RECORDS
+from playground.extras.own_code.programs.transcript import Printed
+from playground.io.escaping import as_argument, brief
+from playground.io.wording import listed
 from playground.runs.playing.result import EXERCISED
-from playground.systems.program.calls import ERROR, INFO
-from playground.systems.program.checks import PROMISE, RECORDS_PROCESSED
-from playground.systems.program.complaints import complaint_in
 
 OF_RECORDS = ("at-least-once", "at-most-once", "in-order")
 REJECTED, OTHERWISE = "rejected", "otherwise"

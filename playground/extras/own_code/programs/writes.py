@@ -11,12 +11,12 @@ import re
 from msgspec.structs import replace
 
 from playground.checks.evidence import Remark
+from playground.extras.own_code.plan import Choice, Plan
+from playground.extras.own_code.programs.observations import ProgramObservations
+from playground.extras.own_code.programs.setup import is_command
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.wording import listed
-from playground.own_code.plan import Choice, Plan
-from playground.own_code.programs.observations import ProgramObservations
-from playground.own_code.programs.setup import is_command
 
 PORT = re.compile(r"(?<![\w.])[0-9]{4,5}(?![\w.])")
 AT_A_PROMPT = "--write 'set {key} {value}'"

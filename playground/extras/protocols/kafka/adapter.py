@@ -27,14 +27,7 @@ from algorithms.broker.messages import Request, Response
 from algorithms.broker.view import BrokerClientView
 from algorithms.machine import CancelTimer, Machine, Record, Send, SetTimer
 from nodes.node import Factory
-from playground.serving.gateway import Connection, Gateway, ProtocolError, Slot, framed
-from playground.session import editions
-from playground.session.language import write_duration
-from playground.session.language.sockets import SocketOpened
-from playground.session.plugin.adapter import Adapter
-from playground.session.plugin.vocabulary import Vocabulary
-from playground.systems.broker.checks.first_batches import FirstBatches
-from playground.systems.broker.kafka import (
+from playground.extras.protocols.kafka import (
     cluster,
     configs,
     consumer_groups,
@@ -46,11 +39,18 @@ from playground.systems.broker.kafka import (
     topics,
     transactions,
 )
-from playground.systems.broker.kafka.call import Brokers, Call, Context, Edition, Memory
-from playground.systems.broker.kafka.codec import Fields, Reader, encode
-from playground.systems.broker.kafka.operations import Operations
-from playground.systems.broker.kafka.topic_settings import config_of
-from playground.systems.broker.kafka.witness import KafkaWitness
+from playground.extras.protocols.kafka.call import Brokers, Call, Context, Edition, Memory
+from playground.extras.protocols.kafka.codec import Fields, Reader, encode
+from playground.extras.protocols.kafka.operations import Operations
+from playground.extras.protocols.kafka.topic_settings import config_of
+from playground.extras.protocols.kafka.witness import KafkaWitness
+from playground.extras.serving.gateway import Connection, Gateway, ProtocolError, Slot, framed
+from playground.session import editions
+from playground.session.language import write_duration
+from playground.session.language.sockets import SocketOpened
+from playground.session.plugin.adapter import Adapter
+from playground.session.plugin.vocabulary import Vocabulary
+from playground.systems.broker.checks.first_batches import FirstBatches
 from playground.systems.broker.settings import REAL_TIMINGS
 
 LARGEST_REQUEST, LARGEST_WITHOUT_RECORDS = 8 << 20, 1 << 20

@@ -8,9 +8,9 @@ from typing import TypeVar
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import DescribeClusterRequest, DescribeClusterResponse, Request, Response
-from playground.serving.gateway import ProtocolError
-from playground.systems.broker.kafka.call import BLANK, Call, Context
-from playground.systems.broker.kafka.codec import Fields
+from playground.extras.protocols.kafka.call import BLANK, Call, Context
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.serving.gateway import ProtocolError
 
 MOST_TOPICS = 100
 """How many topics one request may create, alter or delete."""

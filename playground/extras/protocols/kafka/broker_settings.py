@@ -6,9 +6,9 @@ from collections.abc import Mapping
 
 from algorithms.broker.messages import DescribeClusterResponse
 from algorithms.units import SECOND
-from playground.systems.broker.kafka.call import Context
-from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.topic_settings import (
+from playground.extras.protocols.kafka.call import Context
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.protocols.kafka.topic_settings import (
     AT_START,
     BY_DEFAULT,
     MOST_LONG,

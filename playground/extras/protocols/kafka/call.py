@@ -12,8 +12,8 @@ from algorithms.broker.errors import Error
 from algorithms.broker.messages import Request, Response
 from algorithms.broker.topics import NO_TOPIC_ID, TopicConfig, TopicPartition
 from algorithms.units import MS
-from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.operations import REMEMBERED, Operations
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.protocols.kafka.operations import REMEMBERED, Operations
 
 BLANK = "", 0
 """The header of a message, which the gateway fills in."""

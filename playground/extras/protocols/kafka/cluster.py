@@ -8,12 +8,12 @@ from algorithms.broker import messages
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import DescribeClusterResponse, DescribeLogDirsResponse, Request, Response
 from algorithms.broker.topics import TopicPartition, unused_settings
-from playground.systems.broker.kafka.administration import Administration, Inquiry, outcome
-from playground.systems.broker.kafka.broker_settings import ALL_BROKERS, FOLLOWER_RATE, LOG_DIR, set_by_clients
-from playground.systems.broker.kafka.call import BLANK, USUAL, Call, by_partition, by_topic
-from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.configs import config_in
-from playground.systems.broker.kafka.topics import brokers_up
+from playground.extras.protocols.kafka.administration import Administration, Inquiry, outcome
+from playground.extras.protocols.kafka.broker_settings import ALL_BROKERS, FOLLOWER_RATE, LOG_DIR, set_by_clients
+from playground.extras.protocols.kafka.call import BLANK, USUAL, Call, by_partition, by_topic
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.protocols.kafka.configs import config_in
+from playground.extras.protocols.kafka.topics import brokers_up
 
 OF_BROKERS = 1
 """The type of endpoint that these ports are (KIP-919)."""

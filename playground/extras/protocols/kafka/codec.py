@@ -25,7 +25,7 @@ from kio.serial.errors import SerialError
 from kio.static.primitive import uvarint
 
 from algorithms.broker.errors import Error
-from playground.serving.gateway import ProtocolError
+from playground.extras.serving.gateway import ProtocolError
 
 Fields = Mapping[str, Any]
 """A structure to be written."""

@@ -16,13 +16,12 @@ from algorithms.broker.messages import (
     Response,
 )
 from algorithms.broker.topics import TopicConfig, is_topic_name
-from playground.io.escaping import brief, visible
-from playground.systems.broker.kafka import broker_settings
-from playground.systems.broker.kafka.administration import Administration, Inquiry, limited, outcome
-from playground.systems.broker.kafka.broker_settings import ALL_BROKERS, DYNAMIC
-from playground.systems.broker.kafka.call import BLANK, Context
-from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.topic_settings import (
+from playground.extras.protocols.kafka import broker_settings
+from playground.extras.protocols.kafka.administration import Administration, Inquiry, limited, outcome
+from playground.extras.protocols.kafka.broker_settings import ALL_BROKERS, DYNAMIC
+from playground.extras.protocols.kafka.call import BLANK, Context
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.protocols.kafka.topic_settings import (
     AS_TEXT,
     BY_DEFAULT,
     LIST,
@@ -33,7 +32,8 @@ from playground.systems.broker.kafka.topic_settings import (
     texts_of,
     type_of,
 )
-from playground.systems.broker.kafka.without_effect import ignored
+from playground.extras.protocols.kafka.without_effect import ignored
+from playground.io.escaping import brief, visible
 
 TOPIC, BROKER, GROUP = 2, 4, 32
 """Types of resources."""

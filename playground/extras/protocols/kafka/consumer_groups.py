@@ -11,10 +11,10 @@ from algorithms.broker.messages import ConsumerGroupDescription, ConsumerGroupHe
 from algorithms.broker.messages.consumer_group import JOINING, Assignment, ConsumerMember, Owned
 from algorithms.broker.topics import NO_TOPIC_ID
 from algorithms.units import MS
+from playground.extras.protocols.kafka.call import BLANK, Call, microseconds, topic_id_of, uuid_of
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.protocols.kafka.groups import group_name
 from playground.io.escaping import brief
-from playground.systems.broker.kafka.call import BLANK, Call, microseconds, topic_id_of, uuid_of
-from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.groups import group_name
 
 UNCHANGED = -1
 """In place of a rebalance timeout."""

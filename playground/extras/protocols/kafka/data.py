@@ -36,9 +36,8 @@ from algorithms.broker.messages.external import MAX_TIMESTAMP, ExternalFetchPart
 from algorithms.broker.records import ExternalBatch
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.units import MS
-from playground.systems.broker.checks.first_batches import Sequenced
-from playground.systems.broker.kafka.batches import LATEST_TIME, BadBatch, BatchReader, sequence_of, write_batch
-from playground.systems.broker.kafka.call import (
+from playground.extras.protocols.kafka.batches import LATEST_TIME, BadBatch, BatchReader, sequence_of, write_batch
+from playground.extras.protocols.kafka.call import (
     BLANK,
     USUAL,
     Call,
@@ -48,9 +47,10 @@ from playground.systems.broker.kafka.call import (
     topic_id_of,
     uuid_of,
 )
-from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.operations import Producer
-from playground.systems.broker.kafka.transactions import why_not_added
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.protocols.kafka.operations import Producer
+from playground.extras.protocols.kafka.transactions import why_not_added
+from playground.systems.broker.checks.first_batches import Sequenced
 
 READ_COMMITTED = 1
 LARGEST_FETCH = 1 << 20

@@ -12,11 +12,11 @@ from kio.schema.errors import ErrorCode
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import Response
-from playground.serving.gateway import Slot
-from playground.systems.broker.kafka.call import Call, topic_id_of
-from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.data import Produce
-from playground.systems.broker.kafka.topics import Metadata
+from playground.extras.protocols.kafka.call import Call, topic_id_of
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.protocols.kafka.data import Produce
+from playground.extras.protocols.kafka.topics import Metadata
+from playground.extras.serving.gateway import Slot
 
 ERRORS = tuple(each.name.upper() for each in ErrorCode if each)
 """All of Kafka's, including those that no simulated broker returns."""

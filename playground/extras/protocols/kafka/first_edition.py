@@ -21,13 +21,13 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.group import NO_GENERATION, UNKNOWN_MEMBER
 from algorithms.broker.records import ExternalBatch
 from algorithms.broker.topics import ExternalTopicConfig, TopicConfig
-from playground.systems.broker.kafka import broker_settings, cluster, configs, data, groups, topics, transactions
-from playground.systems.broker.kafka.administration import limited
-from playground.systems.broker.kafka.batches import BadBatch, BatchReader, IncompleteBatch
-from playground.systems.broker.kafka.call import BLANK, Call, Edition
-from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.operations import Producer
-from playground.systems.broker.kafka.topic_settings import (
+from playground.extras.protocols.kafka import broker_settings, cluster, configs, data, groups, topics, transactions
+from playground.extras.protocols.kafka.administration import limited
+from playground.extras.protocols.kafka.batches import BadBatch, BatchReader, IncompleteBatch
+from playground.extras.protocols.kafka.call import BLANK, Call, Edition
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.protocols.kafka.operations import Producer
+from playground.extras.protocols.kafka.topic_settings import (
     AS_TEXT,
     AT_START,
     CHOICES,

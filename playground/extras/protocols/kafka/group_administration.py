@@ -14,9 +14,9 @@ from algorithms.broker.messages import (
     Response,
 )
 from algorithms.broker.messages.external import DescribedMember
-from playground.systems.broker.kafka.call import BLANK, USUAL, Call, by_partition, by_topic
-from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.groups import (
+from playground.extras.protocols.kafka.call import BLANK, USUAL, Call, by_partition, by_topic
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.protocols.kafka.groups import (
     SPACE,
     any_group_name,
     assignor_name,

@@ -28,8 +28,7 @@ from algorithms.broker.messages.group import (
     Subscription,
 )
 from algorithms.broker.topics import TopicPartition
-from playground.serving.gateway import ProtocolError
-from playground.systems.broker.kafka.call import (
+from playground.extras.protocols.kafka.call import (
     BLANK,
     NO_BROKER,
     USUAL,
@@ -39,7 +38,8 @@ from playground.systems.broker.kafka.call import (
     by_topic,
     microseconds,
 )
-from playground.systems.broker.kafka.codec import Fields, Reader, encode
+from playground.extras.protocols.kafka.codec import Fields, Reader, encode
+from playground.extras.serving.gateway import ProtocolError
 
 ASSIGNORS = {"roundrobin": "round_robin", "cooperative-sticky": "cooperative_sticky"}
 """Kafka's names for the assignors that the simulated client spells differently."""

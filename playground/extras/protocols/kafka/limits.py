@@ -1,9 +1,9 @@
 """The brokers' rows in the table of limits. This module needs the extra `serve`."""
 
 from algorithms.broker.controller.topics import MOST_PARTITIONS
+from playground.extras.protocols.kafka.adapter import LARGEST_REQUEST, LARGEST_WITHOUT_RECORDS
+from playground.extras.protocols.kafka.batches import MOST_INFLATED, MOST_RECORDS
 from playground.io.limits import Limit, size
-from playground.systems.broker.kafka.adapter import LARGEST_REQUEST, LARGEST_WITHOUT_RECORDS
-from playground.systems.broker.kafka.batches import MOST_INFLATED, MOST_RECORDS
 from playground.systems.broker.settings import PARTITIONS
 
 LIMITS = (

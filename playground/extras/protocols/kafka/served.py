@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.systems.broker.kafka.adapter import CALLS, PURPOSES
+from playground.extras.protocols.kafka.adapter import CALLS, PURPOSES
 
 COLUMNS = ("for", "served")
 

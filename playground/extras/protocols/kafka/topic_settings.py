@@ -9,8 +9,8 @@ from typing import Any
 from algorithms.broker.replication import timestamps
 from algorithms.broker.topics import KEEP_ALL, ExternalTopicConfig, TopicConfig, unused_settings
 from algorithms.units import MS
-from playground.systems.broker.kafka.batches import LATEST_TIME
-from playground.systems.broker.kafka.codec import Fields
+from playground.extras.protocols.kafka.batches import LATEST_TIME
+from playground.extras.protocols.kafka.codec import Fields
 
 OF_TOPIC, OF_BROKER, OF_ALL_BROKERS, AT_START, BY_DEFAULT = range(1, 6)
 """Where a value comes from."""

@@ -21,11 +21,11 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.messages.data import PartitionMetadata, TopicMetadata
 from algorithms.broker.topics import INTERNAL, TopicConfig, is_topic_name
-from playground.systems.broker.kafka.administration import MOST_TOPICS, Administration, Inquiry, limited, outcome
-from playground.systems.broker.kafka.call import BLANK, Call, Context, topic_id_of, uuid_of
-from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.topic_settings import described
-from playground.systems.broker.kafka.without_effect import ignored
+from playground.extras.protocols.kafka.administration import MOST_TOPICS, Administration, Inquiry, limited, outcome
+from playground.extras.protocols.kafka.call import BLANK, Call, Context, topic_id_of, uuid_of
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.protocols.kafka.topic_settings import described
+from playground.extras.protocols.kafka.without_effect import ignored
 from playground.systems.broker.settings import PARTITIONS
 
 METADATA_TOPIC = "__cluster_metadata"

@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from algorithms.broker import messages
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import Request, Response
-from playground.systems.broker.kafka.call import BLANK, Call, Context, by_partition, by_topic, microseconds
-from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.groups import commit_reply, group_name, offsets_of
-from playground.systems.broker.kafka.operations import Producer
+from playground.extras.protocols.kafka.call import BLANK, Call, Context, by_partition, by_topic, microseconds
+from playground.extras.protocols.kafka.codec import Fields
+from playground.extras.protocols.kafka.groups import commit_reply, group_name, offsets_of
+from playground.extras.protocols.kafka.operations import Producer
 
 
 def why_not_added(context: Context, producer: Producer, knows_abortable: bool) -> Error:

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.systems.broker.kafka.broker_settings import DYNAMIC
-from playground.systems.broker.kafka.topic_settings import AS_TEXT, Values
+from playground.extras.protocols.kafka.broker_settings import DYNAMIC
+from playground.extras.protocols.kafka.topic_settings import AS_TEXT, Values
 
 WITHOUT_EFFECT = {
     ("compression.type", "compression.gzip.level", "compression.lz4.level", "compression.zstd.level"): (

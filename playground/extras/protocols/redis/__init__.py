@@ -2,5 +2,5 @@
 
 Start with `gateway`. It reads requests with `resp`, and `commands` turns each into one of the `plans`, whose steps the
 store's own client carries out. Nothing here knows which store that is. A whole Redis, with lists and scripts, is
-`playground.systems.redis_server`.
+`playground.extras.protocols.redis_server`.
 """

@@ -9,10 +9,10 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import NamedTuple
 
-from playground.systems.store.redis import expiry, patterns
-from playground.systems.store.redis.entries import ABSENT, Entry
-from playground.systems.store.redis.expiry import EX, EXAT, PX, PXAT, Expiry, Scale
-from playground.systems.store.redis.plans import (
+from playground.extras.protocols.redis import expiry, patterns
+from playground.extras.protocols.redis.entries import ABSENT, Entry
+from playground.extras.protocols.redis.expiry import EX, EXAT, PX, PXAT, Expiry, Scale
+from playground.extras.protocols.redis.plans import (
     ALL,
     INTEGER,
     INTEGERS,
@@ -25,7 +25,7 @@ from playground.systems.store.redis.plans import (
     integer,
     on_key,
 )
-from playground.systems.store.redis.resp import LONGEST_VALUE, MOST_WORDS, Refusal, Reply
+from playground.extras.protocols.redis.resp import LONGEST_VALUE, MOST_WORDS, Refusal, Reply
 
 # ---------------------------------------------------------------- changes of one entry
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from playground.serving.gateway import Connection, ProtocolError
+from playground.extras.protocols.redis import facts
+from playground.extras.protocols.redis.commands import COMMANDS
+from playground.extras.protocols.redis.plans import Listing, Plan, quoted
+from playground.extras.protocols.redis.resp import Refusal, Reply, RequestReader
+from playground.extras.serving.gateway import Connection, ProtocolError
 from playground.session import editions
 from playground.session.language.sockets import SocketOpened
-from playground.systems.store.redis import facts
-from playground.systems.store.redis.commands import COMMANDS
-from playground.systems.store.redis.plans import Listing, Plan, quoted
-from playground.systems.store.redis.resp import Refusal, Reply, RequestReader
 
 LONGEST_NAME = 200
 NO_TRANSACTIONS = "the playground's stores have no transactions; use a pipeline without MULTI"

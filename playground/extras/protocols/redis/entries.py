@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from algorithms import kv
 from algorithms.binary import NULL, as_bytes, as_text
+from playground.extras.protocols.redis.resp import Refusal
 from playground.io.escaping import brief
-from playground.systems.store.redis.resp import Refusal
 
 DEADLINE = re.compile(rf"until (-?[0-9]{{1,20}})ms{NULL}")
 """Comes before the value, in virtual time. No client can forge it, because no bytes become `NULL`."""

@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
-from playground.systems.store.redis.entries import ABSENT, Entry
-from playground.systems.store.redis.plans import INTEGERS, Access, Changed, Plan, integer, on_key, quoted
-from playground.systems.store.redis.resp import Refusal
+from playground.extras.protocols.redis.entries import ABSENT, Entry
+from playground.extras.protocols.redis.plans import INTEGERS, Access, Changed, Plan, integer, on_key, quoted
+from playground.extras.protocols.redis.resp import Refusal
 
 
 class Scale(NamedTuple):

@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from playground.extras.protocols.redis import patterns
+from playground.extras.protocols.redis.commands import COMMANDS
+from playground.extras.protocols.redis.plans import quoted
+from playground.extras.protocols.redis.resp import LONGEST_VALUE, Refusal, Reply
 from playground.session import editions
-from playground.systems.store.redis import patterns
-from playground.systems.store.redis.commands import COMMANDS
-from playground.systems.store.redis.plans import quoted
-from playground.systems.store.redis.resp import LONGEST_VALUE, Refusal, Reply
 
 VERSION = b"7.0.0"
 """The version of Redis whose commands these are. Clients choose theirs by it."""

@@ -43,19 +43,19 @@ from algorithms.machine import (
     WallClock,
 )
 from algorithms.units import MS
+from playground.extras.protocols.redis.commands import COMMANDS
+from playground.extras.protocols.redis.connection import RedisConnection
+from playground.extras.protocols.redis.entries import ABSENT, Entry, Siblings, entry_of, stored_as
+from playground.extras.protocols.redis.facts import OWN_COMMANDS
+from playground.extras.protocols.redis.intake import note_reply
+from playground.extras.protocols.redis.patterns import matches
+from playground.extras.protocols.redis.plans import Access, Listing, Plan, Step, quoted
+from playground.extras.protocols.redis.resp import Refusal, Reply, encoded
+from playground.extras.serving.gateway import Gateway, ProtocolError, Slot
 from playground.io.escaping import brief, visible
-from playground.serving.gateway import Gateway, ProtocolError, Slot
 from playground.session.language.sockets import SocketOpened
 from playground.session.plugin.adapter import Adapter
 from playground.session.plugin.vocabulary import Vocabulary
-from playground.systems.store.redis.commands import COMMANDS
-from playground.systems.store.redis.connection import RedisConnection
-from playground.systems.store.redis.entries import ABSENT, Entry, Siblings, entry_of, stored_as
-from playground.systems.store.redis.facts import OWN_COMMANDS
-from playground.systems.store.redis.intake import note_reply
-from playground.systems.store.redis.patterns import matches
-from playground.systems.store.redis.plans import Access, Listing, Plan, Step, quoted
-from playground.systems.store.redis.resp import Refusal, Reply, encoded
 
 STEPS_AT_ONCE = 16
 """The most steps of one command."""

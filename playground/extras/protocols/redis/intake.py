@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.serving.intake import Intake
+from playground.extras.serving.intake import Intake
 
 POLLS = frozenset((
     "BLMOVE", "BLMPOP", "BLPOP", "BRPOP", "BRPOPLPUSH", "BZMPOP", "BZPOPMAX", "BZPOPMIN", "LMOVE", "LMPOP", "LPOP",

@@ -1,7 +1,7 @@
 """The rows of Redis' protocol in the table of limits."""
 
+from playground.extras.protocols.redis.resp import LONGEST_REQUEST, LONGEST_VALUE
 from playground.io.limits import Limit, size
-from playground.systems.store.redis.resp import LONGEST_REQUEST, LONGEST_VALUE
 
 LIMITS = (
     Limit("a value from a Redis client", size(LONGEST_VALUE), "The connection ends."),

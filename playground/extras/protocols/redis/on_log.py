@@ -6,6 +6,6 @@ from operator import attrgetter
 
 from algorithms import kv
 from algorithms.replicated.client import LogClient
-from playground.systems.store.redis.gateway import Store, redis_adapter
+from playground.extras.protocols.redis.gateway import Store, redis_adapter
 
 ADAPTER = redis_adapter(Store(LogClient, kv.Get, attrgetter("value"), kv.Put, kv.CompareAndSet))

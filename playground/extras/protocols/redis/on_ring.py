@@ -6,9 +6,9 @@ from algorithms import kv
 from algorithms.machine import Record
 from algorithms.ring.client import RingClient
 from algorithms.ring.commands import Delete, Found, Read, Write
+from playground.extras.protocols.redis.entries import Siblings
+from playground.extras.protocols.redis.gateway import Store, redis_adapter
 from playground.systems.ring.checks.reading import plain
-from playground.systems.store.redis.entries import Siblings
-from playground.systems.store.redis.gateway import Store, redis_adapter
 
 
 def found(result: Record) -> kv.Value:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
-from playground.systems.store.redis.resp import Refusal
+from playground.extras.protocols.redis.resp import Refusal
 
 LONGEST_PATTERN = 256
 

@@ -13,9 +13,9 @@ from operator import itemgetter
 from typing import NamedTuple
 
 from algorithms.binary import as_text
+from playground.extras.protocols.redis.entries import Entry
+from playground.extras.protocols.redis.resp import Refusal, Reply
 from playground.io.escaping import brief
-from playground.systems.store.redis.entries import Entry
-from playground.systems.store.redis.resp import Refusal, Reply
 
 INTEGER = re.compile(rb"0|-?[1-9][0-9]{0,18}")
 INTEGERS = range(-(1 << 63), 1 << 63)

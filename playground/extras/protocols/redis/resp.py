@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 
-from playground.serving.gateway import ProtocolError
+from playground.extras.serving.gateway import ProtocolError
 
 LONGEST_LINE = 65_536
 LONGEST_VALUE = 1 << 20

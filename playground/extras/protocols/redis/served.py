@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.systems.store.redis.commands import COMMANDS
-from playground.systems.store.redis.facts import CONFIGURATION, OWN_COMMANDS, SECTIONS
+from playground.extras.protocols.redis.commands import COMMANDS
+from playground.extras.protocols.redis.facts import CONFIGURATION, OWN_COMMANDS, SECTIONS
 
 COLUMNS = ("command", "carried out as", "difference from Redis 7.0")
 

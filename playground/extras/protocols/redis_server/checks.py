@@ -12,10 +12,10 @@ from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.harm import Harm
 from playground.checks.verdict import LINEARIZABLE, ONE_COPY, CheckResult
+from playground.extras.protocols.redis_server.messages import Position
+from playground.extras.protocols.redis_server.server import RedisServer
+from playground.extras.protocols.redis_server.views import described
 from playground.io.escaping import brief, visible
-from playground.systems.redis_server.messages import Position
-from playground.systems.redis_server.server import RedisServer
-from playground.systems.redis_server.views import described
 
 LOST_WRITE = "lost-write"
 GUARANTEES = {LOST_WRITE: "no acknowledged write is lost", LINEARIZABLE: ONE_COPY}

@@ -23,10 +23,10 @@ from algorithms.machine import (
     Unknown,
 )
 from algorithms.units import MS
-from playground.serving.gateway import ProtocolError
-from playground.systems.redis_server.messages import Call, NotPrimary, Position, Reply, Request
-from playground.systems.redis_server.views import RedisClientView
-from playground.systems.store.redis.resp import inline_words
+from playground.extras.protocols.redis.resp import inline_words
+from playground.extras.protocols.redis_server.messages import Call, NotPrimary, Position, Reply, Request
+from playground.extras.protocols.redis_server.views import RedisClientView
+from playground.extras.serving.gateway import ProtocolError
 
 TIMEOUT = "timeout"
 SWAP = b"""

@@ -10,14 +10,14 @@ from algorithms.redis_server import rules
 from algorithms.redis_server.machine import Replication
 from algorithms.redis_server.messages import Replicate
 from nodes.observation import Turn
+from playground.extras.protocols.redis_server.client import words_of
+from playground.extras.protocols.redis_server.messages import NotPrimary, Position, Reply, Request
+from playground.extras.protocols.redis_server.server import RedisServer
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends
 from playground.status.story import cites
 from playground.status.words import they
-from playground.systems.redis_server.client import words_of
-from playground.systems.redis_server.messages import NotPrimary, Position, Reply, Request
-from playground.systems.redis_server.server import RedisServer
-from playground.systems.replicated.following import label_of
+from playground.systems.replicated.narration.request_walkthrough import label_of
 
 
 class WriteTracer(Tracer):

@@ -14,23 +14,23 @@ from algorithms.redis_server.machine import CONFIGURATION
 from algorithms.redis_server.messages import Configuration
 from nodes.random_streams import RandomStream
 from nodes.world import World
+from playground.extras.hosts.program.packets import Segment
+from playground.extras.hosts.program.transport import Connection as TcpConnection
+from playground.extras.hosts.program.transport import Endpoint, Transport
+from playground.extras.protocols.redis.gateway import ERRORS, LONGEST_NOTE, PRELIMINARY, injected, note_unserved
+from playground.extras.protocols.redis.intake import POLLS, note_reply
+from playground.extras.protocols.redis.resp import Refusal, RequestReader, encoded
+from playground.extras.protocols.redis_server import served
+from playground.extras.protocols.redis_server.messages import PORT, Frame, Position, Unpacker, packed
+from playground.extras.protocols.redis_server.process import require_libraries
+from playground.extras.protocols.redis_server.server import RedisServer
+from playground.extras.protocols.redis_server.sockets import Sockets
+from playground.extras.protocols.redis_server.views import RedisClientView
+from playground.extras.serving.gateway import OUTSIDE, Aborted, Connection, Gateway, ProtocolError, Slot
 from playground.io.escaping import brief, visible
-from playground.serving.gateway import OUTSIDE, Aborted, Connection, Gateway, ProtocolError, Slot
 from playground.session.language.sockets import SocketOpened
 from playground.session.plugin.adapter import Adapter
 from playground.session.plugin.vocabulary import Vocabulary
-from playground.systems.program.packets import Segment
-from playground.systems.program.transport import Connection as TcpConnection
-from playground.systems.program.transport import Endpoint, Transport
-from playground.systems.redis_server import served
-from playground.systems.redis_server.messages import PORT, Frame, Position, Unpacker, packed
-from playground.systems.redis_server.process import require_libraries
-from playground.systems.redis_server.server import RedisServer
-from playground.systems.redis_server.sockets import Sockets
-from playground.systems.redis_server.views import RedisClientView
-from playground.systems.store.redis.gateway import ERRORS, LONGEST_NOTE, PRELIMINARY, injected, note_unserved
-from playground.systems.store.redis.intake import POLLS, note_reply
-from playground.systems.store.redis.resp import Refusal, RequestReader, encoded
 
 
 @cache

@@ -1,8 +1,8 @@
 """The rows of the Redis server's scripts in the table of limits."""
 
+from playground.extras.protocols.redis_server.process import PATIENCE
+from playground.extras.protocols.redis_server.script_limits import DEEPEST, MOST_SCRIPT_MEMORY, MOST_STEPS
 from playground.io.limits import Limit, size
-from playground.systems.redis_server.process import PATIENCE
-from playground.systems.redis_server.script_limits import DEEPEST, MOST_SCRIPT_MEMORY, MOST_STEPS
 
 STOPPED = "Its client gets an error, and its writes so far remain."
 

@@ -12,7 +12,7 @@ from typing import TypeVar
 import msgspec
 
 from algorithms.machine import Record
-from playground.serving.gateway import LENGTH, framed
+from playground.extras.serving.gateway import LENGTH, framed
 
 PORT = 6379
 T = TypeVar("T")

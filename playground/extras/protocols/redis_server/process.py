@@ -11,13 +11,13 @@ from importlib.util import find_spec
 from typing import Any
 
 from algorithms.redis_server.settings import RedisSettings
+from playground.extras.hosts.program.process import Refused
+from playground.extras.protocols.redis_server.engine.calls import Orders, Result, decode_result, encode
 from playground.io import fresh
 from playground.io.browser import IN_BROWSER
 from playground.io.errors import BadInput, how_to_install
-from playground.systems.program.process import Refused
-from playground.systems.redis_server.engine.calls import Orders, Result, decode_result, encode
 
-MAIN = "playground.systems.redis_server.engine.main"
+MAIN = "playground.extras.protocols.redis_server.engine.main"
 LIBRARIES = ("fakeredis", "lupa", "msgpack")
 FAKEREDIS = "2.42.1"
 """The engine overrides its private members, and its replies are part of a run. Even a patch release changes both."""

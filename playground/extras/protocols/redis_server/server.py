@@ -29,11 +29,11 @@ from algorithms.redis_server.messages import Message
 from algorithms.redis_server.settings import RedisSettings
 from algorithms.units import SECOND
 from nodes.random_streams import RandomStream
-from playground.systems.program.calls import EPOCH
-from playground.systems.program.packets import Segment
-from playground.systems.program.transport import Connection, KeepAlive, Transport
-from playground.systems.redis_server.engine.calls import Close, Describe, Load, Orders, Output, Role, Run
-from playground.systems.redis_server.messages import (
+from playground.extras.hosts.program.calls import EPOCH
+from playground.extras.hosts.program.packets import Segment
+from playground.extras.hosts.program.transport import Connection, KeepAlive, Transport
+from playground.extras.protocols.redis_server.engine.calls import Close, Describe, Load, Orders, Output, Role, Run
+from playground.extras.protocols.redis_server.messages import (
     PORT,
     Frame,
     NotPrimary,
@@ -43,9 +43,9 @@ from playground.systems.redis_server.messages import (
     Unpacker,
     packed,
 )
-from playground.systems.redis_server.process import EngineProcess
-from playground.systems.redis_server.sockets import RETRANSMIT, Sockets
-from playground.systems.redis_server.views import RedisView
+from playground.extras.protocols.redis_server.process import EngineProcess
+from playground.extras.protocols.redis_server.sockets import RETRANSMIT, Sockets
+from playground.extras.protocols.redis_server.views import RedisView
 
 LOADED = "loaded"
 DUE = "due"

@@ -6,8 +6,8 @@ import errno
 
 from algorithms.machine import Effect, SetTimer
 from nodes.random_streams import RandomStream
-from playground.systems.program.packets import Segment
-from playground.systems.program.transport import Connection, Endpoint, Transport
+from playground.extras.hosts.program.packets import Segment
+from playground.extras.hosts.program.transport import Connection, Endpoint, Transport
 
 RETRANSMIT = "retransmit"
 

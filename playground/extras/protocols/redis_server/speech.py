@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import deque
 
 from algorithms.redis_server.messages import FailoverRequest, FailoverVote, FullSync, ReplicaAck, Replicate
+from playground.extras.hosts.program.speech import SAYINGS as PACKETS
+from playground.extras.protocols.redis_server.client import take_text
+from playground.extras.protocols.redis_server.messages import NotPrimary, Reply, Request
 from playground.session.plugin.speech import Saying, Sayings, literal, numbered, shown
-from playground.systems.program.speech import SAYINGS as PACKETS
-from playground.systems.redis_server.client import take_text
-from playground.systems.redis_server.messages import NotPrimary, Reply, Request
 
 
 def _replicate(message: Replicate) -> str:

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Any
 
 from algorithms.machine import counted
 from algorithms.redis_server.machine import DOWN, Replication
+from playground.extras.protocols.redis_server.server import RedisServer
 from playground.status.state import Member, ServiceState
 from playground.status.values import Health, Status
 from playground.status.words import lasting, listed
-from playground.systems.redis_server.server import RedisServer
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running

@@ -7,6 +7,7 @@ from typing import Any, ClassVar
 from algorithms.machine import Note
 from algorithms.redis_server import rules
 from nodes.observation import Turn
+from playground.extras.protocols.redis_server.state import RedisState
 from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.happening import Sort
 from playground.session.events.sentences import note_clause
@@ -14,7 +15,6 @@ from playground.session.events.service_log import ServiceNotes
 from playground.status.story import Narrator, cites
 from playground.status.values import Health
 from playground.status.words import they
-from playground.systems.redis_server.state import RedisState
 
 REDIS = Chapter(
     "redis_server",

@@ -13,6 +13,14 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.verdict import LINEARIZABLE
+from playground.extras.hosts.program.packets import Ack, Data, Fin, Probe, Reset, Syn
+from playground.extras.protocols.redis_server.checks import LOST_WRITE, LostWrites
+from playground.extras.protocols.redis_server.client import RedisClient, RedisClientSettings
+from playground.extras.protocols.redis_server.messages import Call, NotPrimary, Reply, Request
+from playground.extras.protocols.redis_server.server import RedisServer
+from playground.extras.protocols.redis_server.state import RedisState, Settling
+from playground.extras.protocols.redis_server.story import RedisNarrator, RedisNotes
+from playground.extras.protocols.redis_server.views import RedisView
 from playground.io.ranges import NODES, Range
 from playground.session.plugin.faults import FaultModel
 from playground.session.plugin.system import (
@@ -26,14 +34,6 @@ from playground.session.plugin.system import (
     Workloads,
 )
 from playground.session.workload import KvWorkload
-from playground.systems.program.packets import Ack, Data, Fin, Probe, Reset, Syn
-from playground.systems.redis_server.checks import LOST_WRITE, LostWrites
-from playground.systems.redis_server.client import RedisClient, RedisClientSettings
-from playground.systems.redis_server.messages import Call, NotPrimary, Reply, Request
-from playground.systems.redis_server.server import RedisServer
-from playground.systems.redis_server.state import RedisState, Settling
-from playground.systems.redis_server.story import RedisNarrator, RedisNotes
-from playground.systems.redis_server.views import RedisView
 from playground.systems.replicated.checks.checker import OneCopy
 
 if TYPE_CHECKING:
@@ -64,7 +64,7 @@ class RedisRequests(Requests):
 
 
 class RedisMessaging(Messaging):
-    sayings = "playground.systems.redis_server.speech"
+    sayings = "playground.extras.protocols.redis_server.speech"
     types = (*get_args(Message), Request, Reply, NotPrimary, Syn, Data, Fin, Ack, Probe, Reset)
     log = RedisNotes
 
@@ -112,7 +112,7 @@ SYSTEM = System(
     inspection=RedisInspection(),
     checking=RedisChecking(),
     fault_model=RedisFaultModel(),
-    adapter="playground.systems.redis_server.gateway",
-    following="playground.systems.redis_server.following",
+    adapter="playground.extras.protocols.redis_server.gateway",
+    following="playground.extras.protocols.redis_server.following",
     settings_before={"0.4.0": {"outbid_refused": False}, "0.5.0": {"exact_commands": False}},
 )

@@ -20,7 +20,11 @@ from algorithms.keeper.status import Status, StatusRequest
 from algorithms.keeper.view import KeeperClientView
 from algorithms.keeper.zxid import ZERO
 from algorithms.machine import Answer, Failed, Invoke, Ok, Outcome, Record, Unknown
-from playground.serving.gateway import LENGTH, Connection, Gateway, Slot
+from playground.extras.protocols.zookeeper import protocol, words
+from playground.extras.protocols.zookeeper.jute import Reader
+from playground.extras.protocols.zookeeper.protocol import Declined, Op, Request
+from playground.extras.protocols.zookeeper.served import NOTES
+from playground.extras.serving.gateway import LENGTH, Connection, Gateway, Slot
 from playground.session.language import write_duration
 from playground.session.language.sockets import SocketOpened
 from playground.session.plugin.adapter import Adapter
@@ -28,10 +32,6 @@ from playground.session.plugin.vocabulary import Vocabulary
 from playground.status.patience import PATIENCE
 from playground.systems.keeper.checks.names import BARRIERS, FENCING, MOVES_ON
 from playground.systems.keeper.settings import REAL_TIMINGS
-from playground.systems.keeper.zookeeper import protocol, words
-from playground.systems.keeper.zookeeper.jute import Reader
-from playground.systems.keeper.zookeeper.protocol import Declined, Op, Request
-from playground.systems.keeper.zookeeper.served import NOTES
 
 KINDS = {
     op.value: "create" if op.name.startswith("CREATE") else NOTES[op][0].removesuffix("2")

@@ -10,7 +10,7 @@ from algorithms.binary import NULL, as_bytes, as_text
 from algorithms.keeper.commands import Acl
 from algorithms.keeper.messages import Stat
 from algorithms.units import MS
-from playground.serving.gateway import ProtocolError, framed
+from playground.extras.serving.gateway import ProtocolError, framed
 
 T = TypeVar("T")
 

@@ -1,8 +1,8 @@
 """The keeper's rows in the table of limits."""
 
 from algorithms.keeper.requests import LARGEST_MULTI_READ
+from playground.extras.protocols.zookeeper.protocol import LONGEST_FRAME
 from playground.io.limits import Limit, size
-from playground.systems.keeper.zookeeper.protocol import LONGEST_FRAME
 
 LIMITS = (
     Limit("a request of a ZooKeeper client", size(LONGEST_FRAME), "The connection ends."),

@@ -15,9 +15,9 @@ from algorithms.keeper.messages import EventType
 from algorithms.keeper.tree.paths import ROOT, why_not
 from algorithms.keeper.zxid import zxid_of
 from algorithms.units import MS
-from playground.serving.gateway import framed
-from playground.systems.keeper.zookeeper import jute
-from playground.systems.keeper.zookeeper.jute import Reader
+from playground.extras.protocols.zookeeper import jute
+from playground.extras.protocols.zookeeper.jute import Reader
+from playground.extras.serving.gateway import framed
 
 T = TypeVar("T")
 

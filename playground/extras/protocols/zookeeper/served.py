@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from algorithms.keeper.requests import LARGEST_MULTI_READ
+from playground.extras.protocols.zookeeper.protocol import Op
 from playground.io.limits import size
-from playground.systems.keeper.zookeeper.protocol import Op
 
 COLUMNS = ("request (opcode)", "its own errors", "notes")
 

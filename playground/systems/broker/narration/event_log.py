@@ -22,7 +22,7 @@ from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import GATEWAYS
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceNotes
-from playground.systems.replicated.raft_chapter import raft_chapter
+from playground.systems.replicated.narration.raft_chapter import raft_chapter
 
 MAX_ENTRIES = 2_000
 """How many clients, and pairs of client and partition, are remembered."""

@@ -26,9 +26,9 @@ from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import ONLY_SENT, Following, Reaction, Tracer, Trail, sends, shown
 from playground.status.words import listed, they
 from playground.systems.broker.lookup import leading_replica, record_of
-from playground.systems.broker.reaction.walk import BrokerReaction
+from playground.systems.broker.narration.fault_walkthrough.walk import BrokerReaction
+from playground.systems.broker.narration.record_copies import ALL, Copies, named
 from playground.systems.broker.state.brokers import Brokers
-from playground.systems.broker.story.copies import ALL, Copies, named
 
 SAMPLE_KEY = "x"
 

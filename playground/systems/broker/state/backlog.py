@@ -190,7 +190,7 @@ class GroupBacklog:
         wait = Unread(group, write_partition(partition), since=reader.marks[0][1], until=now, is_open=is_open)
         if not reader.causes:
             return wait
-        from playground.systems.broker.lag_words import lag_in_words
+        from playground.systems.broker.narration.lag import lag_in_words
 
         main = max(reader.causes, key=reader.causes.__getitem__)
         return replace(

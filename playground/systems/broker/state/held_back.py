@@ -55,7 +55,7 @@ class _Held:
     def wait(self, now: int, is_open: bool) -> Unread:
         cause = ""
         if self.causes:
-            from playground.systems.broker.lag_words import lag_in_words
+            from playground.systems.broker.narration.lag import lag_in_words
 
             cause = lag_in_words(max(self.causes, key=self.causes.__getitem__))
         return Unread(self._group, self._shard, self.marks[0][1], now, is_open, cause)

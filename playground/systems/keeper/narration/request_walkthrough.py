@@ -21,8 +21,8 @@ from nodes.world import World
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Reaction, Tracer, Trail, shown
 from playground.systems.keeper.lookup import carried, zxid_words
-from playground.systems.keeper.reaction import KeeperReaction
-from playground.systems.replicated.quorum_write import Logs, QuorumWrite
+from playground.systems.keeper.narration.fault_walkthrough.walk import KeeperReaction
+from playground.systems.replicated.narration.quorum_write import Logs, QuorumWrite
 
 Write = Create | SetData | Delete | SetAcl | Multi
 Read = GetData | Exists | GetChildren

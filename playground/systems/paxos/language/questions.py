@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from playground.runs.conditions.inquiry import Answer, Inquiry
-from playground.systems.paxos.report import PaxosLedger
+from playground.systems.paxos.narration.report import PaxosLedger
 
 
 def _no_ops(inquiry: Inquiry, service: str) -> int | None:

@@ -27,7 +27,7 @@ from nodes.observation import Turn
 from playground.session.plugin.followed import Remark
 from playground.session.plugin.following import Trail, notes, sends, values
 from playground.status.words import listed, they
-from playground.systems.replicated.quorum_reaction import QuorumReaction, shortage
+from playground.systems.replicated.narration.fault_walkthrough import QuorumReaction, shortage
 
 REFUSALS = (rules.ANSWER_PRE_PREPARE, rules.P1A, rules.STICKINESS, rules.WIPED)
 TOLD_AS_NOTED = (

@@ -5,7 +5,7 @@ from __future__ import annotations
 from algorithms.machine import counted
 from algorithms.paxos import messages as paxos
 from playground.session.plugin.speech import Saying, Sayings, numbered
-from playground.systems.replicated.speech import REPLICATED
+from playground.systems.replicated.narration.messages import REPLICATED
 
 
 def _prepare(request: paxos.Prepare) -> str:

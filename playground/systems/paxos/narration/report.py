@@ -13,7 +13,7 @@ from nodes.world import World
 from playground.session.plugin.system import Section
 from playground.status.timeline import Timeline
 from playground.systems.replicated.lookup import log_views
-from playground.systems.replicated.report import vacancy_section
+from playground.systems.replicated.narration.report import vacancy_section
 
 TELLING = frozenset((Accept, Prepare))
 """The types of messages that give information."""

@@ -9,8 +9,8 @@ from algorithms.paxos.machine import PaxosMachine
 from algorithms.paxos.messages import Accept, Accepted, Chosen, Heartbeat, HeartbeatReply, Promise
 from algorithms.paxos.state import State
 from playground.session.plugin.following import Reaction, Trail
-from playground.systems.paxos.reaction import PaxosReaction
-from playground.systems.replicated.following import LogFollowing, StoreLogs
+from playground.systems.paxos.narration.fault_walkthrough import PaxosReaction
+from playground.systems.replicated.narration.request_walkthrough import LogFollowing, StoreLogs
 
 
 class PaxosLogs(StoreLogs):

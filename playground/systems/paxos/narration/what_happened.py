@@ -9,7 +9,7 @@ from algorithms.paxos.messages import Prepare, PrePrepare, PrePromise, Promise, 
 from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.happening import Sort
 from playground.status.election_story import ElectionNarrator
-from playground.systems.replicated.story import ReplicatedLog
+from playground.systems.replicated.narration.event_log import ReplicatedLog
 
 PAXOS = Chapter(
     "paxos",

@@ -10,7 +10,7 @@ from algorithms.replicated.client_view import words
 from algorithms.replicated.messages import ClientCommand, NoOp
 from playground.io.escaping import brief
 from playground.session.plugin.speech import Saying, Sayings, numbered
-from playground.systems.replicated.speech import REPLICATED
+from playground.systems.replicated.narration.messages import REPLICATED
 from playground.systems.servers.speech import CONNECTIONS
 
 LONGEST_ENTRY = 12

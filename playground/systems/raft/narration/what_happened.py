@@ -13,8 +13,8 @@ from playground.session.events.happening import Sort
 from playground.status.election_story import ElectionNarrator
 from playground.status.story import cites
 from playground.status.values import Health
-from playground.systems.replicated.raft_chapter import raft_chapter
-from playground.systems.replicated.story import ReplicatedLog
+from playground.systems.replicated.narration.event_log import ReplicatedLog
+from playground.systems.replicated.narration.raft_chapter import raft_chapter
 
 
 class RaftLog(ReplicatedLog):

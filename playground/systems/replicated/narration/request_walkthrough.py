@@ -16,7 +16,7 @@ from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.story import cites
 from playground.status.words import lasting
-from playground.systems.replicated.quorum_write import Logs, QuorumWrite
+from playground.systems.replicated.narration.quorum_write import Logs, QuorumWrite
 
 
 def label_of(command: kv.Command) -> str:

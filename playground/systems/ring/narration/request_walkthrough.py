@@ -30,7 +30,7 @@ from playground.session.plugin.following import Following, Reaction, Tracer, Tra
 from playground.status.story import cites
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.lookup import newest
-from playground.systems.ring.reaction.walk import RingReaction
+from playground.systems.ring.narration.fault_walkthrough.walk import RingReaction
 from playground.systems.ring.workload import unpadded
 
 

@@ -14,8 +14,8 @@ from playground.status.response import Response, done, response_of, stuck, wordi
 from playground.status.story import cites
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
-from playground.systems.ring.eviction import HeldBack
 from playground.systems.ring.movement import Change
+from playground.systems.ring.narration.eviction import HeldBack
 from playground.systems.ring.state import RingState
 
 

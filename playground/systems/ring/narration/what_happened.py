@@ -42,10 +42,10 @@ from playground.status.response import Response
 from playground.status.story import Narrator, cites
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
-from playground.systems.ring.eviction import Countdown, HeldBack
 from playground.systems.ring.lookup import alive
 from playground.systems.ring.movement import Change, copies_of, divisor
-from playground.systems.ring.response import Placement, Traces, placement_of, ring_response
+from playground.systems.ring.narration.eviction import Countdown, HeldBack
+from playground.systems.ring.narration.since_fault import Placement, Traces, placement_of, ring_response
 from playground.systems.ring.state import RingState
 
 RING = Chapter(

@@ -18,10 +18,10 @@ import algorithms
 from algorithms.machine import RECORD_KINDS, Record
 from nodes.later_fields import LaterFields
 from playground.debug.travel.sharing import read_stored
+from playground.extras.protocols.redis import facts
+from playground.extras.protocols.redis.commands import COMMANDS
 from playground.session import editions, recording
 from playground.session.spec import Spec, with_gateways
-from playground.systems.store.redis import facts
-from playground.systems.store.redis.commands import COMMANDS
 
 FOLDER = Path(__file__).parents[3] / "released" / "49eb6c43"
 DIGESTS = dict(re.findall(r"^\| (\S+\.json).* \| ([0-9a-f]{16})", (FOLDER / "README.md").read_text("utf-8"), re.M))

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from helpers.releases import playground
 
+from playground.extras.hosts.program.settings import APPROVED
 from playground.session.own_code import RUN_PROGRAMS
-from playground.systems.program.settings import APPROVED
 
 SCENARIO = """title = "A program"
 steps = "wait 300ms"

@@ -8,11 +8,11 @@ import pytest
 from helpers.own_nodes import subclass
 from helpers.releases import playground
 
+from playground.extras.labs.exported_gradebook import read_export
+from playground.extras.labs.gradebook import Row
+from playground.extras.labs.grading import Mark
+from playground.extras.labs.submissions import Submission
 from playground.io.errors import BadInput
-from playground.teaching.labs.exported_gradebook import read_export
-from playground.teaching.labs.gradebook import Row
-from playground.teaching.labs.grading import Mark
-from playground.teaching.labs.submissions import Submission
 
 CANVAS = """\
 Student,ID,SIS User ID,SIS Login ID,Section,Quiz (11),Lab 1 (12),Current Score

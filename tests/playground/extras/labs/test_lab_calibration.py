@@ -12,12 +12,12 @@ from helpers.wrong_rafts import RIGHT, SOLUTIONS, WRONG, changed
 from helpers.wrong_small_labs import BREAKS
 from msgspec.structs import replace
 
+from playground.extras.labs.grading import SAFETY, VISIBLE, first_failure
+from playground.extras.labs.lab import Lab, built_in, find
+from playground.extras.labs.solutions import check, solutions_in
 from playground.runs.scenarios.scenario import load
 from playground.search.own_nodes import search_node
 from playground.session.own_code import with_node
-from playground.teaching.labs.grading import SAFETY, VISIBLE, first_failure
-from playground.teaching.labs.lab import Lab, built_in, find
-from playground.teaching.labs.solutions import check, solutions_in
 
 
 def all_of(lab: Lab) -> list[str]:

@@ -15,14 +15,14 @@ from helpers.own_nodes import subclass
 from helpers.tiers import cases
 
 from playground.cli.main import _main
+from playground.extras.labs import archives
+from playground.extras.labs.gradebook import Gradebook, Row, as_csv
+from playground.extras.labs.grading import unearned
+from playground.extras.labs.lab import find
+from playground.extras.labs.submissions import Submission, copy_code
 from playground.io.errors import BadInput
 from playground.io.input_file import read_text
 from playground.io.notices import listening
-from playground.teaching.labs import archives
-from playground.teaching.labs.gradebook import Gradebook, Row, as_csv
-from playground.teaching.labs.grading import unearned
-from playground.teaching.labs.lab import find
-from playground.teaching.labs.submissions import Submission, copy_code
 
 LAB = find("echo-lab")
 pytestmark = pytest.mark.filterwarnings("ignore:nobody's submission")

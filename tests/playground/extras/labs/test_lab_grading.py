@@ -16,16 +16,16 @@ from helpers.wrong_rafts import SOLUTIONS
 from msgspec.structs import replace
 
 from playground.cli.main import _main
+from playground.extras.hosts.maelstrom.guests.guest import Input, Output
+from playground.extras.hosts.maelstrom.guests.python_class import Code
+from playground.extras.hosts.maelstrom.guests.sandbox import Sandbox, _Confined
+from playground.extras.labs.grading import SECRET, grade, hidden_seeds
+from playground.extras.labs.lab import Lab, find
+from playground.extras.labs.reports import as_gradescope, lines, summary
 from playground.io.errors import BadInput
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import load
 from playground.session.own_code import hosting, with_node
-from playground.systems.maelstrom.guests.guest import Input, Output
-from playground.systems.maelstrom.guests.python_class import Code
-from playground.systems.maelstrom.guests.sandbox import Sandbox, _Confined
-from playground.teaching.labs.grading import SECRET, grade, hidden_seeds
-from playground.teaching.labs.lab import Lab, find
-from playground.teaching.labs.reports import as_gradescope, lines, summary
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the limits differ on other systems")
 

@@ -10,13 +10,13 @@ from helpers.shown_steps import unseen
 from helpers.tiers import cases
 from helpers.wrong_rafts import SOLUTIONS, changed
 
+from playground.extras.labs import grading
+from playground.extras.labs.hints import search_hint
+from playground.extras.labs.lab import Lab, PartSearch, find
+from playground.extras.labs.reports import lines
 from playground.search.own_nodes import search_node
 from playground.search.told import LATE_MESSAGE, Told, ToldStep
 from playground.session.own_code import NodeOptions, node_options
-from playground.teaching.labs import grading
-from playground.teaching.labs.hints import search_hint
-from playground.teaching.labs.lab import Lab, PartSearch, find
-from playground.teaching.labs.reports import lines
 
 BLAMES = {"restart": "loads again", "duplicate": "for the second time", "late": "acts on a message"}
 

@@ -9,12 +9,12 @@ from helpers.own_nodes import subclass
 from helpers.tiers import cases
 from helpers.wrong_rafts import SOLUTIONS, SUBTLE, WRONG, changed
 
+from playground.extras.labs import grading
+from playground.extras.labs.grading import grade
+from playground.extras.labs.lab import Lab, PartSearch, find
+from playground.extras.labs.reports import lines
 from playground.io.errors import BadInput
 from playground.session.own_code import NodeOptions, node_options
-from playground.teaching.labs import grading
-from playground.teaching.labs.grading import grade
-from playground.teaching.labs.lab import Lab, PartSearch, find
-from playground.teaching.labs.reports import lines
 
 LAB = find("raft-lab")
 PLAIN = (SOLUTIONS / "raft_plain.py").read_text("utf-8")

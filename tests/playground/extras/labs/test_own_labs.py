@@ -9,11 +9,11 @@ from helpers.own_nodes import subclass
 
 from playground.cli.handlers import grade as handler
 from playground.cli.main import _main
+from playground.extras.labs import gradebook
+from playground.extras.labs.grading import LabError, Mark, grade, unearned
+from playground.extras.labs.lab import find
+from playground.extras.labs.reports import lines
 from playground.io.errors import BadInput
-from playground.teaching.labs import gradebook
-from playground.teaching.labs.grading import LabError, Mark, grade, unearned
-from playground.teaching.labs.lab import find
-from playground.teaching.labs.reports import lines
 
 TEST = """\
 title = "A ticket"

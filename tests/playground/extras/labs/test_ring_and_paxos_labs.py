@@ -10,12 +10,12 @@ from helpers.tiers import cases
 from helpers.wrong_rafts import SOLUTIONS, changed
 from msgspec.structs import replace
 
+from playground.extras.labs.grading import first_failure, grade
+from playground.extras.labs.lab import Lab, PartSearch, find
+from playground.extras.labs.reports import lines
 from playground.runs.scenarios.scenario import load
 from playground.search.own_nodes import search_node
 from playground.session.own_code import with_node
-from playground.teaching.labs.grading import first_failure, grade
-from playground.teaching.labs.lab import Lab, PartSearch, find
-from playground.teaching.labs.reports import lines
 
 HOME = 'ring[bisect_left(ring, (position(key), "")) % len(ring)][1]'
 

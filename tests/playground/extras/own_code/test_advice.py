@@ -16,15 +16,15 @@ from helpers.programs import scenario, skip_shrinking
 from helpers.tiers import cases
 
 from playground.checks.evidence import Evidence, Remark
+from playground.extras.hosts.maelstrom import hosting
+from playground.extras.hosts.program.real_ports import how_to_serve
+from playground.extras.own_code.programs.streaks import MESSAGE_FLOOD
+from playground.extras.own_code.slowness import blaming_a_flood, where_the_time_goes
+from playground.extras.serving.cluster import allowing, served_scenario
 from playground.io.deadline import OUT_OF_TIME
-from playground.own_code.programs.streaks import MESSAGE_FLOOD
-from playground.own_code.slowness import blaming_a_flood, where_the_time_goes
 from playground.search.causes import new_causes
-from playground.serving.cluster import allowing, served_scenario
-from playground.systems.maelstrom import hosting
-from playground.systems.program.real_ports import how_to_serve
 
-ROOT = Path(__file__).parents[3]
+ROOT = Path(__file__).parents[4]
 
 
 @pytest.fixture(autouse=True)

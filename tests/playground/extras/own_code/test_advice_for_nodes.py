@@ -8,10 +8,10 @@ from helpers.advice import Shell, written
 from helpers.own_nodes import subclass
 from helpers.tiers import cases
 
-from playground.own_code.options import Options
-from playground.own_code.preparation import prepare
-from playground.own_code.sources import kind_of
-from playground.systems.maelstrom import hosting
+from playground.extras.hosts.maelstrom import hosting
+from playground.extras.own_code.options import Options
+from playground.extras.own_code.preparation import prepare
+from playground.extras.own_code.sources import kind_of
 
 BRIEFLY = ("--steps", "400", "--seeds", "1")
 REGISTER = """

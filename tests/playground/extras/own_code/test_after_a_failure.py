@@ -9,8 +9,8 @@ from helpers.programs import skip_shrinking
 from helpers.tiers import cases
 
 from playground.cli.main import _main
-from playground.own_code import options, retrial
-from playground.systems.maelstrom import hosting
+from playground.extras.hosts.maelstrom import hosting
+from playground.extras.own_code import options, retrial
 
 STORE, COUNTER = ("store.py",), ("counter.py", "--workload", "g-counter", "--nodes", "2")
 PEERS = ("election.py 0", "election.py 1", "election.py 2", *(f"--spare=election{number}" for number in range(3)))

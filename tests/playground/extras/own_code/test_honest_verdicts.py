@@ -14,20 +14,20 @@ from helpers.tiers import cases
 from playground.checks.decision import decide
 from playground.checks.evidence import Evidence, Remark, answered
 from playground.cli.main import _main
-from playground.own_code import options, sweep
-from playground.own_code.failed_run import Fault
-from playground.own_code.plan import Plan, Scope
-from playground.own_code.preparation import prepare
-from playground.own_code.programs.observations import ProgramObservations
-from playground.own_code.programs.setup import Setup
-from playground.own_code.programs.variables import with_variables
-from playground.own_code.recipe import Recipe
-from playground.own_code.retrial import Retrial
-from playground.own_code.run_report import _groups
-from playground.own_code.search import Examination
-from playground.own_code.slowness import where_the_time_goes
+from playground.extras.hosts.maelstrom import hosting
+from playground.extras.own_code import options, sweep
+from playground.extras.own_code.failed_run import Fault
+from playground.extras.own_code.plan import Plan, Scope
+from playground.extras.own_code.preparation import prepare
+from playground.extras.own_code.programs.observations import ProgramObservations
+from playground.extras.own_code.programs.setup import Setup
+from playground.extras.own_code.programs.variables import with_variables
+from playground.extras.own_code.recipe import Recipe
+from playground.extras.own_code.retrial import Retrial
+from playground.extras.own_code.run_report import _groups
+from playground.extras.own_code.search import Examination
+from playground.extras.own_code.slowness import where_the_time_goes
 from playground.session.recording import Intervention
-from playground.systems.maelstrom import hosting
 
 
 @pytest.fixture(autouse=True)
@@ -150,7 +150,7 @@ for number in range(10**6):
 )
 def test_a_slow_run_shows_where_its_time_goes(source, words, monkeypatch):
     """Each turn takes the same time on this clock. On the real one, a busy machine makes the start take longest."""
-    monkeypatch.setattr("playground.own_code.slowness.monotonic", count(monotonic(), 0.0001).__next__)
+    monkeypatch.setattr("playground.extras.own_code.slowness.monotonic", count(monotonic(), 0.0001).__next__)
     (remark,) = where_the_time_goes(scenario(source, steps="wait 2s", nodes=2), 1, 1_000)
     assert words in remark.fact
 

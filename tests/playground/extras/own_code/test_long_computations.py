@@ -7,11 +7,11 @@ import pytest
 from helpers import own_nodes, programs
 from helpers.releases import playground
 
+from playground.extras.hosts.maelstrom import hosting
+from playground.extras.hosts.maelstrom.guests import long_turns, python_program, supervision
+from playground.extras.hosts.program import compute_time
 from playground.io import long_computations
 from playground.io.notices import listening
-from playground.systems.maelstrom import hosting
-from playground.systems.maelstrom.guests import long_turns, python_program, supervision
-from playground.systems.program import compute_time
 
 pytestmark = pytest.mark.slow
 

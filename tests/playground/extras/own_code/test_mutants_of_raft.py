@@ -7,9 +7,9 @@ from helpers.raft_mutants import MUTANTS, add_a_witness, copy_the_rafts, generat
 from helpers.tiers import cases
 
 from playground.checks.decision import decide
-from playground.own_code.options import Options
-from playground.own_code.preparation import prepare
-from playground.own_code.programs.transcript import Transcript
+from playground.extras.own_code.options import Options
+from playground.extras.own_code.preparation import prepare
+from playground.extras.own_code.programs.transcript import Transcript
 from playground.search.causes import OF_CONSENSUS
 from playground.search.sweeps.batch import run_seed
 

@@ -11,12 +11,12 @@ from helpers.tiers import cases
 from playground.checks.decision import decide
 from playground.checks.evidence import Evidence
 from playground.cli.main import _main
+from playground.extras.hosts.maelstrom import hosting
+from playground.extras.own_code.options import Options
+from playground.extras.own_code.preparation import prepare
+from playground.extras.own_code.search import Examination
+from playground.extras.own_code.sources import kind_of
 from playground.io.errors import BadInput
-from playground.own_code.options import Options
-from playground.own_code.preparation import prepare
-from playground.own_code.search import Examination
-from playground.own_code.sources import kind_of
-from playground.systems.maelstrom import hosting
 
 CLASS = "from playground import Node\nclass Server(Node):\n    value = 0\n"
 ECHO = "    def on_echo(self, m): self.reply(m, echo=m['echo'])\n"

@@ -8,8 +8,8 @@ from helpers.programs import skip_shrinking
 from helpers.tiers import cases
 
 from playground.cli.main import _main
-from playground.own_code.programs.elections import leader_pattern
-from playground.own_code.programs.transcript import Printed, Transcript
+from playground.extras.own_code.programs.elections import leader_pattern
+from playground.extras.own_code.programs.transcript import Printed, Transcript
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
 

@@ -3,14 +3,14 @@
 import pytest
 
 from playground.checks.evidence import Evidence
-from playground.own_code.node_plan import plan_node
-from playground.own_code.observations import NodeObservations
-from playground.own_code.plan import Plan
-from playground.own_code.programs.observations import ProgramObservations
-from playground.own_code.programs.plan import plan_programs
-from playground.own_code.programs.setup import Setup
-from playground.own_code.programs.transcript import Printed
-from playground.own_code.sources import NodeSyntax, has_elections
+from playground.extras.own_code.node_plan import plan_node
+from playground.extras.own_code.observations import NodeObservations
+from playground.extras.own_code.plan import Plan
+from playground.extras.own_code.programs.observations import ProgramObservations
+from playground.extras.own_code.programs.plan import plan_programs
+from playground.extras.own_code.programs.setup import Setup
+from playground.extras.own_code.programs.transcript import Printed
+from playground.extras.own_code.sources import NodeSyntax, has_elections
 
 USUAL, CRASHES = "partition+network+pause", "partition+network+pause+crash"
 AVAILABLE = {"workload": "unique-ids", "has_goals": True, "must_be_available": True}

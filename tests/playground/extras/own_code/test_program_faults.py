@@ -7,7 +7,7 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.cli.main import _main
-from playground.own_code.programs.setup import Setup, scenario_of
+from playground.extras.own_code.programs.setup import Setup, scenario_of
 from playground.runs.chaos.profiles import DEPLOYMENTS, PROFILES
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario

@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from playground.own_code.programs.patterns import job_verbs
-from playground.own_code.programs.transcript import Printed
+from playground.extras.own_code.programs.patterns import job_verbs
+from playground.extras.own_code.programs.transcript import Printed
 
 
 def verbs(prefix):

@@ -13,17 +13,17 @@ from helpers.programs import skip_shrinking
 from helpers.tiers import cases
 
 from playground.cli.main import _main
+from playground.extras.own_code.options import SEEDS
+from playground.extras.own_code.programs.patterns import processed_pattern
+from playground.extras.own_code.programs.setup import RECORD, Setup, scenario_of
+from playground.extras.own_code.programs.transcript import Printed
 from playground.io.errors import BadInput
-from playground.own_code.options import SEEDS
-from playground.own_code.programs.patterns import processed_pattern
-from playground.own_code.programs.setup import RECORD, Setup, scenario_of
-from playground.own_code.programs.transcript import Printed
 from playground.runs.chaos.profiles import PROFILES
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import load, read_scenario
 from playground.search.shrinking.shrinker import Shrinker
 
-EXAMPLES = Path(__file__).parents[3] / "examples"
+EXAMPLES = Path(__file__).parents[4] / "examples"
 FOREVER = "import time\nwhile True:\n    print('tick')\n    time.sleep(0.5)\n"
 NUMBERS = ("--processed", r"issued (\d+)", "--exactly-once")
 

@@ -94,7 +94,9 @@ def test_a_selector_waits_a_whole_millisecond(real, waited):
 
 def test_a_missing_extra_is_named_with_a_way_to_install_it(command, monkeypatch):
     monkeypatch.setitem(sys.modules, "fakeredis", None)
-    monkeypatch.delitem(sys.modules, "playground.systems.redis_server.gateway", raising=False)  # It looks on import.
+    monkeypatch.delitem(
+        sys.modules, "playground.extras.protocols.redis_server.gateway", raising=False
+    )  # It looks on import.
     code, report = command("app.py", "--service", "redis-server", app=REDIS)
     assert (code, report.count("\n"), 'pip install ".[redis]" in a clone' in report) == (2, 1, True)
 
@@ -141,7 +143,7 @@ def test_sqlite_keeps_what_was_committed_and_nothing_else(fault, journal):
 @pytest.mark.outside
 def test_celery_loses_a_job_by_default_and_is_told_not_to_fork(command, tmp_path):
     pytest.importorskip("celery")
-    shutil.copytree(Path(__file__).parents[3] / "examples" / "task_queue", tmp_path, dirs_exist_ok=True)
+    shutil.copytree(Path(__file__).parents[4] / "examples" / "task_queue", tmp_path, dirs_exist_ok=True)
     assert "--pool solo" in command("celery -A shop worker", "enqueue.py")[1]
     code, report = command("celery -A shop worker --pool solo", "enqueue.py")
     assert (code, "breaks at-least-once" in report) == (1, True)
@@ -152,7 +154,7 @@ def test_celery_loses_a_job_by_default_and_is_told_not_to_fork(command, tmp_path
 @pytest.mark.parametrize(("setting", "code"), [("", 1), ("LATE_ACK=1", 0), ("OUTBOX=1", 0)])
 def test_a_job_dies_with_its_celery_worker_only_if_it_was_acknowledged_early(tmp_path, capsys, setting, code):
     pytest.importorskip("celery")
-    shutil.copytree(Path(__file__).parents[3] / "examples" / "task_queue", tmp_path, dirs_exist_ok=True)
+    shutil.copytree(Path(__file__).parents[4] / "examples" / "task_queue", tmp_path, dirs_exist_ok=True)
     scenario = tmp_path / "kill-worker.toml"
     if setting:
         scenario.write_text(scenario.read_text().replace('# env = ["LATE_ACK=1"]', f'env = ["{setting}"]'))

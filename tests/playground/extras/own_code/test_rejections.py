@@ -9,18 +9,18 @@ from helpers.programs import scenario, skip_shrinking
 from helpers.tiers import cases
 
 from algorithms.units import MS
-from playground.own_code.plan import Plan
-from playground.own_code.programs.elections import leader_pattern
-from playground.own_code.programs.observations import ProgramObservations
-from playground.own_code.programs.setup import Setup
-from playground.own_code.programs.transcript import Printed, Transcript
-from playground.own_code.programs.work import checking_input, checking_jobs, is_unproven
+from playground.extras.hosts.program.activity import Claims
+from playground.extras.hosts.program.checks.settings import PromiseSettings
+from playground.extras.hosts.program.checks.statements import LineReader
+from playground.extras.hosts.program.complaints import complaint_in
+from playground.extras.hosts.program.process import telling_caught
+from playground.extras.own_code.plan import Plan
+from playground.extras.own_code.programs.elections import leader_pattern
+from playground.extras.own_code.programs.observations import ProgramObservations
+from playground.extras.own_code.programs.setup import Setup
+from playground.extras.own_code.programs.transcript import Printed, Transcript
+from playground.extras.own_code.programs.work import checking_input, checking_jobs, is_unproven
 from playground.runs.playing.run import Run
-from playground.systems.program.activity import Claims
-from playground.systems.program.checks.settings import PromiseSettings
-from playground.systems.program.checks.statements import LineReader
-from playground.systems.program.complaints import complaint_in
-from playground.systems.program.process import telling_caught
 
 
 @pytest.fixture(autouse=True)

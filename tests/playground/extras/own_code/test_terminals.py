@@ -14,15 +14,15 @@ import pytest
 from helpers.programs import skip_shrinking
 
 from playground.cli.main import _main
-from playground.own_code.failed_run import failure_of
-from playground.own_code.options import Options
-from playground.own_code.preparation import prepare
-from playground.own_code.programs.transcript import Transcript
-from playground.own_code.sources import kind_of
+from playground.extras.hosts.program import curl
+from playground.extras.hosts.program.start_line import StartLine, start_line
+from playground.extras.own_code.failed_run import failure_of
+from playground.extras.own_code.options import Options
+from playground.extras.own_code.preparation import prepare
+from playground.extras.own_code.programs.transcript import Transcript
+from playground.extras.own_code.sources import kind_of
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
-from playground.systems.program import curl
-from playground.systems.program.start_line import StartLine, start_line
 
 PROMPTS = ("prompt_node.py 0", "prompt_node.py 1")
 STORES = ("store.py 7001", "store.py 7002")

@@ -13,16 +13,16 @@ from time import monotonic
 import pytest
 
 from playground.cli.main import _main
+from playground.extras.hosts.maelstrom.search import searching
+from playground.extras.hosts.maelstrom.search.shrinking import Shrinker
+from playground.extras.own_code import sweep as seed_sweep
+from playground.extras.own_code.search import Examination
 from playground.io import deadline
 from playground.io.processes import Workers
-from playground.own_code import sweep as seed_sweep
-from playground.own_code.search import Examination
 from playground.runs.scenarios.scenario import load
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.sweep import Sweep
 from playground.session.own_code import hosting
-from playground.systems.maelstrom.search import searching
-from playground.systems.maelstrom.search.shrinking import Shrinker
 
 MORE_TIME = "more time: playground test {} --jobs 1 --time 50min"
 

@@ -9,8 +9,8 @@ from helpers.own_nodes import subclass
 from helpers.tiers import cases
 
 from playground.cli.main import _main
-from playground.own_code.search import Examination
-from playground.systems.maelstrom import hosting
+from playground.extras.hosts.maelstrom import hosting
+from playground.extras.own_code.search import Examination
 
 DEAD_TASKS = ("dead_task.py 0", "dead_task.py 1", "dead_task.py 2")
 COUNTER = """
@@ -68,7 +68,7 @@ def test_shrinking_keeps_no_fault_that_only_makes_the_run_long_enough(report, mo
 
 @pytest.mark.slow
 def test_a_failure_that_nothing_has_shrunk_is_not_blamed_on_its_faults(report, monkeypatch):
-    monkeypatch.setattr("playground.own_code.sweep.shrunk", lambda failure, *limits: failure)
+    monkeypatch.setattr("playground.extras.own_code.sweep.shrunk", lambda failure, *limits: failure)
     found = report(*DEAD_TASKS)
     (failure,) = found["failures"]
     assert "It fails without any fault." in story(failure)

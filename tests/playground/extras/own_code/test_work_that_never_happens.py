@@ -8,10 +8,10 @@ from helpers.programs import failures, scenario, skip_shrinking
 from helpers.tiers import cases
 
 from playground.cli.main import _main
-from playground.own_code import coverage, options
-from playground.own_code.preparation import prepare
-from playground.own_code.search import Examination
-from playground.systems.maelstrom import hosting
+from playground.extras.hosts.maelstrom import hosting
+from playground.extras.own_code import coverage, options
+from playground.extras.own_code.preparation import prepare
+from playground.extras.own_code.search import Examination
 
 PROPERTIES = coverage.OF_CONDUCT | coverage.OF_DATA
 

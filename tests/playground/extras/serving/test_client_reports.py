@@ -7,9 +7,9 @@ from helpers.broker import kafka_talk as kafka
 from helpers.dialing import Dial, cluster_of, warmed_up
 
 from nodes.observation import Watch
+from playground.extras.protocols.kafka.witness import KafkaWitness
+from playground.extras.serving.experience import Experience
 from playground.runs.playing.real_clients import ClientReport
-from playground.serving.experience import Experience
-from playground.systems.broker.kafka.witness import KafkaWitness
 
 pytestmark = pytest.mark.slow
 

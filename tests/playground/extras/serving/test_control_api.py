@@ -13,12 +13,12 @@ import pytest
 
 from algorithms.hindsight import TurnedAway
 from playground.cli.main import app
+from playground.extras.serving.background import Served, serving
+from playground.extras.serving.cluster import served_scenario
+from playground.extras.serving.http_server import LARGEST_BODY, MOST_KNOWN, MOST_UNKNOWN
+from playground.extras.serving.remote import _ending
+from playground.extras.serving.running import announced
 from playground.io.errors import BadInput
-from playground.serving.background import Served, serving
-from playground.serving.cluster import served_scenario
-from playground.serving.http_server import LARGEST_BODY, MOST_KNOWN, MOST_UNKNOWN
-from playground.serving.remote import _ending
-from playground.serving.running import announced
 from playground.session.spec import Spec, service_of
 
 
@@ -120,7 +120,7 @@ def test_do_and_ask_find_the_only_cluster_and_exit_by_the_answer(api: Api, monke
     def playground(*words: str) -> tuple[int, str]:
         return app.main(list(words), standalone_mode=False), capsys.readouterr().out.strip()
 
-    monkeypatch.setattr("playground.serving.running.state_folder", lambda: tmp_path)
+    monkeypatch.setattr("playground.extras.serving.running.state_folder", lambda: tmp_path)
     for name in api.variables:
         monkeypatch.delenv(name, raising=False)
     with pytest.raises(BadInput, match="no cluster is being served"):

@@ -15,10 +15,10 @@ from hypothesis import strategies as st
 from kazoo.protocol import serialization as kazoo
 from kazoo.security import make_acl
 
-from playground.serving.gateway import framed
-from playground.systems.keeper.zookeeper.protocol import Op
-from playground.systems.store.redis.commands import COMMANDS
-from playground.systems.store.redis.facts import OWN_COMMANDS
+from playground.extras.protocols.redis.commands import COMMANDS
+from playground.extras.protocols.redis.facts import OWN_COMMANDS
+from playground.extras.protocols.zookeeper.protocol import Op
+from playground.extras.serving.gateway import framed
 
 KAZOO = hello(timeout_ms=400) + b"".join(map(asking, (
     kazoo.Auth(0, "digest", "a:b"),

@@ -15,10 +15,10 @@ from helpers.dialing import cluster_of, replayed_digest, warmed_up
 
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult, Finding
+from playground.extras.serving.ports import CHUNK, Binding, Limits, Ports
+from playground.extras.serving.real_time import LONGEST_STRIDE, Lag, RealTime, marked
+from playground.extras.serving.server import Server
 from playground.io.errors import BadInput
-from playground.serving.ports import CHUNK, Binding, Limits, Ports
-from playground.serving.real_time import LONGEST_STRIDE, Lag, RealTime, marked
-from playground.serving.server import Server
 from playground.session.language import write
 from playground.session.language.sockets import SocketData, as_request, data_line
 from playground.session.language.values import Ask

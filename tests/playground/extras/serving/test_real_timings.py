@@ -10,13 +10,13 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
+from playground.extras.own_code.programs.setup import Setup, scenario_of
+from playground.extras.serving.chaos import chaos_for
+from playground.extras.serving.cluster import allowing, served_scenario
+from playground.extras.serving.remedies import ways_out
 from playground.io.errors import BadInput
-from playground.own_code.programs.setup import Setup, scenario_of
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import read_scenario
-from playground.serving.chaos import chaos_for
-from playground.serving.cluster import allowing, served_scenario
-from playground.serving.remedies import ways_out
 from playground.session.timings import timings_in_words
 
 KAFKA = """

@@ -15,14 +15,14 @@ from helpers.tiers import cases
 from helpers.warm import run_python
 
 from playground.cli.main import app
+from playground.extras.serving.chaos import begin_chaos, chaos_for
+from playground.extras.serving.cluster import served_scenario
+from playground.extras.serving.server import warm_up
 from playground.io.errors import BadInput
 from playground.runs.chaos.profiles import PROFILES
 from playground.runs.playing.run import Run
-from playground.serving.chaos import begin_chaos, chaos_for
-from playground.serving.cluster import served_scenario
-from playground.serving.server import warm_up
 
-EXAMPLES = Path(__file__).parents[3] / "examples/clients"
+EXAMPLES = Path(__file__).parents[4] / "examples/clients"
 
 PING = """
 import os, socket, sys, time

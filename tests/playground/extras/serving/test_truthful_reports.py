@@ -12,12 +12,12 @@ from helpers.zookeeper_frames import Caller, create
 from algorithms.raft.machine import RaftMachine
 from algorithms.units import SECOND
 from playground.cli.main import _run
+from playground.extras.serving.experience import Admitted, Experience
+from playground.extras.serving.ports import Binding, Limits, Ports
+from playground.extras.serving.server import Server
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.reports.sentences import brief_lines
 from playground.runs.scenarios.scenario import read_scenario
-from playground.serving.experience import Admitted, Experience
-from playground.serving.ports import Binding, Limits, Ports
-from playground.serving.server import Server
 from playground.session import recording
 
 

@@ -16,10 +16,10 @@ from msgspec.structs import replace
 from algorithms.machine import Ok
 from nodes.faults import Constant, Duplicate, Lose, Reorder
 from nodes.network import Link
+from playground.extras.protocols.kafka.adapter import VOCABULARY
 from playground.io.errors import BadInput
 from playground.session.language.complete import complete
 from playground.session.spec import NetworkSpec
-from playground.systems.broker.kafka.adapter import VOCABULARY
 
 
 def error_codes(value) -> set[str]:

@@ -4,7 +4,7 @@ import pytest
 from helpers.measured import figures_after, scenario_of
 
 from playground.status.servers import Absence
-from playground.systems.broker.lag_words import lag_in_words
+from playground.systems.broker.narration.lag import lag_in_words
 from playground.systems.broker.state.lag_causes import LagCause, LagReason
 
 

@@ -7,7 +7,7 @@ import pytest
 from helpers.tiers import cases
 
 from algorithms.machine import Ok
-from cluster_playground.earlier_console import answered
+from cluster_playground.compat.earlier_console import answered
 from playground.io.errors import BadInput
 from playground.runs.advice.for_the_console import advise
 from playground.runs.advice.help_command import explain

@@ -6,9 +6,9 @@ import json
 
 import msgspec
 import pytest
-from digests import DIGITS, OTHER_SEEDS, TABLE
 from helpers.catching import first_finding
 from helpers.tiers import cases
+from tools.digests import DIGITS, OTHER_SEEDS, TABLE
 
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings

@@ -16,7 +16,7 @@ from playground.runs.scenarios.scenario import load
 from playground.runs.scenarios.what_if import edited
 from playground.session.default_cluster import showcase
 from playground.session.language import write_step
-from playground.systems.ring.showing import SHOWING
+from playground.systems.ring.dashboard_defaults import SHOWING
 
 OUTAGE = "wait 1s\nkill leader\nwait 2s\npartition n1 n2 | n3 n4 n5\nwait 2s\n"
 

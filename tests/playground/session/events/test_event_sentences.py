@@ -21,7 +21,7 @@ from algorithms.raft import rules as raft
 from algorithms.replicated import rules as replicated
 from algorithms.ring import rules as ring
 from algorithms.wording import value_names
-from cluster_playground.short_texts import SYSTEMS, texts_of
+from cluster_playground.compat.short_texts import SYSTEMS, texts_of
 from nodes import faults
 from nodes.observation import Injected, Lost, Turn
 from playground.runs.playing.run import Run

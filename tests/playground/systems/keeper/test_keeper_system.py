@@ -17,7 +17,7 @@ from playground.session.spec import Spec, service_of
 from playground.systems.keeper.checks.reading import KeeperReading
 from playground.systems.keeper.checks.watcher import KeeperWatcher
 from playground.systems.keeper.lookup import servers
-from playground.systems.keeper.report import KeeperFacts, KeeperLedger, section_of
+from playground.systems.keeper.narration.report import KeeperFacts, KeeperLedger, section_of
 from playground.systems.keeper.state import KeeperSettling, unrest
 from playground.systems.keeper.system import SYSTEM
 

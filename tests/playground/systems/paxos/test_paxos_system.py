@@ -12,7 +12,7 @@ from playground.session.language import parse_condition
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session, replay
 from playground.session.spec import Spec, service_of
-from playground.systems.paxos.report import PaxosFacts, PaxosLedger
+from playground.systems.paxos.narration.report import PaxosFacts, PaxosLedger
 
 SPEC = Spec(services=(service_of("paxos"),))
 

@@ -7,7 +7,7 @@ from algorithms.broker.messages import SyncGroupResponse
 from algorithms.broker.topics import OFFSETS_TOPIC, TopicPartition
 from algorithms.machine import TimerFired
 from nodes.observation import Turn
-from playground.systems.broker.story.events import BrokerLog
+from playground.systems.broker.narration.event_log import BrokerLog
 
 ORDERS, OFFSETS = TopicPartition("orders", 0), TopicPartition(OFFSETS_TOPIC, 0)
 

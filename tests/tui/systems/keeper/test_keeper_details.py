@@ -10,7 +10,7 @@ from helpers.screen.boards import Watched
 from helpers.screen.hunting import Hunt
 
 from playground.runs.scenarios.scenario import load
-from playground.systems.keeper.words import short_name
+from playground.systems.keeper.narration.abbreviations import short_name
 from tui.systems.keeper.tile import _words
 
 

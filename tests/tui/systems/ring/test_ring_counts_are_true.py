@@ -14,7 +14,7 @@ from algorithms.ring import rules
 from algorithms.ring.table import differences
 from playground.runs.narration.following.follower import Follower
 from playground.session.variation import varied
-from playground.systems.ring.report import holdings, section_of
+from playground.systems.ring.narration.report import holdings, section_of
 
 QUICK = {"preloaded_keys": 20, "transfer_rate": 0}
 

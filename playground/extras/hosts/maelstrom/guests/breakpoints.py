@@ -15,9 +15,9 @@ from typing import Any, NamedTuple
 import msgspec
 
 from playground.checks.evidence import Remark
+from playground.extras.hosts.maelstrom.guests.guest import Input
 from playground.io.debugger import Debugger
 from playground.session.debugging import DEBUGGING, Debugging, chosen_hook, passed_over
-from playground.systems.maelstrom.guests.guest import Input
 
 
 class Subject(NamedTuple):

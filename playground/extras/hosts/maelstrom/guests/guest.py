@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from algorithms.maelstrom.protocol import STATUS, encode
 from playground.checks.evidence import Remark
-from playground.systems.variables.reading import Reading
+from playground.extras.hosts.variables.reading import Reading
 
 MOST_LOG_LINES = 15
 """How many of the lines that a guest logs are kept as its last words."""

@@ -12,10 +12,10 @@ from itertools import takewhile
 from time import monotonic
 from types import CodeType, FrameType
 
+from playground.extras.hosts.maelstrom.guests.own_modules import current_modules
 from playground.io.endless_loops import is_in_endless_loop
 from playground.io.long_computations import LONG_COMPUTATIONS, are_allowed, how_to_get_more_time, long_limit
 from playground.io.run_limits import EndlessTurn
-from playground.systems.maelstrom.guests.own_modules import current_modules
 
 _endless: set[tuple[CodeType, ...]] = set()
 """The calls that were under way all the time in a turn that has used up the long limit, the outermost first."""

@@ -20,14 +20,14 @@ import weakref
 from contextlib import suppress
 from pathlib import Path
 
+from playground.extras.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines
+from playground.extras.hosts.maelstrom.guests.threads import Thread, may_have_timer, threads_of
 from playground.io.environments import environment_of
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.input_file import MB, written
 from playground.io.memory import memory_of
 from playground.io.run_limits import TooMuchMemory, memory_limit
-from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
-from playground.systems.maelstrom.guests.threads import Thread, may_have_timer, threads_of
 
 PATIENCE = 30.0
 """Real seconds in which a program must start."""

@@ -26,22 +26,22 @@ import msgspec
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import STATUS, WORKLOADS, Body, encode
 from playground.checks.evidence import Remark
+from playground.extras.hosts.maelstrom.guests.attributes import attributes_of, with_properties
+from playground.extras.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines
+from playground.extras.hosts.maelstrom.guests.machine import MachineNode
+from playground.extras.hosts.maelstrom.guests.own_modules import Folder, OwnModules
+from playground.extras.hosts.maelstrom.guests.real_io import RealIO, Untestable
+from playground.extras.hosts.maelstrom.guests.supervision import SUPERVISOR, TURN_LIMIT, supervised
+from playground.extras.hosts.maelstrom.guests.surroundings import Misuse, Surroundings
+from playground.extras.hosts.variables.copies import Copier, fields_of
+from playground.extras.hosts.variables.names import ROLE, may_be_raft
+from playground.extras.hosts.variables.reader import Reader, role_constants
 from playground.io.environments import use_environment
 from playground.io.errors import BadInput
 from playground.io.long_computations import long_limit
 from playground.io.python_sources import Source, is_own, own_sources
 from playground.io.run_limits import OverLimit
 from playground.session.debugging import DEBUGGING
-from playground.systems.maelstrom.guests.attributes import attributes_of, with_properties
-from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
-from playground.systems.maelstrom.guests.machine import MachineNode
-from playground.systems.maelstrom.guests.own_modules import Folder, OwnModules
-from playground.systems.maelstrom.guests.real_io import RealIO, Untestable
-from playground.systems.maelstrom.guests.supervision import SUPERVISOR, TURN_LIMIT, supervised
-from playground.systems.maelstrom.guests.surroundings import Misuse, Surroundings
-from playground.systems.variables.copies import Copier, fields_of
-from playground.systems.variables.names import ROLE, may_be_raft
-from playground.systems.variables.reader import Reader, role_constants
 
 T = TypeVar("T")
 
@@ -97,7 +97,7 @@ class Code:
 
     def stoppable(self, given: Input, remarks: list[Remark]) -> AbstractContextManager[None]:
         """Surrounds a turn in which the debugger may be wanted."""
-        from playground.systems.maelstrom.guests import breakpoints  # Python's debugger is slow to import.
+        from playground.extras.hosts.maelstrom.guests import breakpoints  # Python's debugger is slow to import.
 
         return breakpoints.stoppable(breakpoints.Subject(self.path, self._is_own, TURN_LIMIT.stop), given, remarks)
 

@@ -26,6 +26,15 @@ from algorithms.machine import Append, Journal, Saved
 from algorithms.maelstrom.protocol import DISK, MALFORMED, OPERATOR, encode
 from algorithms.units import SECOND
 from playground.checks.evidence import Remark
+from playground.extras.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines, status_lines
+from playground.extras.hosts.maelstrom.guests.program import MOST_BYTES, PATIENCE, Command, Program
+from playground.extras.hosts.program import calls, disk
+from playground.extras.hosts.program.calls import COMPUTE_LIMIT, EPOCH, Launch, Piped
+from playground.extras.hosts.program.failures import exception_of, is_own_import_mistake
+from playground.extras.hosts.program.process import Process, Refused
+from playground.extras.hosts.program.tracebacks import Tracebacks
+from playground.extras.hosts.variables.names import AUTO, may_be_raft
+from playground.extras.hosts.variables.reading import Reading
 from playground.io.environments import split_interpreter, use_environment
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
@@ -36,15 +45,6 @@ from playground.io.notices import inform
 from playground.io.python_sources import own_sources
 from playground.session import editions
 from playground.session.debugging import passed_over
-from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines, status_lines
-from playground.systems.maelstrom.guests.program import MOST_BYTES, PATIENCE, Command, Program
-from playground.systems.program import calls, disk
-from playground.systems.program.calls import COMPUTE_LIMIT, EPOCH, Launch, Piped
-from playground.systems.program.failures import exception_of, is_own_import_mistake
-from playground.systems.program.process import Process, Refused
-from playground.systems.program.tracebacks import Tracebacks
-from playground.systems.variables.names import AUTO, may_be_raft
-from playground.systems.variables.reading import Reading
 
 MOST_FRAMES = 8
 """Of an exception in a task or a thread. Python prints no traceback for a task that the program keeps."""

@@ -20,12 +20,12 @@ from types import FrameType
 from typing import Any
 
 from nodes.world import Unsimulable
+from playground.extras.hosts.maelstrom.guests import scratch_files
+from playground.extras.hosts.maelstrom.guests.own_modules import current_modules
 from playground.io.errors import BadInput
 from playground.io.python_sources import is_own
 from playground.io.run_limits import is_guarded
 from playground.io.sandbox import CHANGING, FILE_EVENTS, HARMLESS_DATABASE, PROCESS_EVENTS
-from playground.systems.maelstrom.guests import scratch_files
-from playground.systems.maelstrom.guests.own_modules import current_modules
 
 USE_SAVE = "a class keeps data with self.save(name, value) and self.load(name), which use the simulated disk"
 USE_SEND = "a class talks to others with self.send and self.call, which use the simulated network"

@@ -27,13 +27,13 @@ from typing import IO, TypeVar
 import msgspec
 
 from algorithms.maelstrom.protocol import MALFORMED
+from playground.extras.hosts.maelstrom.guests.guest import Guest, Input, Output
+from playground.extras.hosts.maelstrom.guests.python_class import ClassGuest, Code
+from playground.extras.hosts.maelstrom.guests.supervision import SUPERVISOR, TURN, TURN_LIMIT
 from playground.io.input_file import MB, read_text
 from playground.io.notices import warn
 from playground.io.run_limits import NO_RETURN, NO_TIME_LEFT
 from playground.io.sandbox import SECONDS, confine
-from playground.systems.maelstrom.guests.guest import Guest, Input, Output
-from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
-from playground.systems.maelstrom.guests.supervision import SUPERVISOR, TURN, TURN_LIMIT
 
 T = TypeVar("T")
 Life = Callable[[IO[bytes], IO[bytes]], None]
@@ -159,7 +159,7 @@ def _python(how: str, words: tuple[str, ...], stdin: int, stdout: int) -> subpro
 def _environment() -> dict[str, str]:
     """Only what Python needs to start and to find its packages, and so none of the grader's secrets."""
     kept = {name: os.environ[name] for name in ("LD_LIBRARY_PATH", "PYTHONHOME", "SYSTEMROOT") if name in os.environ}
-    folders = Path(__file__).parents[4], Path(msgspec.__file__).parents[1]
+    folders = Path(__file__).parents[5], Path(msgspec.__file__).parents[1]
     return {**kept, "PYTHONHASHSEED": "0", "PYTHONUTF8": "1", "PYTHONPATH": os.pathsep.join(map(str, folders))}
 
 
@@ -257,7 +257,7 @@ def _main(how: str, path: str, kind: str, seconds: str) -> None:
     code = Code(path, read_text(path))
     _ = code.imports_random, code.surroundings, code.imports
     if code.has_breakpoint:
-        import_module("playground.systems.maelstrom.guests.breakpoints")
+        import_module("playground.extras.hosts.maelstrom.guests.breakpoints")
     (_serve if how == "fork" else _live_alone)(partial(_live, code, resolve_name(kind), int(seconds)))
 
 

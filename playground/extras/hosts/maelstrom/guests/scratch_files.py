@@ -11,8 +11,8 @@ import tempfile
 from typing import Any
 from weakref import ref
 
+from playground.extras.hosts.maelstrom.guests.own_modules import OwnModules
 from playground.io.run_limits import remove_after_test
-from playground.systems.maelstrom.guests.own_modules import OwnModules
 
 _random: set[str] = set()
 """The paths from `tempfile`. Nobody can guess them, and their finalizers may run in any server's turn."""

@@ -10,11 +10,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from io import StringIO
 
+from playground.extras.hosts.maelstrom.guests.long_turns import LongTurn, frames_of_class
 from playground.io.browser import IN_BROWSER
 from playground.io.memory import peak_memory
 from playground.io.run_limits import OUTPUT, EndlessTurn, OverLimit, TooMuchMemory, TooMuchOutput, memory_limit
 from playground.io.time_limit import TimeLimit
-from playground.systems.maelstrom.guests.long_turns import LongTurn, frames_of_class
 
 TURN = 3.0
 """Processor seconds of one turn, unless it is a class's long computation: see `long_turns`."""

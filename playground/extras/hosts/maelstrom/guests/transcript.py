@@ -14,11 +14,11 @@ from hashlib import blake2b
 import msgspec
 
 from algorithms.maelstrom.protocol import MALFORMED
+from playground.extras.hosts.maelstrom.guests.guest import Output
+from playground.extras.hosts.maelstrom.settings import Setup
 from playground.io.errors import BadInput
 from playground.io.input_file import MB
 from playground.io.unpacking import room_for, unpack
-from playground.systems.maelstrom.guests.guest import Output
-from playground.systems.maelstrom.settings import Setup
 
 Transcript = dict[int, Output]
 

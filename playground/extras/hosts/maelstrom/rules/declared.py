@@ -11,8 +11,8 @@ from msgspec import Meta, Struct
 
 from algorithms.maelstrom.invariants import When
 from algorithms.maelstrom.protocol import MALFORMED, OWN, WORKLOADS, Rpc
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 from playground.io.errors import BadInput
-from playground.systems.maelstrom.settings import MaelstromSettings
 
 ASSERTIONS = "assertions"
 """The check of a class that has `assert` statements."""

@@ -7,13 +7,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 from algorithms.maelstrom.protocol import OWN
+from playground.extras.hosts.maelstrom.rules.rulebook import PARAMETERS, is_rule
+from playground.extras.hosts.maelstrom.specs import settings_of
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.input_file import read_text
 from playground.runs.scenarios.built_in import RULES, lab_rules
 from playground.session.spec import Spec
-from playground.systems.maelstrom.rules.rulebook import PARAMETERS, is_rule
-from playground.systems.maelstrom.specs import settings_of
 
 
 def validate_lab_rules(parts: Mapping[Path, Sequence[Spec]]) -> None:

@@ -17,11 +17,11 @@ from msgspec.structs import replace
 
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import Body
+from playground.extras.hosts.maelstrom.guests.supervision import supervised
+from playground.extras.hosts.maelstrom.rules.declared import Declared, Violation
+from playground.extras.hosts.maelstrom.rules.rulebook import Home, Rule, Rulebook
+from playground.extras.hosts.variables.copies import LONGEST_VALUE, Unreadable, copy_of, shortened, value_of, written
 from playground.io.errors import nearest
-from playground.systems.maelstrom.guests.supervision import supervised
-from playground.systems.maelstrom.rules.declared import Declared, Violation
-from playground.systems.maelstrom.rules.rulebook import Home, Rule, Rulebook
-from playground.systems.variables.copies import LONGEST_VALUE, Unreadable, copy_of, shortened, value_of, written
 
 MEMBERS, REQUESTS = "(members)", "(requests)"
 """These stand among the names of the attributes that a rule has read."""

@@ -9,9 +9,9 @@ from algorithms.maelstrom.protocol import ADDRESSING
 from playground.checks.histories.history import Operation
 from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.models.catalogue import check_operations
-from playground.systems.maelstrom.rules.declared import declared_in
-from playground.systems.maelstrom.rules.rulebook import rulebook
-from playground.systems.maelstrom.settings import MaelstromSettings
+from playground.extras.hosts.maelstrom.rules.declared import declared_in
+from playground.extras.hosts.maelstrom.rules.rulebook import rulebook
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 
 
 def drawn(

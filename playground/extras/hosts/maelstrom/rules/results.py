@@ -10,10 +10,10 @@ from algorithms.maelstrom.protocol import OWN
 from playground.checks.evidence import Evidence, Remark, Seen
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult, Finding
+from playground.extras.hosts.maelstrom.rules.declared import ASSERTIONS, Declared, Statement
+from playground.extras.hosts.maelstrom.rules.referee import Referee
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 from playground.io.escaping import visible
-from playground.systems.maelstrom.rules.declared import ASSERTIONS, Declared, Statement
-from playground.systems.maelstrom.rules.referee import Referee
-from playground.systems.maelstrom.settings import MaelstromSettings
 
 RULE = "rule"
 """The kind of `Seen` for a rule that was true."""

@@ -14,15 +14,15 @@ import msgspec
 from algorithms.maelstrom.invariants import MARK, When
 from algorithms.maelstrom.protocol import ADDRESSING, OWN
 from playground.checks.models.own import OwnModel, load_model
+from playground.extras.hosts.maelstrom.guests.python_class import Code
+from playground.extras.hosts.maelstrom.rules.declared import ASSERTIONS, MOST_FIELDS, Choices, Declared, Name, Statement
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
+from playground.extras.hosts.maelstrom.specs import settings_of, with_settings
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import visible, written
 from playground.io.input_file import read_text
 from playground.runs.scenarios.built_in import lab_rules
 from playground.session.spec import Spec
-from playground.systems.maelstrom.guests.python_class import Code
-from playground.systems.maelstrom.rules.declared import ASSERTIONS, MOST_FIELDS, Choices, Declared, Name, Statement
-from playground.systems.maelstrom.settings import MaelstromSettings
-from playground.systems.maelstrom.specs import settings_of, with_settings
 
 PARAMETERS = ("servers", "self", "members", "requests", "memory")
 TAKEN = (

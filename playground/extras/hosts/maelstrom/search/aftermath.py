@@ -7,12 +7,12 @@ from itertools import islice, takewhile
 
 from algorithms.maelstrom.protocol import Message
 from playground.checks.histories.history import Operation
-from playground.systems.maelstrom.relays import content
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.endings import Broken, Endless, Stuck
-from playground.systems.maelstrom.search.narrator import Narrator, Scene
-from playground.systems.maelstrom.search.shrinking import families
-from playground.systems.maelstrom.search.steps import ASK, CALM, STEP, Step
+from playground.extras.hosts.maelstrom.relays import content
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.endings import Broken, Endless, Stuck
+from playground.extras.hosts.maelstrom.search.narrator import Narrator, Scene
+from playground.extras.hosts.maelstrom.search.shrinking import families
+from playground.extras.hosts.maelstrom.search.steps import ASK, CALM, STEP, Step
 
 HORIZON = 1_000
 """So many steps are looked at. The simulator needs a command for each, up to the last that is shown."""

@@ -19,36 +19,36 @@ from msgspec.structs import replace
 from algorithms.machine import Record
 from algorithms.maelstrom.protocol import CONVERGENT
 from algorithms.units import SECOND
+from playground.extras.hosts.maelstrom.guests.guest import Guest, Input, Output
+from playground.extras.hosts.maelstrom.guests.python_class import Code
+from playground.extras.hosts.maelstrom.guests.supervision import TURN
+from playground.extras.hosts.maelstrom.rules.declared import declared_in, requests_of
+from playground.extras.hosts.maelstrom.search.aftermath import Aftermath
+from playground.extras.hosts.maelstrom.search.clients import FIRST_VALUE, WRITE, Request
+from playground.extras.hosts.maelstrom.search.cluster import Cluster, Onlooker
+from playground.extras.hosts.maelstrom.search.compactions import Compactions
+from playground.extras.hosts.maelstrom.search.consistency_check import check_history, finish
+from playground.extras.hosts.maelstrom.search.coverage import Tally
+from playground.extras.hosts.maelstrom.search.driver import Driver, Experience
+from playground.extras.hosts.maelstrom.search.endings import Abandoned, Broken, Stuck
+from playground.extras.hosts.maelstrom.search.following import TIMINGS, Follower, Schedule, Timing, schedule_of
+from playground.extras.hosts.maelstrom.search.guests import Guests, guests_of
+from playground.extras.hosts.maelstrom.search.leases import Leases
+from playground.extras.hosts.maelstrom.search.moves import Move, moves_of
+from playground.extras.hosts.maelstrom.search.narrator import Narrator
+from playground.extras.hosts.maelstrom.search.needs import Needs, needs_of, without_slow_services
+from playground.extras.hosts.maelstrom.search.packets import Packets
+from playground.extras.hosts.maelstrom.search.phases import Phases
+from playground.extras.hosts.maelstrom.search.plan import Plan, Setting, Tolerance
+from playground.extras.hosts.maelstrom.search.progress import Progress
+from playground.extras.hosts.maelstrom.search.rounds import Rounds
+from playground.extras.hosts.maelstrom.search.shrinking import Failing, Shrinker, chosen, repeat
+from playground.extras.hosts.maelstrom.search.steps import Step
+from playground.extras.hosts.maelstrom.search.story import Story
+from playground.extras.hosts.program.process import Refused
 from playground.io.deadline import TimeIsUp, deadline, part_way
 from playground.io.run_limits import OVER_LIMIT, EndlessTurn, OverLimit
 from playground.search.told import Told
-from playground.systems.maelstrom.guests.guest import Guest, Input, Output
-from playground.systems.maelstrom.guests.python_class import Code
-from playground.systems.maelstrom.guests.supervision import TURN
-from playground.systems.maelstrom.rules.declared import declared_in, requests_of
-from playground.systems.maelstrom.search.aftermath import Aftermath
-from playground.systems.maelstrom.search.clients import FIRST_VALUE, WRITE, Request
-from playground.systems.maelstrom.search.cluster import Cluster, Onlooker
-from playground.systems.maelstrom.search.compactions import Compactions
-from playground.systems.maelstrom.search.consistency_check import check_history, finish
-from playground.systems.maelstrom.search.coverage import Tally
-from playground.systems.maelstrom.search.driver import Driver, Experience
-from playground.systems.maelstrom.search.endings import Abandoned, Broken, Stuck
-from playground.systems.maelstrom.search.following import TIMINGS, Follower, Schedule, Timing, schedule_of
-from playground.systems.maelstrom.search.guests import Guests, guests_of
-from playground.systems.maelstrom.search.leases import Leases
-from playground.systems.maelstrom.search.moves import Move, moves_of
-from playground.systems.maelstrom.search.narrator import Narrator
-from playground.systems.maelstrom.search.needs import Needs, needs_of, without_slow_services
-from playground.systems.maelstrom.search.packets import Packets
-from playground.systems.maelstrom.search.phases import Phases
-from playground.systems.maelstrom.search.plan import Plan, Setting, Tolerance
-from playground.systems.maelstrom.search.progress import Progress
-from playground.systems.maelstrom.search.rounds import Rounds
-from playground.systems.maelstrom.search.shrinking import Failing, Shrinker, chosen, repeat
-from playground.systems.maelstrom.search.steps import Step
-from playground.systems.maelstrom.search.story import Story
-from playground.systems.program.process import Refused
 
 BY_ROUNDS = 0.5, 0.85
 """The share of the runs that are chosen round by round, on up to three servers and on more."""

@@ -15,12 +15,12 @@ from algorithms.machine import Answer, Asked, Event, Failed, Record, Send, Start
 from algorithms.maelstrom.protocol import OWN, encode
 from nodes.observation import Turn
 from playground.checks.histories.history import HistoryRecorder
-from playground.systems.maelstrom.client import Call, ClientLives, MaelstromClient, WindDown
-from playground.systems.maelstrom.retrying import Words, is_served, own_words
-from playground.systems.maelstrom.rules.declared import declared_in
-from playground.systems.maelstrom.settings import SERVICES_NODE, Setup
-from playground.systems.maelstrom.shared import Shared
-from playground.systems.maelstrom.workloads import MaelstromReading, is_refusal, json_of, positions_after
+from playground.extras.hosts.maelstrom.client import Call, ClientLives, MaelstromClient, WindDown
+from playground.extras.hosts.maelstrom.retrying import Words, is_served, own_words
+from playground.extras.hosts.maelstrom.rules.declared import declared_in
+from playground.extras.hosts.maelstrom.settings import SERVICES_NODE, Setup
+from playground.extras.hosts.maelstrom.shared import Shared
+from playground.extras.hosts.maelstrom.workloads import MaelstromReading, is_refusal, json_of, positions_after
 
 NAMES = (*(f"c{number}" for number in range(1, 41)), SERVICES_NODE)
 READ, WRITE, CAS = "read", "write", "cas"

@@ -29,14 +29,14 @@ from algorithms.machine import (
 from algorithms.maelstrom.protocol import Message
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import Finding
-from playground.systems.maelstrom.checks import Agreement
-from playground.systems.maelstrom.guests.guest import Guest
-from playground.systems.maelstrom.search.clients import NAMES, Caller, Clients, Request
-from playground.systems.maelstrom.search.endings import Abandoned, Broken, Endless
-from playground.systems.maelstrom.search.host import Host, Timer
-from playground.systems.maelstrom.search.links import Links
-from playground.systems.maelstrom.search.plan import Plan, Setting
-from playground.systems.maelstrom.search.steps import (
+from playground.extras.hosts.maelstrom.checks import Agreement
+from playground.extras.hosts.maelstrom.guests.guest import Guest
+from playground.extras.hosts.maelstrom.search.clients import NAMES, Caller, Clients, Request
+from playground.extras.hosts.maelstrom.search.endings import Abandoned, Broken, Endless
+from playground.extras.hosts.maelstrom.search.host import Host, Timer
+from playground.extras.hosts.maelstrom.search.links import Links
+from playground.extras.hosts.maelstrom.search.plan import Plan, Setting
+from playground.extras.hosts.maelstrom.search.steps import (
     ASK,
     CALM,
     DELIVER,
@@ -50,9 +50,9 @@ from playground.systems.maelstrom.search.steps import (
     Step,
     Write,
 )
-from playground.systems.maelstrom.server import FLOOD, HANDSHAKE, NO_CRASH, OTHERS, WAKE, Lives, Offence
-from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, Setup
-from playground.systems.maelstrom.shared import MembersChanged, Shared
+from playground.extras.hosts.maelstrom.server import FLOOD, HANDSHAKE, NO_CRASH, OTHERS, WAKE, Lives, Offence
+from playground.extras.hosts.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, Setup
+from playground.extras.hosts.maelstrom.shared import MembersChanged, Shared
 
 MOST_TO_ITSELF = 200
 """The most messages of a server to itself in one step. Beyond that it is probably waiting for another message."""

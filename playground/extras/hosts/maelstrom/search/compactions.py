@@ -6,9 +6,9 @@ majority had them, and that server then goes on with those who lack them. Mispla
 
 from __future__ import annotations
 
-from playground.systems.maelstrom.search.clients import WRITE
-from playground.systems.maelstrom.search.driver import Driver
-from playground.systems.maelstrom.search.host import Host
+from playground.extras.hosts.maelstrom.search.clients import WRITE
+from playground.extras.hosts.maelstrom.search.driver import Driver
+from playground.extras.hosts.maelstrom.search.host import Host
 
 MOST_WRITES = 8
 """Enough to fill the small logs of a search twice."""

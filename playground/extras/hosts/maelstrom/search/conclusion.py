@@ -8,18 +8,18 @@ from collections.abc import Iterator, Sequence
 from algorithms.machine import counted
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import Lead
+from playground.extras.hosts.maelstrom.search.clients import READ
+from playground.extras.hosts.maelstrom.search.endings import Broken
+from playground.extras.hosts.maelstrom.search.narrator import Narrator
+from playground.extras.hosts.maelstrom.search.steps import (
+    ASK,
+)
+from playground.extras.hosts.maelstrom.search.trace import Trace
+from playground.extras.hosts.maelstrom.search.values import changes
+from playground.extras.hosts.maelstrom.search.waiting import Standstill
 from playground.io.wording import listed
 from playground.runs.playing.result import LIVENESS
 from playground.search.told import Fact
-from playground.systems.maelstrom.search.clients import READ
-from playground.systems.maelstrom.search.endings import Broken
-from playground.systems.maelstrom.search.narrator import Narrator
-from playground.systems.maelstrom.search.steps import (
-    ASK,
-)
-from playground.systems.maelstrom.search.trace import Trace
-from playground.systems.maelstrom.search.values import changes
-from playground.systems.maelstrom.search.waiting import Standstill
 
 MOST_FACTS = 8
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from algorithms.maelstrom.protocol import CONVERGENT
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import Finding
-from playground.systems.maelstrom.consistency import CONSISTENCY, violation
-from playground.systems.maelstrom.relays import MOMENT
-from playground.systems.maelstrom.search.clients import READ, Request
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.endings import Broken, Endless
+from playground.extras.hosts.maelstrom.consistency import CONSISTENCY, violation
+from playground.extras.hosts.maelstrom.relays import MOMENT
+from playground.extras.hosts.maelstrom.search.clients import READ, Request
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.endings import Broken, Endless
 
 
 def check_history(cluster: Cluster) -> None:

@@ -9,14 +9,14 @@ from msgspec import Struct, field
 
 from algorithms.maelstrom.protocol import OWN
 from playground.checks.evidence import Evidence, Remark, Seen, heard, leaders
+from playground.extras.hosts.maelstrom.checks import SAME_STORE
+from playground.extras.hosts.maelstrom.evidence import of_elections, of_servers, of_type
+from playground.extras.hosts.maelstrom.rules.declared import requests_of
+from playground.extras.hosts.maelstrom.search.clients import CAS
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.plan import Plan, Tolerance
+from playground.extras.hosts.maelstrom.search.steps import ASK, RESTART, STALL
 from playground.runs.playing.result import LIVENESS
-from playground.systems.maelstrom.checks import SAME_STORE
-from playground.systems.maelstrom.evidence import of_elections, of_servers, of_type
-from playground.systems.maelstrom.rules.declared import requests_of
-from playground.systems.maelstrom.search.clients import CAS
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.plan import Plan, Tolerance
-from playground.systems.maelstrom.search.steps import ASK, RESTART, STALL
 
 BOOT = 1
 """The steps that it takes to set up a server, besides its first turn."""

@@ -15,13 +15,13 @@ from algorithms.machine import Failed
 from algorithms.maelstrom.protocol import CONVERGENT, OWN
 from algorithms.units import MS
 from nodes.disk import Image
-from playground.systems.maelstrom.local_services import Stored
-from playground.systems.maelstrom.rules.declared import requests_of
-from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Caller, Request
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.steps import Packet
-from playground.systems.maelstrom.server import NEWS, WAKE
-from playground.systems.maelstrom.settings import SERVICES_NODE
+from playground.extras.hosts.maelstrom.local_services import Stored
+from playground.extras.hosts.maelstrom.rules.declared import requests_of
+from playground.extras.hosts.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Caller, Request
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.steps import Packet
+from playground.extras.hosts.maelstrom.server import NEWS, WAKE
+from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
 
 LEADING = ("leader", "primary")
 NOT_LEADING = ("follower", "candidate", "pre_candidate", "pre-candidate", "precandidate", "backup")

@@ -8,9 +8,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import compress
 
+from playground.extras.hosts.program.tracebacks import BEGINNING as TRACEBACK
+from playground.extras.hosts.program.tracebacks import outside_libraries
 from playground.io.wording import listed
-from playground.systems.program.tracebacks import BEGINNING as TRACEBACK
-from playground.systems.program.tracebacks import outside_libraries
 
 WIDTH = 100
 MARGIN = " " * 8

@@ -15,12 +15,10 @@ from dataclasses import replace
 from itertools import chain, groupby
 
 from algorithms.machine import counted
-from playground.io.wording import listed
-from playground.search.told import LATE_MESSAGE
-from playground.systems.maelstrom.search.endings import Broken
-from playground.systems.maelstrom.search.entries import ANSWERS, Entry
-from playground.systems.maelstrom.search.shrinking import causes
-from playground.systems.maelstrom.search.steps import (
+from playground.extras.hosts.maelstrom.search.endings import Broken
+from playground.extras.hosts.maelstrom.search.entries import ANSWERS, Entry
+from playground.extras.hosts.maelstrom.search.shrinking import causes
+from playground.extras.hosts.maelstrom.search.steps import (
     ASK,
     CALM,
     FIRE,
@@ -28,8 +26,10 @@ from playground.systems.maelstrom.search.steps import (
     STALL,
     WAIT,
 )
-from playground.systems.maelstrom.search.trace import MOST_OF_A_FAULT, Trace
-from playground.systems.maelstrom.server import NEWS
+from playground.extras.hosts.maelstrom.search.trace import MOST_OF_A_FAULT, Trace
+from playground.extras.hosts.maelstrom.server import NEWS
+from playground.io.wording import listed
+from playground.search.told import LATE_MESSAGE
 
 ENOUGH = 22
 """Folding stops when the steps take so many lines."""

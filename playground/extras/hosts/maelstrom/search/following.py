@@ -13,13 +13,13 @@ from typing import NamedTuple
 
 from algorithms.machine import Record
 from algorithms.units import MS, SECOND
-from playground.systems.maelstrom.search.clients import Request
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.endings import Broken, Stuck
-from playground.systems.maelstrom.search.plan import Setting
-from playground.systems.maelstrom.search.shrinking import chosen, take
-from playground.systems.maelstrom.search.steps import ASK, DELIVER, FIRE, STALL, STEP, WAIT, Packet, Step
-from playground.systems.maelstrom.server import HANDSHAKE
+from playground.extras.hosts.maelstrom.search.clients import Request
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.endings import Broken, Stuck
+from playground.extras.hosts.maelstrom.search.plan import Setting
+from playground.extras.hosts.maelstrom.search.shrinking import chosen, take
+from playground.extras.hosts.maelstrom.search.steps import ASK, DELIVER, FIRE, STALL, STEP, WAIT, Packet, Step
+from playground.extras.hosts.maelstrom.server import HANDSHAKE
 
 MOST_ADDED = 30
 """The most timeouts, and the most new messages, that are added for one saved step."""

@@ -8,12 +8,12 @@ from contextlib import AbstractContextManager, nullcontext
 from enum import Enum
 from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
 
+from playground.extras.hosts.maelstrom.guests.guest import Guest, Input, Output
+from playground.extras.hosts.maelstrom.guests.python_class import ClassGuest, Code
+from playground.extras.hosts.maelstrom.guests.python_program import PythonProgram, invocation_of
+from playground.extras.hosts.maelstrom.guests.supervision import SUPERVISOR, supervised
+from playground.extras.hosts.maelstrom.guests.transcript import Transcript
 from playground.session import editions
-from playground.systems.maelstrom.guests.guest import Guest, Input, Output
-from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
-from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
-from playground.systems.maelstrom.guests.supervision import SUPERVISOR, supervised
-from playground.systems.maelstrom.guests.transcript import Transcript
 
 PLAIN = (str, bytes, int, float, type(None), Enum, range, re.Pattern)
 DEFINITIONS = (type, FunctionType, BuiltinFunctionType, ModuleType, property, staticmethod, classmethod)

@@ -8,8 +8,8 @@ from msgspec import Struct
 
 from algorithms.machine import Effect, Save, Send
 from nodes.disk import Image
-from playground.systems.maelstrom.search.steps import WRITES, Write
-from playground.systems.maelstrom.server import Lives, Server
+from playground.extras.hosts.maelstrom.search.steps import WRITES, Write
+from playground.extras.hosts.maelstrom.server import Lives, Server
 
 
 class Timer(Struct, frozen=True, order=True, gc=False):

@@ -6,8 +6,8 @@ minority, and those that the followers do not honour or forget in a restart.
 
 from __future__ import annotations
 
-from playground.systems.maelstrom.search.clients import READ, WRITE
-from playground.systems.maelstrom.search.driver import QUIET, Driver
+from playground.extras.hosts.maelstrom.search.clients import READ, WRITE
+from playground.extras.hosts.maelstrom.search.driver import QUIET, Driver
 
 
 class Leases:

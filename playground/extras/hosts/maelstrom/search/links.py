@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.systems.maelstrom.search.plan import Tolerance
-from playground.systems.maelstrom.search.steps import Packet
+from playground.extras.hosts.maelstrom.search.plan import Tolerance
+from playground.extras.hosts.maelstrom.search.steps import Packet
 
 Link = tuple[str, str]
 """A source and a target."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from algorithms.machine import Record
 from nodes.draws import POWER_LOSS
-from playground.systems.maelstrom.client import Call
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.steps import CALM, FIRE, Step
-from playground.systems.maelstrom.server import WAKE
+from playground.extras.hosts.maelstrom.client import Call
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.steps import CALM, FIRE, Step
+from playground.extras.hosts.maelstrom.server import WAKE
 
 WOKEN = "woken"
 """The kind of a move that is no step: a program is woken to read its input."""

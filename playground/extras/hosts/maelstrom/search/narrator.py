@@ -8,14 +8,14 @@ from typing import Any
 
 from algorithms.machine import CancelTimer, Effect, Erase, Event, Note, Received, Save, Send, SetTimer, TimerFired
 from algorithms.maelstrom.protocol import Message, Rpc
+from playground.extras.hosts.maelstrom.local_services import Status
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.steps import Step, Write
+from playground.extras.hosts.maelstrom.search.values import Writer
+from playground.extras.hosts.maelstrom.server import HANDSHAKE, OTHERS, WAKE
+from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
+from playground.extras.hosts.maelstrom.shared import MembersChanged
 from playground.search.told import Timers
-from playground.systems.maelstrom.local_services import Status
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.steps import Step, Write
-from playground.systems.maelstrom.search.values import Writer
-from playground.systems.maelstrom.server import HANDSHAKE, OTHERS, WAKE
-from playground.systems.maelstrom.settings import SERVICES_NODE
-from playground.systems.maelstrom.shared import MembersChanged
 
 LENIENCE = 5_000
 """Microseconds by which a timer may be late without being called so."""

@@ -12,13 +12,13 @@ from math import inf
 
 from algorithms.machine import Record
 from algorithms.units import MS
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.plan import Tolerance
+from playground.extras.hosts.maelstrom.search.shrinking import counterpart, take
+from playground.extras.hosts.maelstrom.search.steps import FIRE, RESTART, STALL, WAIT, Packet, Step
+from playground.extras.hosts.maelstrom.search.values import roughly
+from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
 from playground.io.wording import listed
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.plan import Tolerance
-from playground.systems.maelstrom.search.shrinking import counterpart, take
-from playground.systems.maelstrom.search.steps import FIRE, RESTART, STALL, WAIT, Packet, Step
-from playground.systems.maelstrom.search.values import roughly
-from playground.systems.maelstrom.settings import SERVICES_NODE
 
 WORDS = {
     "loses_power": "a power loss",

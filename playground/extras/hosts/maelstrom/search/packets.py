@@ -5,8 +5,8 @@ Each run draws its own rates, and leaves some kinds of faults out (swarm testing
 
 from __future__ import annotations
 
-from playground.systems.maelstrom.search.driver import Driver
-from playground.systems.maelstrom.search.steps import Packet
+from playground.extras.hosts.maelstrom.search.driver import Driver
+from playground.extras.hosts.maelstrom.search.steps import Packet
 
 
 class Packets:

@@ -6,7 +6,7 @@ see an answer in these runs; it takes a rule about the servers' attributes to no
 
 from __future__ import annotations
 
-from playground.systems.maelstrom.search.driver import Driver
+from playground.extras.hosts.maelstrom.search.driver import Driver
 
 
 class Phases:

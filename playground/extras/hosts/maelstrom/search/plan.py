@@ -7,8 +7,8 @@ from collections.abc import Collection
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.systems.maelstrom.rules.rulebook import Sources
-from playground.systems.maelstrom.settings import MaelstromSettings
+from playground.extras.hosts.maelstrom.rules.rulebook import Sources
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 
 LOSING = (
     "halves", "leader-in-minority", "bridge", "isolate", "deaf-leader", "cut", "one-way-cut", "lose", "limit",

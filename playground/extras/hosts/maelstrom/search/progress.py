@@ -12,15 +12,15 @@ from random import Random
 from algorithms.maelstrom.protocol import OWN
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import Finding
+from playground.extras.hosts.maelstrom.retrying import allowance, attempts
+from playground.extras.hosts.maelstrom.search.clients import CAS, READ, WRITE, Request
+from playground.extras.hosts.maelstrom.search.cluster import NAP, Cluster
+from playground.extras.hosts.maelstrom.search.driver import LEADING, Experience
+from playground.extras.hosts.maelstrom.search.endings import Stuck
+from playground.extras.hosts.maelstrom.search.host import Timer
+from playground.extras.hosts.maelstrom.server import WAKE
 from playground.runs.playing.result import LIVENESS
 from playground.session.language import write_duration
-from playground.systems.maelstrom.retrying import allowance, attempts
-from playground.systems.maelstrom.search.clients import CAS, READ, WRITE, Request
-from playground.systems.maelstrom.search.cluster import NAP, Cluster
-from playground.systems.maelstrom.search.driver import LEADING, Experience
-from playground.systems.maelstrom.search.endings import Stuck
-from playground.systems.maelstrom.search.host import Timer
-from playground.systems.maelstrom.server import WAKE
 
 LONGEST_WAIT = 2_000
 """Steps. A busy cluster is given up before its time is over, and the simulator then gives it all of that time."""

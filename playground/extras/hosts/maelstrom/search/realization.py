@@ -13,6 +13,14 @@ from msgspec.structs import astuple, replace
 
 from nodes.draws import POWER_LOSS, Draw, Occasion
 from nodes.faults import Constant
+from playground.extras.hosts.maelstrom.members import ADD, REMOVE
+from playground.extras.hosts.maelstrom.search.clients import NAMES
+from playground.extras.hosts.maelstrom.search.cluster import CLIENT
+from playground.extras.hosts.maelstrom.search.moves import WOKEN, Move
+from playground.extras.hosts.maelstrom.search.plan import Plan, Setting
+from playground.extras.hosts.maelstrom.search.steps import ASK, CALM, DELIVER, FIRE, MEMBERS, RESTART, STALL, STEP
+from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
+from playground.extras.hosts.maelstrom.specs import hosted
 from playground.io.errors import BadInput
 from playground.runs.playing.result import LIVENESS
 from playground.runs.playing.run import Run
@@ -20,14 +28,6 @@ from playground.search.director import Director
 from playground.session.language import write_duration
 from playground.session.language.values import Ask, PluginRequest
 from playground.session.spec import DiskSpec, NetworkSpec, Spec
-from playground.systems.maelstrom.members import ADD, REMOVE
-from playground.systems.maelstrom.search.clients import NAMES
-from playground.systems.maelstrom.search.cluster import CLIENT
-from playground.systems.maelstrom.search.moves import WOKEN, Move
-from playground.systems.maelstrom.search.plan import Plan, Setting
-from playground.systems.maelstrom.search.steps import ASK, CALM, DELIVER, FIRE, MEMBERS, RESTART, STALL, STEP
-from playground.systems.maelstrom.settings import SERVICES_NODE
-from playground.systems.maelstrom.specs import hosted
 
 LATENCY = STEP // 10
 """The latency of the clients' links (us). A request and its reply fit between two steps."""

@@ -11,8 +11,8 @@ from collections.abc import Collection, Iterable, Sequence
 from functools import partial
 from typing import NamedTuple
 
-from playground.systems.maelstrom.search.clients import WRITE
-from playground.systems.maelstrom.search.driver import Driver
+from playground.extras.hosts.maelstrom.search.clients import WRITE
+from playground.extras.hosts.maelstrom.search.driver import Driver
 
 ALONE, MINORITY, MAJORITY, ALL = range(4)
 

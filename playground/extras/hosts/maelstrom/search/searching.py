@@ -16,6 +16,21 @@ from msgspec.structs import replace
 from algorithms.maelstrom.protocol import MALFORMED, encode
 from algorithms.units import SECOND
 from playground.checks.evidence import Evidence, Remark
+from playground.extras.hosts.maelstrom.guests.guest import Input
+from playground.extras.hosts.maelstrom.guests.python_class import Code
+from playground.extras.hosts.maelstrom.hosting import CODE, CONFINED, PROGRAMS, class_file, forget, simulated_node
+from playground.extras.hosts.maelstrom.options import kinds_named
+from playground.extras.hosts.maelstrom.rules.rulebook import Sources
+from playground.extras.hosts.maelstrom.search.batch import Lead, Result, Searcher, Task, run_batch
+from playground.extras.hosts.maelstrom.search.coverage import Tally, evidence_of
+from playground.extras.hosts.maelstrom.search.following import Schedule
+from playground.extras.hosts.maelstrom.search.plan import Plan, Tolerance
+from playground.extras.hosts.maelstrom.search.realization import is_stuck, realized
+from playground.extras.hosts.maelstrom.search.steps import CALM
+from playground.extras.hosts.maelstrom.search.unrepeated import unrepeated
+from playground.extras.hosts.maelstrom.server import SHORTEST_TO_ITSELF
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
+from playground.extras.hosts.maelstrom.specs import hosted, settings_of
 from playground.io.deadline import OUT_OF_TIME, TimeIsUp, part_way
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_sentence
@@ -26,21 +41,6 @@ from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import Counterexample, Searched
 from playground.session.spec import Spec
-from playground.systems.maelstrom.guests.guest import Input
-from playground.systems.maelstrom.guests.python_class import Code
-from playground.systems.maelstrom.hosting import CODE, CONFINED, PROGRAMS, class_file, forget, simulated_node
-from playground.systems.maelstrom.options import kinds_named
-from playground.systems.maelstrom.rules.rulebook import Sources
-from playground.systems.maelstrom.search.batch import Lead, Result, Searcher, Task, run_batch
-from playground.systems.maelstrom.search.coverage import Tally, evidence_of
-from playground.systems.maelstrom.search.following import Schedule
-from playground.systems.maelstrom.search.plan import Plan, Tolerance
-from playground.systems.maelstrom.search.realization import is_stuck, realized
-from playground.systems.maelstrom.search.steps import CALM
-from playground.systems.maelstrom.search.unrepeated import unrepeated
-from playground.systems.maelstrom.server import SHORTEST_TO_ITSELF
-from playground.systems.maelstrom.settings import MaelstromSettings
-from playground.systems.maelstrom.specs import hosted, settings_of
 
 OF_A_CLASS, IN_A_SANDBOX, OF_A_PROGRAM = (5_000, 60_000), (5_000, 30_000), (2_000, 12_000)
 """The steps of a batch, and the turns that it may spend on shrinking. A sandbox would end a much longer one."""
@@ -294,7 +294,7 @@ def _confined(code: Code, tasks: Iterable[Task]) -> Generator[Result | str]:
     The stranger's code can make a batch say anything, so its failures are confirmed like all others, by servers that
     are confined too.
     """
-    from playground.systems.maelstrom.guests.sandbox import Sandbox
+    from playground.extras.hosts.maelstrom.guests.sandbox import Sandbox
 
     def result_in(sandbox: Sandbox, task: Task) -> Result | str:
         output = sandbox.guest().react(Input(encode(task), 0, 0))

@@ -15,12 +15,12 @@ from msgspec.structs import replace
 
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import Finding
-from playground.systems.maelstrom.relays import MOMENT
-from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Request
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.endings import Broken
-from playground.systems.maelstrom.search.plan import Setting
-from playground.systems.maelstrom.search.steps import (
+from playground.extras.hosts.maelstrom.relays import MOMENT
+from playground.extras.hosts.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Request
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.endings import Broken
+from playground.extras.hosts.maelstrom.search.plan import Setting
+from playground.extras.hosts.maelstrom.search.steps import (
     ASK,
     CALM,
     DELIVER,
@@ -33,7 +33,7 @@ from playground.systems.maelstrom.search.steps import (
     Packet,
     Step,
 )
-from playground.systems.maelstrom.server import WAKE
+from playground.extras.hosts.maelstrom.server import WAKE
 
 TIDYING = 12
 """One part in so many of the effort is added for putting the steps in order, if the shrinking has taken all."""

@@ -8,9 +8,9 @@ from msgspec import Struct
 
 from algorithms.machine import Append, Erase, Save, Trim
 from algorithms.maelstrom.protocol import Message
-from playground.systems.maelstrom.client import Call
-from playground.systems.maelstrom.search.clients import Request
-from playground.systems.maelstrom.settings import SERVICES_NODE
+from playground.extras.hosts.maelstrom.client import Call
+from playground.extras.hosts.maelstrom.search.clients import Request
+from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
 
 DELIVER, FIRE, ASK, RESTART, STALL, WAIT, CALM = "deliver", "fire", "ask", "restart", "stall", "wait", "calm"
 MEMBERS = "members"

@@ -5,25 +5,25 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import compress
 
-from playground.search.told import Told, ToldStep
-from playground.systems.maelstrom.search.aftermath import Aftermath
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.conclusion import Conclusion
-from playground.systems.maelstrom.search.endings import Broken
-from playground.systems.maelstrom.search.entries import MARGIN, WIDTH, quoted, with_traceback, wrapped
-from playground.systems.maelstrom.search.folding import Folding, joined
-from playground.systems.maelstrom.search.narrator import Narrator
-from playground.systems.maelstrom.search.needs import Needs
-from playground.systems.maelstrom.search.steps import (
+from playground.extras.hosts.maelstrom.search.aftermath import Aftermath
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.conclusion import Conclusion
+from playground.extras.hosts.maelstrom.search.endings import Broken
+from playground.extras.hosts.maelstrom.search.entries import MARGIN, WIDTH, quoted, with_traceback, wrapped
+from playground.extras.hosts.maelstrom.search.folding import Folding, joined
+from playground.extras.hosts.maelstrom.search.narrator import Narrator
+from playground.extras.hosts.maelstrom.search.needs import Needs
+from playground.extras.hosts.maelstrom.search.steps import (
     DELIVER,
     MEMBERS,
     RESTART,
     STALL,
 )
-from playground.systems.maelstrom.search.trace import Trace, type_of
-from playground.systems.maelstrom.search.values import as_json, changes
-from playground.systems.program.tracebacks import BEGINNING as TRACEBACK
-from playground.systems.program.tracebacks import outside_libraries
+from playground.extras.hosts.maelstrom.search.trace import Trace, type_of
+from playground.extras.hosts.maelstrom.search.values import as_json, changes
+from playground.extras.hosts.program.tracebacks import BEGINNING as TRACEBACK
+from playground.extras.hosts.program.tracebacks import outside_libraries
+from playground.search.told import Told, ToldStep
 
 
 class Story:

@@ -12,17 +12,13 @@ from algorithms.machine import Send
 from algorithms.maelstrom.protocol import Message
 from algorithms.units import MS
 from playground.checks.histories.history import Operation
-from playground.io.wording import listed
-from playground.runs.playing.result import LIVENESS
-from playground.search.told import DUPLICATE, LATE_MESSAGE, POWER_LOSS, RESTARTED
-from playground.session.language import write_duration
-from playground.systems.maelstrom.rules.declared import requests_of
-from playground.systems.maelstrom.search.aftermath import Aftermath
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.entries import ANSWERS, Entry
-from playground.systems.maelstrom.search.narrator import Narrator, Scene, name_on_disk
-from playground.systems.maelstrom.search.needs import Needs
-from playground.systems.maelstrom.search.steps import (
+from playground.extras.hosts.maelstrom.rules.declared import requests_of
+from playground.extras.hosts.maelstrom.search.aftermath import Aftermath
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.entries import ANSWERS, Entry
+from playground.extras.hosts.maelstrom.search.narrator import Narrator, Scene, name_on_disk
+from playground.extras.hosts.maelstrom.search.needs import Needs
+from playground.extras.hosts.maelstrom.search.steps import (
     ASK,
     CALM,
     DELIVER,
@@ -34,9 +30,13 @@ from playground.systems.maelstrom.search.steps import (
     Packet,
     Step,
 )
-from playground.systems.maelstrom.search.values import changes, result_of, roughly
-from playground.systems.maelstrom.server import NEWS, WAKE
-from playground.systems.maelstrom.settings import SERVICES_NODE
+from playground.extras.hosts.maelstrom.search.values import changes, result_of, roughly
+from playground.extras.hosts.maelstrom.server import NEWS, WAKE
+from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
+from playground.io.wording import listed
+from playground.runs.playing.result import LIVENESS
+from playground.search.told import DUPLICATE, LATE_MESSAGE, POWER_LOSS, RESTARTED
+from playground.session.language import write_duration
 
 NEEDED_AS = {
     POWER_LOSS: ("loses_power",),

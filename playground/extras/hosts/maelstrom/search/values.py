@@ -11,8 +11,8 @@ from typing import Any
 
 from algorithms.maelstrom.protocol import ADDRESSING, OWN, Rpc
 from playground.checks.histories.history import Operation
-from playground.systems.maelstrom.workloads import json_of
-from playground.systems.variables.copies import fields_of
+from playground.extras.hosts.maelstrom.workloads import json_of
+from playground.extras.hosts.variables.copies import fields_of
 
 DEEPEST, MOST_ITEMS = 7, 200
 LONGEST = 76

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.narrator import Narrator
+from playground.extras.hosts.maelstrom.search.steps import Packet
+from playground.extras.hosts.maelstrom.search.values import changes, result_of
 from playground.io.wording import listed
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.narrator import Narrator
-from playground.systems.maelstrom.search.steps import Packet
-from playground.systems.maelstrom.search.values import changes, result_of
 
 LONGEST_ATTRIBUTE, MOST_ATTRIBUTES = 30, 8
 NO_RETRIES = (

@@ -6,7 +6,7 @@ they have had to recover, and `settling` waits for that. `variables` and `rules`
 variables, and `applied` compares what they print for each index.
 """
 
-from playground.systems.variables import safety
+from playground.extras.hosts.variables import safety
 
 GUARANTEES = {
     "no-crash": "no program, and no thread or task of its own, ends with an exception or an exit code other than 0",

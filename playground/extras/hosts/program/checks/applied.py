@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from playground.checks.evidence import Remark, Seen
 from playground.checks.findings import Findings
+from playground.extras.hosts.program.checks import SAME_APPLIED
+from playground.extras.hosts.program.checks.statements import Report
 from playground.io.escaping import brief
-from playground.systems.program.checks import SAME_APPLIED
-from playground.systems.program.checks.statements import Report
 
 
 class Applied:

@@ -23,13 +23,9 @@ from playground.checks.evidence import LEADER, Evidence, Remark, Seen
 from playground.checks.findings import Findings
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult, Lead
-from playground.io.escaping import brief
-from playground.runs.chaos.program_lives import Lives, machine_on
-from playground.runs.chaos.timeouts import ClientTimeouts
-from playground.session.language import write_duration
-from playground.systems.program.activity import Activity
-from playground.systems.program.calls import Waiting
-from playground.systems.program.checks import (
+from playground.extras.hosts.program.activity import Activity
+from playground.extras.hosts.program.calls import Waiting
+from playground.extras.hosts.program.checks import (
     ALWAYS,
     AT_LEAST_ONCE,
     EVENTUALLY,
@@ -41,23 +37,27 @@ from playground.systems.program.checks import (
     PROMISE,
     RECORDS_PROCESSED,
 )
-from playground.systems.program.checks.applied import Applied
-from playground.systems.program.checks.disturbances import Disturbances
-from playground.systems.program.checks.elections import RUNAWAY, Elections
-from playground.systems.program.checks.leaders import Claim, Leaders
-from playground.systems.program.checks.locks import Locks, Rivals, Tenure
-from playground.systems.program.checks.records import Records
-from playground.systems.program.checks.requests import Requests
-from playground.systems.program.checks.rules import Rules
-from playground.systems.program.checks.settings import PromiseSettings
-from playground.systems.program.checks.signs import ANSWER, LINE, MESSAGE, Sign, Signs
-from playground.systems.program.checks.statements import LineReader, Report, Statement
-from playground.systems.program.checks.traces import evidence_in
-from playground.systems.program.checks.variables import RaftChecks, Steps
-from playground.systems.program.machine import ProgramMachine
-from playground.systems.program.no_crash import NoCrash
-from playground.systems.program.tracebacks import Tracebacks
-from playground.systems.variables.safety import Step
+from playground.extras.hosts.program.checks.applied import Applied
+from playground.extras.hosts.program.checks.disturbances import Disturbances
+from playground.extras.hosts.program.checks.elections import RUNAWAY, Elections
+from playground.extras.hosts.program.checks.leaders import Claim, Leaders
+from playground.extras.hosts.program.checks.locks import Locks, Rivals, Tenure
+from playground.extras.hosts.program.checks.records import Records
+from playground.extras.hosts.program.checks.requests import Requests
+from playground.extras.hosts.program.checks.rules import Rules
+from playground.extras.hosts.program.checks.settings import PromiseSettings
+from playground.extras.hosts.program.checks.signs import ANSWER, LINE, MESSAGE, Sign, Signs
+from playground.extras.hosts.program.checks.statements import LineReader, Report, Statement
+from playground.extras.hosts.program.checks.traces import evidence_in
+from playground.extras.hosts.program.checks.variables import RaftChecks, Steps
+from playground.extras.hosts.program.machine import ProgramMachine
+from playground.extras.hosts.program.no_crash import NoCrash
+from playground.extras.hosts.program.tracebacks import Tracebacks
+from playground.extras.hosts.variables.safety import Step
+from playground.io.escaping import brief
+from playground.runs.chaos.program_lives import Lives, machine_on
+from playground.runs.chaos.timeouts import ClientTimeouts
+from playground.session.language import write_duration
 
 INPUT_NAME = re.compile(r"record-[0-9]+")
 """A record of the `input` goes by this part of its value, or else by its whole value."""

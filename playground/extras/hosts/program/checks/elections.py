@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 
 from algorithms.units import SECOND
-from playground.systems.variables.safety import Step
+from playground.extras.hosts.variables.safety import Step
 
 RUNAWAY = "runaway terms"
 TERMS, WITHIN = 100, 2 * SECOND

@@ -6,9 +6,9 @@ from typing import NamedTuple
 
 from playground.checks.findings import Findings
 from playground.checks.verdict import Lead
+from playground.extras.hosts.program.checks import ONE_LEADER
+from playground.extras.hosts.program.checks.statements import Report
 from playground.io.escaping import brief
-from playground.systems.program.checks import ONE_LEADER
-from playground.systems.program.checks.statements import Report
 
 
 class Claim(NamedTuple):

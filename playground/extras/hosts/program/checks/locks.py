@@ -6,9 +6,9 @@ import re
 from typing import NamedTuple
 
 from playground.checks.findings import Findings
+from playground.extras.hosts.program.checks import ONE_HOLDER
+from playground.extras.hosts.program.checks.statements import Report
 from playground.io.escaping import brief
-from playground.systems.program.checks import ONE_HOLDER
-from playground.systems.program.checks.statements import Report
 
 
 class Tenure(NamedTuple):

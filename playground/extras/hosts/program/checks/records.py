@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from playground.checks.findings import Findings
+from playground.extras.hosts.program.checks import AT_MOST_ONCE, IN_ORDER
+from playground.extras.hosts.program.checks.statements import Report
 from playground.io.escaping import brief
-from playground.systems.program.checks import AT_MOST_ONCE, IN_ORDER
-from playground.systems.program.checks.statements import Report
 
 
 class Records:

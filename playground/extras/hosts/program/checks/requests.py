@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Unknown
 from nodes.observation import Turn
 from playground.checks.evidence import REQUEST, Remark, Seen
+from playground.extras.hosts.program.views import FUNCTIONS
 from playground.io.escaping import brief
-from playground.systems.program.views import FUNCTIONS
 
 
 class Requests:

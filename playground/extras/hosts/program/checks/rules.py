@@ -6,15 +6,15 @@ from functools import lru_cache, partial
 
 from playground.checks.evidence import Seen
 from playground.checks.findings import Findings
+from playground.extras.hosts.maelstrom.rules.declared import Declared
+from playground.extras.hosts.maelstrom.rules.referee import Referee
+from playground.extras.hosts.maelstrom.rules.results import seen_by
+from playground.extras.hosts.maelstrom.rules.rulebook import Rulebook
+from playground.extras.hosts.program.checks import ALWAYS
+from playground.extras.hosts.variables.safety import Step
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_lines
 from playground.io.input_file import read_text
-from playground.systems.maelstrom.rules.declared import Declared
-from playground.systems.maelstrom.rules.referee import Referee
-from playground.systems.maelstrom.rules.results import seen_by
-from playground.systems.maelstrom.rules.rulebook import Rulebook
-from playground.systems.program.checks import ALWAYS
-from playground.systems.variables.safety import Step
 
 
 def rules_in(path: str) -> Rulebook:

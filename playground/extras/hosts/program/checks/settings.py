@@ -7,11 +7,11 @@ import shlex
 from typing import Literal
 
 from algorithms.machine import Microseconds, Record
+from playground.extras.hosts.program.checks import SAME_APPLIED
+from playground.extras.hosts.variables.names import AUTO, NOWHERE, read_hints
+from playground.extras.hosts.variables.safety import OF_LOGS, ONE_VOTE, Counting
 from playground.io.escaping import brief
 from playground.io.tables import Table
-from playground.systems.program.checks import SAME_APPLIED
-from playground.systems.variables.names import AUTO, NOWHERE, read_hints
-from playground.systems.variables.safety import OF_LOGS, ONE_VOTE, Counting
 
 
 class PromiseSettings(Record, frozen=True, kw_only=True):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from playground.systems.program.checks.checker import Debt, PromiseChecker, checker_of
+from playground.extras.hosts.program.checks.checker import Debt, PromiseChecker, checker_of
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from playground.extras.hosts.program.checks.statements import Report
 from playground.io.escaping import brief
-from playground.systems.program.checks.statements import Report
 
 LINE, ANSWER, MESSAGE = "line", "answer", "message"
 

@@ -9,10 +9,10 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from playground.checks.verdict import Lead
+from playground.extras.hosts.program.calls import ERROR, HANDLING
+from playground.extras.hosts.program.checks.settings import PromiseSettings
+from playground.extras.hosts.program.complaints import DONE_BEFORE, complaint_in
 from playground.io.escaping import brief
-from playground.systems.program.calls import ERROR, HANDLING
-from playground.systems.program.checks.settings import PromiseSettings
-from playground.systems.program.complaints import DONE_BEFORE, complaint_in
 
 TEXT = r'"(?:[^"\\]|\\.)*"'
 CALL = re.compile(rf"promise: ([a-z]+)( not)? ({TEXT})(?: ({TEXT}))?$")

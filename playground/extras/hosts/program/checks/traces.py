@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from playground.checks.evidence import PEER_MESSAGE, Evidence, Remark, Seen
+from playground.extras.hosts.program.activity import Activity
 from playground.io.escaping import brief
 from playground.io.wording import listed
-from playground.systems.program.activity import Activity
 
 LONGEST_FAILURE = 150
 MOST_ADDRESSES = 3

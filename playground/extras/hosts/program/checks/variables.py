@@ -12,12 +12,12 @@ from nodes.world import World
 from playground.checks.evidence import Evidence, Remark, Seen
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
+from playground.extras.hosts.program.checks.settings import PromiseSettings
+from playground.extras.hosts.program.machine import ProgramMachine
+from playground.extras.hosts.program.packets import Data, Datagram
+from playground.extras.hosts.variables.reading import Reading
+from playground.extras.hosts.variables.safety import GUARANTEES, OF_LOGS, ONE_VOTE, SAME_COMMITS, Logs, Step, Votes
 from playground.runs.chaos.program_lives import machine_on
-from playground.systems.program.checks.settings import PromiseSettings
-from playground.systems.program.machine import ProgramMachine
-from playground.systems.program.packets import Data, Datagram
-from playground.systems.variables.reading import Reading
-from playground.systems.variables.safety import GUARANTEES, OF_LOGS, ONE_VOTE, SAME_COMMITS, Logs, Step, Votes
 
 CUT_SHORT = "cut-short"
 """The kind of `Seen` for a run whose logs were not checked to its end."""

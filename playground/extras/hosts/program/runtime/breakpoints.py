@@ -11,12 +11,12 @@ from functools import cache
 from types import FrameType, ModuleType
 from typing import TYPE_CHECKING
 
+from playground.extras.hosts.program.calls import Debug, PassedOver, Piped, Print, Prompt, Typed
+from playground.extras.hosts.program.runtime.descriptors import TABLE
+from playground.extras.hosts.program.runtime.ending import here
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import after_import
 from playground.io.python_sources import is_own
-from playground.systems.program.calls import Debug, PassedOver, Piped, Print, Prompt, Typed
-from playground.systems.program.runtime.descriptors import TABLE
-from playground.systems.program.runtime.ending import here
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import after_import
 
 if TYPE_CHECKING:
     from playground.io.debugger import Debugger

@@ -11,11 +11,11 @@ from contextlib import suppress
 from types import FrameType
 from typing import Any
 
+from playground.extras.hosts.program.calls import Caught, Launch
+from playground.extras.hosts.program.failures import place, sentence
+from playground.extras.hosts.program.runtime.levels import is_routine
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 from playground.io.python_sources import is_own
-from playground.systems.program.calls import Caught, Launch
-from playground.systems.program.failures import place, sentence
-from playground.systems.program.runtime.levels import is_routine
-from playground.systems.program.runtime.scheduler import SCHEDULER
 
 MOST = 1_000
 """A program that raises more uses exceptions for its ordinary work."""

@@ -12,11 +12,11 @@ from itertools import count
 from types import FrameType
 from typing import Any
 
+from playground.extras.hosts.program.calls import Launch
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER, never
+from playground.extras.hosts.program.runtime.stand_ins import remove, replace
 from playground.io.python_sources import is_own
-from playground.systems.program.calls import Launch
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.scheduler import SCHEDULER, never
-from playground.systems.program.runtime.stand_ins import remove, replace
 
 UPTIME = 100_000_000_000
 """What the monotonic clock shows at a boot (us). Libraries take 0 for "long ago", which it is on a real computer."""

@@ -7,10 +7,10 @@ import marshal
 from importlib.machinery import SourceFileLoader
 from types import CodeType
 
-from playground.systems.program.calls import Launch
-from playground.systems.program.runtime import spinning
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.stand_ins import replace
+from playground.extras.hosts.program.calls import Launch
+from playground.extras.hosts.program.runtime import spinning
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.stand_ins import replace
 
 _ahead: dict[bytes, bytes] = {}
 

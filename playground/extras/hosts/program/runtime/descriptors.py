@@ -10,10 +10,10 @@ from collections.abc import Callable
 from itertools import count
 from typing import Any
 
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.scheduler import SCHEDULER, Strand
-from playground.systems.program.runtime.stand_ins import failure, remove, replace, would_block
-from playground.systems.program.runtime.switches import at_io
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER, Strand
+from playground.extras.hosts.program.runtime.stand_ins import failure, remove, replace, would_block
+from playground.extras.hosts.program.runtime.switches import at_io
 
 READABLE, WRITABLE, FAILED, HUNG_UP, PEER_ENDED = 1, 4, 8, 16, 0x2000
 """As `select.POLLIN` and its like."""

@@ -7,14 +7,14 @@ import sys
 import traceback
 from typing import NoReturn
 
+from playground.extras.hosts.program.calls import Exit, Refuse
+from playground.extras.hosts.program.failures import ALTERNATIVE, Frame, first_of, place, sentence
+from playground.extras.hosts.program.runtime import output
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.grpc import stubs
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import GAP, REMOVED
 from playground.io.python_sources import is_own
-from playground.systems.program.calls import Exit, Refuse
-from playground.systems.program.failures import ALTERNATIVE, Frame, first_of, place, sentence
-from playground.systems.program.runtime import output
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.grpc import stubs
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import GAP, REMOVED
 
 
 class NotSimulated(ModuleNotFoundError):

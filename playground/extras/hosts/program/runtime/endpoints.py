@@ -25,7 +25,7 @@ from collections import deque
 from itertools import count
 from typing import Any
 
-from playground.systems.program.calls import (
+from playground.extras.hosts.program.calls import (
     TIME_WAIT,
     WINDOW,
     Accepted,
@@ -45,12 +45,19 @@ from playground.systems.program.calls import (
     TimeWait,
     Used,
 )
-from playground.systems.program.runtime.descriptors import FAILED, HUNG_UP, PEER_ENDED, READABLE, WRITABLE, Description
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.names import ANY, BROADCAST, HOSTS, LOOPBACK, Address, is_loopback
-from playground.systems.program.runtime.redirection import REDIRECTION
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import failure, would_block
+from playground.extras.hosts.program.runtime.descriptors import (
+    FAILED,
+    HUNG_UP,
+    PEER_ENDED,
+    READABLE,
+    WRITABLE,
+    Description,
+)
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.names import ANY, BROADCAST, HOSTS, LOOPBACK, Address, is_loopback
+from playground.extras.hosts.program.runtime.redirection import REDIRECTION
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import failure, would_block
 
 EPHEMERAL = range(32_768, 61_000)
 LARGEST_DATAGRAM = 65_507

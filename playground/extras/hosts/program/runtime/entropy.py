@@ -9,7 +9,7 @@ import weakref
 from random import Random
 from typing import Any
 
-from playground.systems.program.runtime.stand_ins import after_import, replace
+from playground.extras.hosts.program.runtime.stand_ins import after_import, replace
 
 PROCESS_IDS = range(5_000_000, 6_000_000)
 """No real process has such an id, so code in C cannot act on a stranger by it."""

@@ -16,10 +16,10 @@ from heapq import heappop, heappush
 from selectors import EVENT_READ
 from typing import Any
 
-from playground.systems.program.runtime.clocks import UPTIME
-from playground.systems.program.runtime.polling import Selector
-from playground.systems.program.runtime.scheduler import LONGEST_WAIT, SCHEDULER
-from playground.systems.program.runtime.stand_ins import replace
+from playground.extras.hosts.program.runtime.clocks import UPTIME
+from playground.extras.hosts.program.runtime.polling import Selector
+from playground.extras.hosts.program.runtime.scheduler import LONGEST_WAIT, SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import replace
 
 NEWEST_PYTHON = (3, 13)
 MANY_TIMERS = 100

@@ -18,9 +18,9 @@ from os import open as real_os_open
 from typing import Any
 from weakref import WeakValueDictionary
 
-from playground.systems.program.calls import FOLDER, NOTHING, Opened, Resized, Wrote
-from playground.systems.program.runtime import descriptors
-from playground.systems.program.runtime.descriptors import (
+from playground.extras.hosts.program.calls import FOLDER, NOTHING, Opened, Resized, Wrote
+from playground.extras.hosts.program.runtime import descriptors
+from playground.extras.hosts.program.runtime.descriptors import (
     FIRST,
     READABLE,
     TABLE,
@@ -28,13 +28,13 @@ from playground.systems.program.runtime.descriptors import (
     Description,
     for_descriptors,
 )
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.ending import here, refuse
-from playground.systems.program.runtime.output import Null
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import failure, remove, replace
-from playground.systems.program.runtime.switches import at_io
-from playground.systems.program.runtime.tree import REAL_FILE, REAL_FOLDER, TREE
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.ending import here, refuse
+from playground.extras.hosts.program.runtime.output import Null
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import failure, remove, replace
+from playground.extras.hosts.program.runtime.switches import at_io
+from playground.extras.hosts.program.runtime.tree import REAL_FILE, REAL_FOLDER, TREE
 
 WRITING = os.O_WRONLY | os.O_RDWR
 SYNCED = getattr(os, "O_SYNC", 0) | getattr(os, "O_DSYNC", 0)

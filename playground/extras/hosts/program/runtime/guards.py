@@ -24,13 +24,13 @@ from multiprocessing.process import BaseProcess
 from types import ModuleType
 from typing import Any, NoReturn
 
+from playground.extras.hosts.program.calls import Imported, Launch
+from playground.extras.hosts.program.runtime import sqlite
+from playground.extras.hosts.program.runtime.ending import NotSimulated, refuse
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import after_import, failure, replace
 from playground.io import sandbox
 from playground.io.sandbox import CHANGING, FILE_EVENTS, HARMLESS_DATABASE, PROCESS_EVENTS
-from playground.systems.program.calls import Imported, Launch
-from playground.systems.program.runtime import sqlite
-from playground.systems.program.runtime.ending import NotSimulated, refuse
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import after_import, failure, replace
 
 PROCESS = "starts another process"
 REMEDIES = {

@@ -10,7 +10,7 @@ import re
 import sys
 from types import FrameType
 
-from playground.systems.program.calls import ERROR, HANDLING, INFO, WARNING
+from playground.extras.hosts.program.calls import ERROR, HANDLING, INFO, WARNING
 
 ROUTINE = re.compile(r"Timeout|TooSlow|Cancel|Empty|Full|Stop\w*Iteration|Block|NotFound|NoNode|Exist|ImportError")
 """The names of the exceptions with which a program waits, or asks whether something is there."""
@@ -72,7 +72,7 @@ def _level_of(frame: FrameType) -> str:
             return WARNING
         case "traceback", "print_exception":
             return ERROR
-        case "playground.systems.program.runtime.output", "write_lines":  # Celery logs every `print` as a warning.
+        case "playground.extras.hosts.program.runtime.output", "write_lines":  # Celery logs every `print` as a warning.
             return INFO
     return ""
 

@@ -10,14 +10,14 @@ from importlib import import_module
 from itertools import groupby
 from typing import Any, NoReturn
 
-from playground.systems.program.calls import Launch, Refuse
-from playground.systems.program.failures import TESTED_TRIO
-from playground.systems.program.runtime import output
-from playground.systems.program.runtime.clocks import UPTIME, monotonic
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import after_import, replace
-from playground.systems.program.runtime.uncaught import note_uncaught
+from playground.extras.hosts.program.calls import Launch, Refuse
+from playground.extras.hosts.program.failures import TESTED_TRIO
+from playground.extras.hosts.program.runtime import output
+from playground.extras.hosts.program.runtime.clocks import UPTIME, monotonic
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import after_import, replace
+from playground.extras.hosts.program.runtime.uncaught import note_uncaught
 
 Job = Callable[[], Coroutine[Any, Any, None]]
 

@@ -8,10 +8,10 @@ import platform
 from ipaddress import ip_address
 from typing import Any
 
-from playground.systems.program.calls import Host, Launch, Neighbours
-from playground.systems.program.runtime.redirection import REDIRECTION
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import replace
+from playground.extras.hosts.program.calls import Host, Launch, Neighbours
+from playground.extras.hosts.program.runtime.redirection import REDIRECTION
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import replace
 
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
 BROADCAST = ("<broadcast>", "255.255.255.255")

@@ -13,15 +13,15 @@ from typing import Any
 from weakref import ref
 
 from algorithms.units import SECOND
+from playground.extras.hosts.program.calls import STDERR, STDOUT, Print
+from playground.extras.hosts.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description, find
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.levels import level_of
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import after_import
+from playground.extras.hosts.program.runtime.switches import at_io
 from playground.io.fresh.inside import give_up
 from playground.io.run_limits import OUTPUT, TooMuchOutput
-from playground.systems.program.calls import STDERR, STDOUT, Print
-from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description, find
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.levels import level_of
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import after_import
-from playground.systems.program.runtime.switches import at_io
 
 LONGEST_LINE = 2_000
 """Characters. The rest of a line is dropped."""

@@ -13,15 +13,15 @@ from os import readlink as real_readlink
 from os import stat as real_stat
 from typing import Any, Self
 
-from playground.systems.program.calls import EPOCH, FOLDER, NOTHING, Resized
-from playground.systems.program.runtime.descriptors import TABLE
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.ending import refuse
-from playground.systems.program.runtime.files import OpenFile, located
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import failure, remove, replace
-from playground.systems.program.runtime.switches import at_io
-from playground.systems.program.runtime.tree import REAL_FOLDER, TREE, UMASK
+from playground.extras.hosts.program.calls import EPOCH, FOLDER, NOTHING, Resized
+from playground.extras.hosts.program.runtime.descriptors import TABLE
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.ending import refuse
+from playground.extras.hosts.program.runtime.files import OpenFile, located
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import failure, remove, replace
+from playground.extras.hosts.program.runtime.switches import at_io
+from playground.extras.hosts.program.runtime.tree import REAL_FOLDER, TREE, UMASK
 
 
 def _stat(path: Any, *, dir_fd: int | None = None, follow_symlinks: bool = True) -> os.stat_result:

@@ -7,11 +7,11 @@ import io
 import sys
 from typing import Any
 
-from playground.systems.program.calls import Launch, Piped, Reading, Unread
-from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.output import Null, Raw, finish
-from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.calls import Launch, Piped, Reading, Unread
+from playground.extras.hosts.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.output import Null, Raw, finish
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 
 SHORT_WAIT, IDLE_WAKE_UPS = 20_000, 8
 """A program polls if it wakes up so many times in a row, after so many microseconds at most, and writes nothing."""

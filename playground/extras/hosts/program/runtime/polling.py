@@ -8,9 +8,9 @@ import selectors
 from collections.abc import Callable, Iterable
 from typing import Any, Self, TypeVar
 
-from playground.systems.program.calls import Launch
-from playground.systems.program.runtime import descriptors
-from playground.systems.program.runtime.descriptors import (
+from playground.extras.hosts.program.calls import Launch
+from playground.extras.hosts.program.runtime import descriptors
+from playground.extras.hosts.program.runtime.descriptors import (
     FAILED,
     FIRST,
     HUNG_UP,
@@ -21,8 +21,8 @@ from playground.systems.program.runtime.descriptors import (
     Description,
     number_of,
 )
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import failure, remove, replace
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import failure, remove, replace
 
 T = TypeVar("T")
 

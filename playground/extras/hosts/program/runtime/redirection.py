@@ -8,9 +8,9 @@ from __future__ import annotations
 import sys
 import traceback
 
-from playground.systems.program.calls import Launch, Redirected
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.calls import Launch, Redirected
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 
 BENEATH_CLIENTS = sys.stdlib_module_names | {"playground"}
 

@@ -12,12 +12,12 @@ from functools import partial
 from importlib import import_module
 from typing import Any
 
+from playground.extras.hosts.program.calls import Launch, Offer, Reply, Request, Value
+from playground.extras.hosts.program.failures import first_of
+from playground.extras.hosts.program.runtime.ending import described, refuse_if_needed
+from playground.extras.hosts.program.runtime.loops import RUNNING
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER, never
 from playground.io.python_sources import is_own
-from playground.systems.program.calls import Launch, Offer, Reply, Request, Value
-from playground.systems.program.failures import first_of
-from playground.systems.program.runtime.ending import described, refuse_if_needed
-from playground.systems.program.runtime.loops import RUNNING
-from playground.systems.program.runtime.scheduler import SCHEDULER, never
 
 FUNCTIONS = ("get", "put", "cas", "append")
 

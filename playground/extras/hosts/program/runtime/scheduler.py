@@ -19,9 +19,9 @@ from math import ceil
 from random import Random
 from typing import Any, NoReturn, TypeVar
 
+from playground.extras.hosts.program.calls import EPOCH, Call, News, Question, Refuse, decode_question, encode
+from playground.extras.hosts.program.failures import ALTERNATIVE
 from playground.io.fresh.line import Line
-from playground.systems.program.calls import EPOCH, Call, News, Question, Refuse, decode_question, encode
-from playground.systems.program.failures import ALTERNATIVE
 
 T = TypeVar("T")
 

@@ -12,11 +12,11 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from playground.systems.program.calls import Terminated
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.ending import end, here, refuse
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import failure, remove, replace
+from playground.extras.hosts.program.calls import Terminated
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.ending import end, here, refuse
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import failure, remove, replace
 
 HARMLESS = ("SIGCHLD", "SIGCONT", "SIGPIPE", "SIGURG", "SIGWINCH")
 """Without a handler these do nothing. Any other ends the program."""

@@ -17,16 +17,16 @@ from contextlib import suppress
 from types import SimpleNamespace
 from typing import Any
 
-from playground.systems.program.calls import NOTHING
-from playground.systems.program.runtime import descriptors
-from playground.systems.program.runtime.descriptors import NON_BLOCKING, TABLE, WRITABLE
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.endpoints import KEEP_ALIVE, Mailbox, Stream
-from playground.systems.program.runtime.names import ANY, HOSTS, LOOPBACK
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import failure, replace, unsupported
-from playground.systems.program.runtime.switches import at_io
-from playground.systems.program.runtime.tree import TREE
+from playground.extras.hosts.program.calls import NOTHING
+from playground.extras.hosts.program.runtime import descriptors
+from playground.extras.hosts.program.runtime.descriptors import NON_BLOCKING, TABLE, WRITABLE
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.endpoints import KEEP_ALIVE, Mailbox, Stream
+from playground.extras.hosts.program.runtime.names import ANY, HOSTS, LOOPBACK
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import failure, replace, unsupported
+from playground.extras.hosts.program.runtime.switches import at_io
+from playground.extras.hosts.program.runtime.tree import TREE
 
 AF_UNIX = getattr(_socket, "AF_UNIX", 1)
 DONT_WAIT, WAIT_ALL = getattr(_socket, "MSG_DONTWAIT", 0), getattr(_socket, "MSG_WAITALL", 0)

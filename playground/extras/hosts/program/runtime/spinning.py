@@ -12,9 +12,9 @@ import re
 from importlib.machinery import SourceFileLoader
 from types import CodeType
 
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER, never
+from playground.extras.hosts.program.runtime.stand_ins import replace
 from playground.io.python_sources import is_own
-from playground.systems.program.runtime.scheduler import SCHEDULER, never
-from playground.systems.program.runtime.stand_ins import replace
 
 HOOK = "__spin__"
 ROUNDS, NAP = 1_000, 0.01

@@ -20,9 +20,9 @@ from ctypes import CFUNCTYPE, POINTER, c_char_p, c_double, c_int, c_int64, c_voi
 from functools import cache
 from typing import Any
 
-from playground.systems.program.calls import NOTHING, Resized, Wrote
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.tree import REAL_FILE, TREE
+from playground.extras.hosts.program.calls import NOTHING, Resized, Wrote
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.tree import REAL_FILE, TREE
 
 OK, BUSY, IO_ERROR, NOT_FOUND, CANNOT_OPEN, SHORT_READ = 0, 5, 10, 12, 14, 522
 OPEN_CREATE, OPEN_DELETE_ON_CLOSE = 4, 8

@@ -18,10 +18,9 @@ from os import getcwd as real_getcwd
 from types import ModuleType
 
 from cluster_playground.clashes import hidden_by, joint_packages
-from playground.io.fresh.line import Line
-from playground.systems.program.calls import Files, Launch, script_of
-from playground.systems.program.failures import first_of
-from playground.systems.program.runtime import (
+from playground.extras.hosts.program.calls import Files, Launch, script_of
+from playground.extras.hosts.program.failures import first_of
+from playground.extras.hosts.program.runtime import (
     breakpoints,
     caught,
     clocks,
@@ -47,12 +46,13 @@ from playground.systems.program.runtime import (
     variables,
     waits,
 )
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.ending import described, end, is_deliberate, refuse_if_needed
-from playground.systems.program.runtime.grpc import finder as grpc_finder
-from playground.systems.program.runtime.requests import Requests
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.tree import DATA, TREE
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.ending import described, end, is_deliberate, refuse_if_needed
+from playground.extras.hosts.program.runtime.grpc import finder as grpc_finder
+from playground.extras.hosts.program.runtime.requests import Requests
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.tree import DATA, TREE
+from playground.io.fresh.line import Line
 
 VARIABLE = re.compile(r"\$(\w+)|\$\{(\w+)\}")
 

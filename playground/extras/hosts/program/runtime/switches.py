@@ -13,10 +13,10 @@ import threading
 from functools import cache, partial
 from types import CodeType, FrameType
 
+from playground.extras.hosts.program.calls import Launch, Switched
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.scheduler import PREEMPTION, SCHEDULER, Strand, always, never
 from playground.io.python_sources import is_own
-from playground.systems.program.calls import Launch, Switched
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.scheduler import PREEMPTION, SCHEDULER, Strand, always, never
 
 LONGEST_STALL = 2_000
 BETWEEN_STALLS = 10_000

@@ -12,9 +12,9 @@ import traceback
 from collections.abc import Callable
 from typing import Any
 
-from playground.systems.program.runtime.scheduler import SCHEDULER, Strand
-from playground.systems.program.runtime.stand_ins import OURS, replace
-from playground.systems.program.runtime.uncaught import note_uncaught
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER, Strand
+from playground.extras.hosts.program.runtime.stand_ins import OURS, replace
+from playground.extras.hosts.program.runtime.uncaught import note_uncaught
 
 # `threading` has no public way to tell it of a thread that it has not started itself.
 _threading: Any = threading

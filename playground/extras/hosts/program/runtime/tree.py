@@ -16,7 +16,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from playground.systems.program.calls import (
+from playground.extras.hosts.program.calls import (
     FOLDER,
     NOTHING,
     Files,
@@ -29,11 +29,11 @@ from playground.systems.program.calls import (
     Wrote,
     change_content,
 )
-from playground.systems.program.runtime.descriptors import status
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.ending import refuse
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import failure
+from playground.extras.hosts.program.runtime.descriptors import status
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.ending import refuse
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import failure
 
 DATA = os.path.abspath("/node-data")
 """The folder that `{folder}` stands for. Every node has it."""

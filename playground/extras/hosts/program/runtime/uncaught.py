@@ -23,14 +23,14 @@ from json import JSONDecodeError
 from typing import Any
 from weakref import ref
 
+from playground.extras.hosts.program.calls import Casualty, Raised
+from playground.extras.hosts.program.failures import first_of
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.ending import described, end, frames_of, refuse_if_needed
+from playground.extras.hosts.program.runtime.expected import is_expected
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import replace
 from playground.io.python_sources import is_installed, is_own
-from playground.systems.program.calls import Casualty, Raised
-from playground.systems.program.failures import first_of
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.ending import described, end, frames_of, refuse_if_needed
-from playground.systems.program.runtime.expected import is_expected
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import replace
 
 
 class CallFailed(Exception):

@@ -13,14 +13,21 @@ from contextlib import suppress
 from types import ModuleType
 from typing import Any
 
-from playground.systems.program.calls import Bytes, Launch, Packet, Protobuf, Variables
-from playground.systems.program.runtime import switches
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.threads import Lock, RLock
-from playground.systems.program.runtime.tree import TREE
-from playground.systems.variables.copies import written
-from playground.systems.variables.names import AUTO, ESSENTIAL, ROLE, Hints, read_hints, role_called
-from playground.systems.variables.reader import Reader, as_data, fields_in, is_own_class, is_own_module, role_constants
+from playground.extras.hosts.program.calls import Bytes, Launch, Packet, Protobuf, Variables
+from playground.extras.hosts.program.runtime import switches
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.threads import Lock, RLock
+from playground.extras.hosts.program.runtime.tree import TREE
+from playground.extras.hosts.variables.copies import written
+from playground.extras.hosts.variables.names import AUTO, ESSENTIAL, ROLE, Hints, read_hints, role_called
+from playground.extras.hosts.variables.reader import (
+    Reader,
+    as_data,
+    fields_in,
+    is_own_class,
+    is_own_module,
+    role_constants,
+)
 
 MOST_OF_A_CLASS = 10
 """A class with more objects is one of entries or messages."""

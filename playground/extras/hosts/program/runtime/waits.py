@@ -11,14 +11,14 @@ from collections.abc import Iterator
 from types import FrameType
 from typing import Any
 
+from playground.extras.hosts.program.calls import Launch, Spun, Timeout, Waiting, Where
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.ending import here
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.stand_ins import replace
+from playground.extras.hosts.program.runtime.threads import waits_for_itself
+from playground.extras.hosts.program.runtime.uncaught import OWN_TASKS
 from playground.io.python_sources import is_own
-from playground.systems.program.calls import Launch, Spun, Timeout, Waiting, Where
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.ending import here
-from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import replace
-from playground.systems.program.runtime.threads import waits_for_itself
-from playground.systems.program.runtime.uncaught import OWN_TASKS
 
 TAKER = "_playground_taker"
 """An attribute of an asyncio lock: the identity of the task that has last acquired it."""

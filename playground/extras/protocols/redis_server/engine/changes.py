@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from fakeredis.model import ExpiringMembersSet, Hash, XStream, ZSet
 
-from playground.systems.redis_server.engine.data import Keyspace
+from playground.extras.protocols.redis_server.engine.data import Keyspace
 
 EVENT_OF = {
     "getset": "set", "setnx": "set", "mset": "set", "msetnx": "set", "bitop": "set",

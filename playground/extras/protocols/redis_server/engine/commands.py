@@ -16,10 +16,10 @@ from fakeredis._core import CommandItem
 from fakeredis._helpers import OK, SimpleError, compile_pattern
 from fakeredis._socket._fakesocket import FakeSocket
 
-from playground.systems.redis_server.engine import dumps
-from playground.systems.redis_server.engine.data import PORT, VERSION, Data
-from playground.systems.redis_server.engine.lua import NO_WRITES
-from playground.systems.redis_server.engine.tracking import read_options
+from playground.extras.protocols.redis_server.engine import dumps
+from playground.extras.protocols.redis_server.engine.data import PORT, VERSION, Data
+from playground.extras.protocols.redis_server.engine.lua import NO_WRITES
+from playground.extras.protocols.redis_server.engine.tracking import read_options
 
 
 class Client(Protocol):

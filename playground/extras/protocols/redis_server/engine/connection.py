@@ -21,11 +21,11 @@ from fakeredis.model import get_command_info, is_write_command
 
 from algorithms.redis_server.messages import Command
 from algorithms.units import SECOND
-from playground.systems.redis_server.engine.calls import Output
-from playground.systems.redis_server.engine.changes import Write
-from playground.systems.redis_server.engine.commands import OWN, Client
-from playground.systems.redis_server.engine.data import PORT, Data
-from playground.systems.redis_server.engine.replies import as_in_redis, encoded, reply_to
+from playground.extras.protocols.redis_server.engine.calls import Output
+from playground.extras.protocols.redis_server.engine.changes import Write
+from playground.extras.protocols.redis_server.engine.commands import OWN, Client
+from playground.extras.protocols.redis_server.engine.data import PORT, Data
+from playground.extras.protocols.redis_server.engine.replies import as_in_redis, encoded, reply_to
 
 DEMOTED = "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)"
 EVENT_CLASSES: dict[type, bytes] = {bytes: b"$", list: b"l"}

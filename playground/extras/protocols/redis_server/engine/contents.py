@@ -6,7 +6,7 @@ import hashlib
 
 from fakeredis.model import Hash, XStream, ZSet
 
-from playground.systems.redis_server.engine.data import Data
+from playground.extras.protocols.redis_server.engine.data import Data
 
 
 def contents(data: Data) -> dict[bytes, bytes]:

@@ -13,10 +13,10 @@ from fakeredis.model import Hash
 
 from algorithms.redis_server.messages import Command
 from algorithms.redis_server.settings import RedisSettings
-from playground.systems.redis_server import served
-from playground.systems.redis_server.engine.calls import Output, Role
-from playground.systems.redis_server.engine.lua import Scripts
-from playground.systems.redis_server.engine.tracking import Tracking
+from playground.extras.protocols.redis_server import served
+from playground.extras.protocols.redis_server.engine.calls import Output, Role
+from playground.extras.protocols.redis_server.engine.lua import Scripts
+from playground.extras.protocols.redis_server.engine.tracking import Tracking
 
 VERSION = (7, 4, 0)
 PORT = 6379

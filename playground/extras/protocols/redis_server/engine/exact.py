@@ -12,9 +12,9 @@ from fakeredis._core import CommandItem
 from fakeredis._helpers import OK, SimpleError
 from fakeredis.model import ZSet
 
-from playground.systems.redis_server import served
-from playground.systems.redis_server.engine.commands import Client, command
-from playground.systems.redis_server.engine.data import Pause
+from playground.extras.protocols.redis_server import served
+from playground.extras.protocols.redis_server.engine.commands import Client, command
+from playground.extras.protocols.redis_server.engine.data import Pause
 
 EVENT_CLASSES = "g$lshzxetd"
 """What `A` stands for in `notify-keyspace-events`."""

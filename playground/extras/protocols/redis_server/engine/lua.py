@@ -20,9 +20,9 @@ from fakeredis._helpers import SimpleError, SimpleString
 from fakeredis.commands_mixins._lua_functions import FUNCTION_FLAGS, FunctionLibrary, FunctionsEngine, LuaFunction
 from lupa import lua51
 
-from playground.systems.redis_server.engine.lua_libraries import FUNCTIONS, NULL
-from playground.systems.redis_server.engine.replies import double
-from playground.systems.redis_server.script_limits import DEEPEST, MOST_SCRIPT_MEMORY, MOST_STEPS
+from playground.extras.protocols.redis_server.engine.lua_libraries import FUNCTIONS, NULL
+from playground.extras.protocols.redis_server.engine.replies import double
+from playground.extras.protocols.redis_server.script_limits import DEEPEST, MOST_SCRIPT_MEMORY, MOST_STEPS
 
 MEMORY_AT_THE_BORDER = 8 * MOST_SCRIPT_MEMORY
 """The limit while Python passes values. It has room for all that `MOST_STEPS` lets one call pass."""

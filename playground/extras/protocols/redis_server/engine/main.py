@@ -12,9 +12,8 @@ from math import inf
 
 from algorithms.redis_server.messages import Command
 from algorithms.redis_server.settings import RedisSettings
-from playground.io.fresh.line import Line
-from playground.systems.redis_server.engine import exact
-from playground.systems.redis_server.engine.calls import (
+from playground.extras.protocols.redis_server.engine import exact
+from playground.extras.protocols.redis_server.engine.calls import (
     Close,
     Describe,
     Load,
@@ -26,9 +25,10 @@ from playground.systems.redis_server.engine.calls import (
     decode_question,
     encode,
 )
-from playground.systems.redis_server.engine.connection import Connection
-from playground.systems.redis_server.engine.contents import contents
-from playground.systems.redis_server.engine.data import Data
+from playground.extras.protocols.redis_server.engine.connection import Connection
+from playground.extras.protocols.redis_server.engine.contents import contents
+from playground.extras.protocols.redis_server.engine.data import Data
+from playground.io.fresh.line import Line
 
 MOST_MEMORY = 2 << 30
 TOO_MANY_CLIENTS = b"-ERR max number of clients reached\r\n"

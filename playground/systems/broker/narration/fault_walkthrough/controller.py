@@ -21,10 +21,10 @@ from playground.session.plugin.following import notes, sends, values
 from playground.session.plugin.sparing import SparingReaction
 from playground.status.words import lasting, listed, they
 from playground.systems.broker import lookup
-from playground.systems.broker.reaction.replicas import ReplicaSteps
-from playground.systems.broker.reaction.waiting import controller_with_majority, overdue
-from playground.systems.broker.reaction.wording import several, users_first
-from playground.systems.broker.story.copies import named
+from playground.systems.broker.narration.fault_walkthrough.replicas import ReplicaSteps
+from playground.systems.broker.narration.fault_walkthrough.waiting import controller_with_majority, overdue
+from playground.systems.broker.narration.fault_walkthrough.wording import several, users_first
+from playground.systems.broker.narration.record_copies import named
 
 ELECTIONS = {
     rules.ELECT: "The controller picks a new leader from the ISR, which has every committed record: {choices}.",

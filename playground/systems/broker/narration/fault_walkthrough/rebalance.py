@@ -28,8 +28,8 @@ from playground.session.plugin.following import notes, rule_of, sends, shown, va
 from playground.session.plugin.sparing import SparingReaction
 from playground.status.words import listed
 from playground.systems.broker import lookup
-from playground.systems.broker.reaction.wording import several, worded
-from playground.systems.broker.story.copies import named
+from playground.systems.broker.narration.fault_walkthrough.wording import several, worded
+from playground.systems.broker.narration.record_copies import named
 
 _EPOCH = ", so coordinator @ raises the epoch of group {group} to {epoch}."
 SENTENCES: dict[Rule | None, str] = {

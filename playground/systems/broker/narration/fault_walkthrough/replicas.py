@@ -14,9 +14,9 @@ from playground.session.plugin.following import notes, rule_of, sends, values
 from playground.session.plugin.sparing import SparingReaction
 from playground.status.words import listed, they
 from playground.systems.broker import lookup
-from playground.systems.broker.reaction.waiting import outside_the_isr
-from playground.systems.broker.reaction.wording import several, users_first, worded
-from playground.systems.broker.story.copies import named
+from playground.systems.broker.narration.fault_walkthrough.waiting import outside_the_isr
+from playground.systems.broker.narration.fault_walkthrough.wording import several, users_first, worded
+from playground.systems.broker.narration.record_copies import named
 
 TRUNCATIONS = {
     rules.TRUNCATE_TO_LEADER.id: "the leader answers its Fetch that epoch {epoch} ends at offset {offset}",

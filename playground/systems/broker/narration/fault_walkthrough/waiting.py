@@ -13,8 +13,8 @@ from algorithms.broker.topics import OFFSETS_TOPIC
 from playground.session.plugin.following import Trail, shown
 from playground.status.words import are_needed, listed, they
 from playground.systems.broker import lookup
-from playground.systems.broker.reaction.wording import several
-from playground.systems.broker.story.copies import named
+from playground.systems.broker.narration.fault_walkthrough.wording import several
+from playground.systems.broker.narration.record_copies import named
 
 
 def controller_with_majority(trail: Trail) -> State | None:

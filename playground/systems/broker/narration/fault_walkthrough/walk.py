@@ -17,11 +17,11 @@ from playground.session.plugin.sparing import SparingReaction
 from playground.status.timeline import Timeline
 from playground.status.words import they
 from playground.systems.broker import lookup
-from playground.systems.broker.reaction import waiting
-from playground.systems.broker.reaction.controller import ControllerSteps
-from playground.systems.broker.reaction.rebalance import RebalanceSteps
-from playground.systems.broker.reaction.replicas import ReplicaSteps
-from playground.systems.broker.reaction.wording import several
+from playground.systems.broker.narration.fault_walkthrough import waiting
+from playground.systems.broker.narration.fault_walkthrough.controller import ControllerSteps
+from playground.systems.broker.narration.fault_walkthrough.rebalance import RebalanceSteps
+from playground.systems.broker.narration.fault_walkthrough.replicas import ReplicaSteps
+from playground.systems.broker.narration.fault_walkthrough.wording import several
 from playground.systems.broker.state.service import BrokerState
 
 

@@ -10,7 +10,7 @@ from algorithms.machine import Note, counted
 from algorithms.wording import filled
 from playground.session.plugin.following import values
 from playground.status.words import listed
-from playground.systems.broker.story.copies import named
+from playground.systems.broker.narration.record_copies import named
 
 MOST_PARTITIONS = 3
 """Of more partitions, a sentence gives only the number."""

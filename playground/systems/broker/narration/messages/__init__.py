@@ -5,8 +5,8 @@ and connections. Start with `exchange`, which has what all requests and response
 """
 
 from playground.session.plugin.speech import Sayings
-from playground.systems.broker.speech.cluster import CLUSTER, QUORUM
-from playground.systems.broker.speech.data import DATA
-from playground.systems.broker.speech.groups import GROUPS, TRANSACTIONS
+from playground.systems.broker.narration.messages.cluster import CLUSTER, QUORUM
+from playground.systems.broker.narration.messages.data import DATA
+from playground.systems.broker.narration.messages.groups import GROUPS, TRANSACTIONS
 
 SAYINGS: Sayings = {**QUORUM, **CLUSTER, **DATA, **GROUPS, **TRANSACTIONS}

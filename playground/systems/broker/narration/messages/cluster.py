@@ -11,8 +11,8 @@ from algorithms.raft.messages import AppendEntries, AppendEntriesResponse
 from algorithms.replicated.messages import Carried
 from playground.session.plugin.registry import load_system
 from playground.session.plugin.speech import Saying, Sayings, few, numbered, worded
-from playground.systems.broker.speech.exchange import places, request, response
-from playground.systems.broker.story.copies import named
+from playground.systems.broker.narration.messages.exchange import places, request, response
+from playground.systems.broker.narration.record_copies import named
 from playground.systems.servers.speech import ENDS
 
 RAFT = load_system("raft").speech.sayings

@@ -9,8 +9,8 @@ from algorithms.broker.messages.data import EARLIEST, LATEST
 from algorithms.broker.records import RecordBatch
 from algorithms.machine import counted
 from playground.session.plugin.speech import Sayings
-from playground.systems.broker.speech.exchange import places, request, response
-from playground.systems.broker.story.copies import named
+from playground.systems.broker.narration.messages.exchange import places, request, response
+from playground.systems.broker.narration.record_copies import named
 
 
 def record_count(batches: Iterable[RecordBatch]) -> str:

@@ -10,7 +10,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.wording import listed
 from playground.io.wording import stated_fields
 from playground.session.plugin.speech import Flag, Saying, Text, few, holds, worded
-from playground.systems.broker.story.copies import named
+from playground.systems.broker.narration.record_copies import named
 
 REFUSALS = {
     Error.NOT_LEADER_OR_FOLLOWER: "I do not lead {place}.",

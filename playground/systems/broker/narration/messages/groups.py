@@ -7,7 +7,7 @@ from algorithms.broker.messages.consumer_group import JOINING, partitions_of
 from algorithms.broker.messages.group import CommittedOffset
 from algorithms.machine import counted
 from playground.session.plugin.speech import Sayings, few
-from playground.systems.broker.speech.exchange import places, request, response
+from playground.systems.broker.narration.messages.exchange import places, request, response
 
 
 def _joined(answer: kafka.JoinGroupResponse) -> str:

@@ -25,9 +25,9 @@ from playground.status.response import Response
 from playground.status.story import Narrator, cites
 from playground.status.values import Health
 from playground.status.words import lasting, listed, they
+from playground.systems.broker.narration.since_fault import Duties, broker_response, duties_of
+from playground.systems.broker.narration.what_happened.groups import CUES, GroupNarrator
 from playground.systems.broker.state.service import BrokerState
-from playground.systems.broker.story.groups import CUES, GroupNarrator
-from playground.systems.broker.story.response import Duties, broker_response, duties_of
 
 GATHERING = 15_000
 """Reassignments that begin within this time share a line (us)."""

@@ -14,8 +14,8 @@ from nodes.observation import Turn
 from playground.session.plugin.following import LONGEST_NAME, Trail, notes, shown, values
 from playground.status.words import listed, they
 from playground.systems.keeper.lookup import carried
-from playground.systems.keeper.zab_steps import ZabSteps
-from playground.systems.replicated.quorum_reaction import shortage
+from playground.systems.keeper.narration.fault_walkthrough.zab import ZabSteps
+from playground.systems.replicated.narration.fault_walkthrough import shortage
 
 
 class KeeperReaction(ZabSteps):

@@ -17,7 +17,7 @@ from playground.session.plugin.followed import Remark
 from playground.session.plugin.following import Trail, notes, rule_of, values
 from playground.status.words import listed, they
 from playground.systems.keeper.lookup import carried, zxid_words
-from playground.systems.replicated.quorum_reaction import QuorumReaction
+from playground.systems.replicated.narration.fault_walkthrough import QuorumReaction
 
 NAMES: dict[type[Record], str] = {
     zab.Notification: "Notification", zab.FollowerInfo: "FOLLOWERINFO", zab.LeaderInfo: "NEWEPOCH",

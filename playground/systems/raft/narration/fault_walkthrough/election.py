@@ -14,7 +14,7 @@ from nodes.observation import Turn
 from playground.session.plugin.followed import Tone
 from playground.session.plugin.following import Trail, notes, rule_of, said, values
 from playground.status.words import listed, they
-from playground.systems.raft.servers import Servers
+from playground.systems.raft.narration.fault_walkthrough.servers import Servers
 
 MOST_PRE_VOTES, MOST_TERMS = 3, 3
 """How many pre-votes and elections are told until somebody wins. Under some faults they never end."""

@@ -13,7 +13,7 @@ from nodes.observation import Turn
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Trail, notes, said, sends, values
 from playground.status.words import listed, they
-from playground.systems.raft.servers import Servers
+from playground.systems.raft.narration.fault_walkthrough.servers import Servers
 
 MOST_TRIES = 3
 """How many rejections of one follower are told. A leader that goes back entry by entry may need hundreds."""

@@ -14,10 +14,10 @@ from nodes.observation import Turn
 from playground.session.plugin.followed import Remark
 from playground.session.plugin.following import NO_LOST_WRITE, Reaction, Trail, notes, said, values
 from playground.status.words import listed, they
-from playground.systems.raft.election_steps import ElectionSteps
-from playground.systems.raft.repair_steps import RepairSteps
-from playground.systems.raft.servers import Servers
-from playground.systems.replicated.quorum_reaction import shortage
+from playground.systems.raft.narration.fault_walkthrough.election import ElectionSteps
+from playground.systems.raft.narration.fault_walkthrough.log_repair import RepairSteps
+from playground.systems.raft.narration.fault_walkthrough.servers import Servers
+from playground.systems.replicated.narration.fault_walkthrough import shortage
 
 TOLD_AS_NOTED = (
     shared.TRANSFER, shared.TRANSFER_ABORTED, rules.TORN, rules.LEARNERS, rules.JOINT, rules.CHANGE_DONE,

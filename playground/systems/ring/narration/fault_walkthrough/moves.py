@@ -19,9 +19,9 @@ from playground.session.plugin.following import notes, said, sends, shown, value
 from playground.session.plugin.sparing import SparingReaction
 from playground.status.servers import Servers
 from playground.status.words import listed, they
-from playground.systems.ring.blocked_move import blocked_move
 from playground.systems.ring.lookup import live_keys, servers, store_of
 from playground.systems.ring.movement import copies_of, movement
+from playground.systems.ring.narration.blocked_move import blocked_move
 
 MOST_KEYS = 3
 """The most keys that a sentence names."""

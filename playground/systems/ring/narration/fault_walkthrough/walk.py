@@ -17,11 +17,11 @@ from playground.status.servers import Servers
 from playground.status.timeline import Timeline
 from playground.status.words import lasting, listed, they
 from playground.systems.ring import lookup
-from playground.systems.ring.eviction import Countdown, HeldBack, eviction_of
-from playground.systems.ring.reaction.hints import HintSteps
-from playground.systems.ring.reaction.moves import MoveSteps
-from playground.systems.ring.reaction.repair import RepairSteps
-from playground.systems.ring.reaction.suspicion import SuspicionSteps
+from playground.systems.ring.narration.eviction import Countdown, HeldBack, eviction_of
+from playground.systems.ring.narration.fault_walkthrough.hints import HintSteps
+from playground.systems.ring.narration.fault_walkthrough.moves import MoveSteps
+from playground.systems.ring.narration.fault_walkthrough.repair import RepairSteps
+from playground.systems.ring.narration.fault_walkthrough.suspicion import SuspicionSteps
 from playground.systems.ring.state import RingState
 
 

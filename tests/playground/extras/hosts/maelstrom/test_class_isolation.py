@@ -14,9 +14,9 @@ from helpers.own_nodes import failures, scenario, subclass, verdict
 
 import nodes.world
 from playground.cli.main import _main
+from playground.extras.hosts.maelstrom.search.guests import SharedCode
 from playground.io.errors import BadInput
 from playground.io.run_limits import without_real_io
-from playground.systems.maelstrom.search.guests import SharedCode
 
 COUNTER = "last = 0\ndef fresh():\n    global last\n    last += 1\n    return last\n"
 
@@ -204,7 +204,7 @@ for size in (10**6, 1):
 
 @pytest.mark.slow
 def test_a_leak_over_many_turns_ends_the_server_and_harms_no_later_run(monkeypatch) -> None:
-    monkeypatch.setenv("PYTHONPATH", str(Path(__file__).parents[3] / "helpers"))
+    monkeypatch.setenv("PYTHONPATH", str(Path(__file__).parents[4] / "helpers"))
     lines = subprocess.run([sys.executable, "-c", LEAK], capture_output=True, text=True, check=True).stdout.splitlines()
     assert "TooMuchMemory: it uses more than 64 MiB" in lines[0]
     assert lines[-1] == "None"

@@ -15,9 +15,9 @@ from helpers.own_nodes import failures, scenario, subclass, verdict
 from algorithms.machine import Note
 from nodes.observation import Turn
 from playground.cli.main import _main
+from playground.extras.hosts.variables.copies import LEFT_OUT, Copier, Fields, copy_of, value_of
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import Run
-from playground.systems.variables.copies import LEFT_OUT, Copier, Fields, copy_of, value_of
 
 
 def echo(body: str, imports: str = "", more: str = "") -> str:

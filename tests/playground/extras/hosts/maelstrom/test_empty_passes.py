@@ -8,10 +8,10 @@ import pytest
 from helpers.own_nodes import failures, scenario, subclass, verdict
 
 from playground.checks.verdict import CheckResult
+from playground.extras.hosts.maelstrom.workloads import json_of
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import Run
 from playground.runs.reports.sentences import violation_lines
-from playground.systems.maelstrom.workloads import json_of
 
 FORGETFUL = """
 workload = "txn-rw-register"

@@ -11,16 +11,16 @@ from helpers.shown_steps import shown_steps, unseen
 from algorithms.units import SECOND
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import Finding
-from playground.systems.maelstrom.search.aftermath import Aftermath
-from playground.systems.maelstrom.search.clients import WRITE, Request
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.endings import Broken
-from playground.systems.maelstrom.search.guests import BareGuest, SharedCode
-from playground.systems.maelstrom.search.narrator import Narrator
-from playground.systems.maelstrom.search.needs import WORDS, Needs
-from playground.systems.maelstrom.search.plan import Setting
-from playground.systems.maelstrom.search.searching import plan_for
-from playground.systems.maelstrom.search.story import Story
+from playground.extras.hosts.maelstrom.search.aftermath import Aftermath
+from playground.extras.hosts.maelstrom.search.clients import WRITE, Request
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.endings import Broken
+from playground.extras.hosts.maelstrom.search.guests import BareGuest, SharedCode
+from playground.extras.hosts.maelstrom.search.narrator import Narrator
+from playground.extras.hosts.maelstrom.search.needs import WORDS, Needs
+from playground.extras.hosts.maelstrom.search.plan import Setting
+from playground.extras.hosts.maelstrom.search.searching import plan_for
+from playground.extras.hosts.maelstrom.search.story import Story
 
 PINGS = """
 from playground import Node

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from nodes.faults import Constant, Uniform
 from playground.cli.main import _main
 from playground.debug.travel.sharing import as_scenario, played
+from playground.extras.hosts.maelstrom.report import lives
 from playground.runs.chaos.nemesis import Nemesis
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import Run
@@ -22,7 +23,6 @@ from playground.session import recording
 from playground.session.digest import Digest
 from playground.session.language import write_step
 from playground.session.session import Session, replay
-from playground.systems.maelstrom.report import lives
 from playground.testing.markers import read_markers
 
 SECOND = 1_000_000
@@ -256,7 +256,7 @@ def test_a_marker_with_a_node_gets_its_service_and_the_workload_of_the_class(sta
 @pytest.mark.slow
 def test_a_dask_worker_runs_a_node_and_its_package_as_they_are_now(here) -> None:
     dask_workers = pytest.importorskip("playground.search.sweeps.dask_workers")
-    from playground.systems.maelstrom.guests.guest import ADMITTED
+    from playground.extras.hosts.maelstrom.guests.guest import ADMITTED
 
     Path("echo_parts").mkdir()
     verdicts, identities = [], set()

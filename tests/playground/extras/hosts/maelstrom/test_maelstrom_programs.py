@@ -13,6 +13,9 @@ from msgspec.structs import replace
 
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.sharing import as_scenario, played
+from playground.extras.hosts.maelstrom.guests.guest import ADMITTED, INHERITED, Input
+from playground.extras.hosts.maelstrom.guests.program import Command, Program
+from playground.extras.hosts.maelstrom.guests.transcript import forget_transcripts
 from playground.io.errors import BadInput
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import read_scenario
@@ -21,9 +24,6 @@ from playground.session import recording
 from playground.session.digest import Digest
 from playground.session.own_code import with_node
 from playground.session.session import Session, replay
-from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED, Input
-from playground.systems.maelstrom.guests.program import Command, Program
-from playground.systems.maelstrom.guests.transcript import forget_transcripts
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux shows whether a process is idle")
 

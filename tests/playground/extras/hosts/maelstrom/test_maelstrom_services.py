@@ -11,11 +11,11 @@ from hypothesis import strategies as st
 
 from algorithms.maelstrom.protocol import WORKLOADS
 from playground.checks.histories.history import Compound, Operation
+from playground.extras.hosts.maelstrom.report import staleness
+from playground.extras.hosts.maelstrom.server import topology
+from playground.extras.hosts.maelstrom.shared_services import Services
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.reports.json_report import as_json
-from playground.systems.maelstrom.report import staleness
-from playground.systems.maelstrom.server import topology
-from playground.systems.maelstrom.shared_services import Services
 
 READ = {"type": "read", "key": [1]}
 

@@ -18,21 +18,21 @@ from msgspec.structs import replace
 
 from playground.checks.decision import decide
 from playground.cli.main import _main
-from playground.own_code.preparation import prepare_scenario
+from playground.extras.hosts.maelstrom.search import searching
+from playground.extras.hosts.maelstrom.search.clients import READ, WRITE, Request
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.consistency_check import finish
+from playground.extras.hosts.maelstrom.search.endings import Broken
+from playground.extras.hosts.maelstrom.search.guests import BareGuest, SharedCode
+from playground.extras.hosts.maelstrom.search.moves import moves_of
+from playground.extras.hosts.maelstrom.search.plan import Plan, Setting, Tolerance
+from playground.extras.hosts.maelstrom.search.realization import realized
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
+from playground.extras.own_code.preparation import prepare_scenario
 from playground.runs.playing.run import played
 from playground.runs.scenarios.scenario import load
 from playground.search.own_nodes import Searched, search_node
 from playground.session.own_code import hosting
-from playground.systems.maelstrom.search import searching
-from playground.systems.maelstrom.search.clients import READ, WRITE, Request
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.consistency_check import finish
-from playground.systems.maelstrom.search.endings import Broken
-from playground.systems.maelstrom.search.guests import BareGuest, SharedCode
-from playground.systems.maelstrom.search.moves import moves_of
-from playground.systems.maelstrom.search.plan import Plan, Setting, Tolerance
-from playground.systems.maelstrom.search.realization import realized
-from playground.systems.maelstrom.settings import MaelstromSettings
 
 RELAY = """
 from algorithms.maelstrom import Node

@@ -17,17 +17,17 @@ from msgspec.structs import replace
 from algorithms.machine import Note
 from nodes.observation import Turn
 from playground.cli.main import _main
-from playground.own_code.preparation import prepare_scenario
+from playground.extras.hosts.maelstrom import hosting
+from playground.extras.hosts.maelstrom.search import searching
+from playground.extras.hosts.maelstrom.search.clients import WRITE, Request
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.guests import guests_of
+from playground.extras.hosts.maelstrom.search.plan import Setting
+from playground.extras.hosts.maelstrom.search.searching import plan_for
+from playground.extras.own_code.preparation import prepare_scenario
 from playground.runs.playing.run import Run
 from playground.search.own_nodes import search_node
 from playground.session.own_code import NodeOptions, node_options
-from playground.systems.maelstrom import hosting
-from playground.systems.maelstrom.search import searching
-from playground.systems.maelstrom.search.clients import WRITE, Request
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.guests import guests_of
-from playground.systems.maelstrom.search.plan import Setting
-from playground.systems.maelstrom.search.searching import plan_for
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="nothing falls back to real time there")
 

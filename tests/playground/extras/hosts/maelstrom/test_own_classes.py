@@ -12,14 +12,14 @@ from msgspec.structs import replace
 from algorithms.maelstrom.examples import EXAMPLES
 from algorithms.maelstrom.protocol import WORKLOADS
 from playground.cli.main import _main
+from playground.extras.hosts.maelstrom.guests import supervision
+from playground.extras.hosts.maelstrom.settings import Workload
 from playground.io.errors import BadInput
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import played
 from playground.runs.scenarios.scenario import load
 from playground.session.digest import Digest
 from playground.session.session import Session
-from playground.systems.maelstrom.guests import supervision
-from playground.systems.maelstrom.settings import Workload
 
 ALONE = "on_message = Node.on_message"
 """Every server of a central example then works on its own state."""

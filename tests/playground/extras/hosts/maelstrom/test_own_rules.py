@@ -9,6 +9,8 @@ import pytest
 from helpers.own_nodes import failures, scenario, subclass, verdict
 
 from playground.cli.main import _main
+from playground.extras.labs.grading import grade
+from playground.extras.labs.lab import find
 from playground.io.errors import BadInput
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import Run, played
@@ -16,10 +18,8 @@ from playground.runs.scenarios.scenario import load
 from playground.search.own_nodes import search_node
 from playground.session.own_code import hosting
 from playground.session.session import Session
-from playground.teaching.labs.grading import grade
-from playground.teaching.labs.lab import find
 
-EXAMPLES = Path(__file__).parents[4] / "examples" / "rules"
+EXAMPLES = Path(__file__).parents[5] / "examples" / "rules"
 MARKS = "from playground import always, in_the_end, sometimes\n"
 COUNTING = """
 def on_start(self):

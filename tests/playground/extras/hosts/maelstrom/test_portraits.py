@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from playground.systems.maelstrom.portrait import TAIL, portrait_of
+from playground.extras.hosts.maelstrom.portrait import TAIL, portrait_of
 
 A = {"type": "write", "key": 1, "value": 5, "src": "c1", "msg_id": 1}
 B = {"type": "read", "key": 2, "src": "c2", "msg_id": 1}

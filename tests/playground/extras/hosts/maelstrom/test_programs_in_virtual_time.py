@@ -10,6 +10,10 @@ from helpers.own_nodes import failures, scenario
 from msgspec.structs import replace
 
 from playground.debug.travel.sharing import played
+from playground.extras.hosts.maelstrom.guests.guest import ADMITTED, Input
+from playground.extras.hosts.maelstrom.hosting import PROGRAMS
+from playground.extras.hosts.maelstrom.recognition import recognise
+from playground.extras.hosts.maelstrom.specs import settings_of
 from playground.io.errors import BadInput
 from playground.io.notices import listening
 from playground.runs.playing.evidence import run_scenario as run
@@ -17,10 +21,6 @@ from playground.session import recording
 from playground.session.digest import Digest
 from playground.session.own_code import hosting
 from playground.session.session import Session, replay
-from playground.systems.maelstrom.guests.guest import ADMITTED, Input
-from playground.systems.maelstrom.hosting import PROGRAMS
-from playground.systems.maelstrom.recognition import recognise
-from playground.systems.maelstrom.specs import settings_of
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="asyncio has no pipes there, and nothing falls back")
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from playground.cli.main import _main
-from playground.systems.maelstrom.recognition import recognise
+from playground.extras.hosts.maelstrom.recognition import recognise
 
 ECHO = "    def on_message(self, message):\n        self.reply(message)\n"
 TURN = "    def handle(self, event, now):\n        return []\n"

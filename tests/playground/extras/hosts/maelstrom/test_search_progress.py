@@ -11,19 +11,19 @@ from helpers.own_nodes import failures, scenario, subclass
 from helpers.tiers import cases
 
 from playground.checks.decision import decide
-from playground.own_code.preparation import prepare_scenario
+from playground.extras.hosts.maelstrom.search.clients import WRITE, Request
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.guests import BareGuest, SharedCode
+from playground.extras.hosts.maelstrom.search.moves import moves_of
+from playground.extras.hosts.maelstrom.search.plan import Plan, Setting, Tolerance
+from playground.extras.hosts.maelstrom.search.realization import realized
+from playground.extras.hosts.maelstrom.search.unrepeated import unrepeated
+from playground.extras.hosts.maelstrom.search.values import Writer, changes
+from playground.extras.hosts.maelstrom.settings import MaelstromSettings
+from playground.extras.own_code.preparation import prepare_scenario
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import load
 from playground.search.own_nodes import Searched, search_node
-from playground.systems.maelstrom.search.clients import WRITE, Request
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.guests import BareGuest, SharedCode
-from playground.systems.maelstrom.search.moves import moves_of
-from playground.systems.maelstrom.search.plan import Plan, Setting, Tolerance
-from playground.systems.maelstrom.search.realization import realized
-from playground.systems.maelstrom.search.unrepeated import unrepeated
-from playground.systems.maelstrom.search.values import Writer, changes
-from playground.systems.maelstrom.settings import MaelstromSettings
 
 STORE = """
 from playground import Node

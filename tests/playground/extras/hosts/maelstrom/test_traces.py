@@ -8,21 +8,21 @@ from pathlib import Path
 import pytest
 from helpers.own_nodes import failures, scenario
 
-from playground.own_code.failed_run import failure_of
-from playground.own_code.node_timeline import timeline_rows
-from playground.own_code.preparation import prepare_scenario
+from playground.extras.hosts.maelstrom.search.aftermath import Aftermath
+from playground.extras.hosts.maelstrom.search.clients import WRITE, Request
+from playground.extras.hosts.maelstrom.search.cluster import Cluster
+from playground.extras.hosts.maelstrom.search.endings import Broken
+from playground.extras.hosts.maelstrom.search.guests import BareGuest, SharedCode
+from playground.extras.hosts.maelstrom.search.narrator import Narrator
+from playground.extras.hosts.maelstrom.search.plan import Setting
+from playground.extras.hosts.maelstrom.search.searching import plan_for
+from playground.extras.hosts.maelstrom.search.story import Story
+from playground.extras.own_code.failed_run import failure_of
+from playground.extras.own_code.node_timeline import timeline_rows
+from playground.extras.own_code.preparation import prepare_scenario
 from playground.runs.playing.evidence import run_scenario
 from playground.search.own_nodes import search_node
 from playground.session.session import replay
-from playground.systems.maelstrom.search.aftermath import Aftermath
-from playground.systems.maelstrom.search.clients import WRITE, Request
-from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.endings import Broken
-from playground.systems.maelstrom.search.guests import BareGuest, SharedCode
-from playground.systems.maelstrom.search.narrator import Narrator
-from playground.systems.maelstrom.search.plan import Setting
-from playground.systems.maelstrom.search.searching import plan_for
-from playground.systems.maelstrom.search.story import Story
 
 COUNTER = """
 from playground import Node

@@ -5,7 +5,7 @@ import xmlrpc.client
 
 import pytest
 
-from playground.systems.program.payloads import in_words
+from playground.extras.hosts.program.payloads import in_words
 
 
 @pytest.mark.parametrize(

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from helpers.programs import failures, printed, scenario
 
+from playground.extras.hosts.program import flood
 from playground.io import run_limits
-from playground.systems.program import flood
 
 SHORT = "compute_limit = '300ms'"
 

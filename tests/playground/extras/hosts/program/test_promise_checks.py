@@ -11,12 +11,12 @@ from nodes import faults
 from nodes.observation import Turn, Watch
 from nodes.world import World
 from playground.checks.search import never
+from playground.extras.hosts.program.checks.checker import PromiseChecker
+from playground.extras.hosts.program.checks.settings import PromiseSettings, check_promises
+from playground.extras.hosts.program.checks.statements import LineReader, Statement
 from playground.io.errors import BadInput
 from playground.io.tables import Table
 from playground.runs.chaos.timeouts import ClientTimeouts
-from playground.systems.program.checks.checker import PromiseChecker
-from playground.systems.program.checks.settings import PromiseSettings, check_promises
-from playground.systems.program.checks.statements import LineReader, Statement
 
 SECOND = 1_000_000
 RECORDS = {"acknowledged": r"sent (\w+)(?: for (?P<key>\w+))?", "processed": r"done (\w+)"}

@@ -7,10 +7,10 @@ import pytest
 from helpers.platforms import needs_linux
 from helpers.programs import played, printed, scenario
 
+from playground.extras.hosts.program import network
+from playground.extras.hosts.program.process import Refused
+from playground.extras.protocols.redis_server import server as redis_server
 from playground.runs.scenarios.scenario import read_scenario
-from playground.systems.program import network
-from playground.systems.program.process import Refused
-from playground.systems.redis_server import server as redis_server
 
 FIRST = "runtime_edition = 1"
 

@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
+from playground.extras.hosts.program.settings import programs
+from playground.extras.hosts.program.start_line import start_line
 from playground.io.errors import BadInput
 from playground.io.notices import listening
 from playground.runs.scenarios.scenario import read_scenario
-from playground.systems.program.settings import programs
-from playground.systems.program.start_line import start_line
 
 FIRST = "runtime_edition = 1"
 PLACES = ['program = "{}"', 'on = ["n1: {}"]', 'client.program = "{}"', 'client.c1.program = "{}"']

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from nodes.random_streams import RandomStream
-from playground.systems.program.transport import BUFFER, GIVE_UP, LARGEST, Endpoint, Transport
+from playground.extras.hosts.program.transport import BUFFER, GIVE_UP, LARGEST, Endpoint, Transport
 
 STEP = 50_000
 

@@ -7,9 +7,9 @@ from textwrap import dedent
 
 import pytest
 
-from playground.systems.program.calls import EPOCH, Files, Launch, PassedOver, Print, Raised, Timeout
-from playground.systems.program.process import Process
-from playground.systems.program.tracebacks import Tracebacks
+from playground.extras.hosts.program.calls import EPOCH, Files, Launch, PassedOver, Print, Raised, Timeout
+from playground.extras.hosts.program.process import Process
+from playground.extras.hosts.program.tracebacks import Tracebacks
 
 IMPORTS = "import asyncio, concurrent.futures as futures, logging, socket, threading, time\n"
 

@@ -13,6 +13,7 @@ import trio
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn
 from playground import open_cluster
+from playground.extras.hosts.program.settings import APPROVED, CONSENT
 from playground.io.errors import BadInput
 from playground.runs.playing.async_cluster import run as run_trio
 from playground.runs.playing.evidence import run_scenario as run
@@ -22,7 +23,6 @@ from playground.session import recording
 from playground.session.digest import Digest
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
-from playground.systems.program.settings import APPROVED, CONSENT
 
 ECHO = """
 async def echo(stream):

@@ -4,13 +4,13 @@ import json
 
 import pytest
 
-from playground.own_code.plan import Plan
-from playground.own_code.programs.observations import ProgramObservations
-from playground.own_code.programs.setup import Setup
-from playground.own_code.programs.variables import with_variables
-from playground.systems.variables.names import COMMIT, LOG, ROLE, ROLE_WORD, TERM, VOTE
-from playground.systems.variables.reading import Reading
-from playground.systems.variables.safety import Logs, Step, Votes
+from playground.extras.hosts.variables.names import COMMIT, LOG, ROLE, ROLE_WORD, TERM, VOTE
+from playground.extras.hosts.variables.reading import Reading
+from playground.extras.hosts.variables.safety import Logs, Step, Votes
+from playground.extras.own_code.plan import Plan
+from playground.extras.own_code.programs.observations import ProgramObservations
+from playground.extras.own_code.programs.setup import Setup
+from playground.extras.own_code.programs.variables import with_variables
 
 MEANINGS = {TERM: "term", ROLE: "role", VOTE: "vote", LOG: "log", COMMIT: "commit"}
 

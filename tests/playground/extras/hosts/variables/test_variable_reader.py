@@ -5,9 +5,9 @@ from types import ModuleType
 
 import pytest
 
-from playground.systems.variables.names import read_hints
-from playground.systems.variables.reader import Reader, role_constants
-from playground.systems.variables.reading import Reading, are_same
+from playground.extras.hosts.variables.names import read_hints
+from playground.extras.hosts.variables.reader import Reader, role_constants
+from playground.extras.hosts.variables.reading import Reading, are_same
 
 
 @pytest.fixture

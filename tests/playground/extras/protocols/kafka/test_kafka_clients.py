@@ -22,7 +22,7 @@ from helpers.dialing import cluster_of, complaints, replayed_digest
 from helpers.tiers import cases
 
 from algorithms.broker.topics import INTERNAL
-from playground.serving.background import Served, serving
+from playground.extras.serving.background import Served, serving
 from playground.session.session import Session
 from playground.systems.broker import lookup
 

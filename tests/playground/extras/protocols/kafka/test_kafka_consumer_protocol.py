@@ -12,10 +12,10 @@ from helpers.broker.kafka_libraries import PATIENCE, Confluent
 from helpers.broker.kafka_talk import Brokers, committing
 from helpers.dialing import cluster_of, complaints, replayed_digest
 
-from playground.serving.background import serving
+from playground.extras.protocols.kafka.adapter import EDITIONS
+from playground.extras.serving.background import serving
 from playground.session import editions
 from playground.systems.broker import lookup
-from playground.systems.broker.kafka.adapter import EDITIONS
 
 JOINS = {"group_id": "g", "rebalance_timeout": 60_000, "subscribed_topic_names": ("t",), "topic_partitions": []}
 

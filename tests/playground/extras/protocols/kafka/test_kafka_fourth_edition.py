@@ -13,11 +13,11 @@ from helpers.tiers import cases
 from algorithms.broker.quorum import MetadataMachine
 from algorithms.machine import Append
 from algorithms.units import MS
-from playground.serving.gateway import framed
+from playground.extras.protocols.kafka.broker_settings import DYNAMIC, FOLLOWER_RATE
+from playground.extras.protocols.kafka.topic_settings import AS_TEXT, SETTINGS
+from playground.extras.protocols.kafka.without_effect import WITHOUT_EFFECT
+from playground.extras.serving.gateway import framed
 from playground.session import editions
-from playground.systems.broker.kafka.broker_settings import DYNAMIC, FOLLOWER_RATE
-from playground.systems.broker.kafka.topic_settings import AS_TEXT, SETTINGS
-from playground.systems.broker.kafka.without_effect import WITHOUT_EFFECT
 
 pytestmark = pytest.mark.slow
 

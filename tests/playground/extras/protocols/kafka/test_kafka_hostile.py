@@ -32,10 +32,10 @@ from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 from kio.index import load_request_schema
 
-from playground.serving.gateway import framed
-from playground.systems.broker.kafka.batches import BadBatch, BatchReader, summary, write_batch
-from playground.systems.broker.kafka.call import uuid_of
-from playground.systems.broker.kafka.groups import SWAPPED
+from playground.extras.protocols.kafka.batches import BadBatch, BatchReader, summary, write_batch
+from playground.extras.protocols.kafka.call import uuid_of
+from playground.extras.protocols.kafka.groups import SWAPPED
+from playground.extras.serving.gateway import framed
 
 
 def conversation() -> tuple[bytes, ...]:

@@ -29,7 +29,7 @@ from msgspec.structs import replace
 from algorithms.broker import rules
 from algorithms.broker.errors import Error
 from algorithms.broker.replication import fetch
-from playground.serving.gateway import framed
+from playground.extras.serving.gateway import framed
 from playground.session.planted_bugs.mutation import Mutation, planted
 from playground.systems.broker import lookup
 from playground.systems.broker.checks import groups, stalled_readers

@@ -12,7 +12,7 @@ import redis
 import redis.asyncio
 from helpers.dialing import cluster_of, complaints, replayed_digest
 
-from playground.serving.background import serving
+from playground.extras.serving.background import serving
 
 pytestmark = pytest.mark.slow
 

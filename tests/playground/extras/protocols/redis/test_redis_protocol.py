@@ -12,10 +12,10 @@ from hypothesis import strategies as st
 from algorithms.binary import NULL, as_bytes, as_text
 from algorithms.listing import ListKeys, listed, rank
 from playground.debug.travel.sharing import as_scenario
+from playground.extras.protocols.redis.patterns import matches
+from playground.extras.protocols.redis.resp import RequestReader
 from playground.runs.playing.evidence import run_scenario
 from playground.runs.scenarios.scenario import read_scenario
-from playground.systems.store.redis.patterns import matches
-from playground.systems.store.redis.resp import RequestReader
 
 DIALOGUES = {
     "get a; set a 1; get a; exists a a b; del a a b; get a": [None, b"OK", b"1", 2, 1, None],

@@ -14,7 +14,7 @@ import pytest
 from helpers.redis_commands import COMPARED, any_command, patterns
 from helpers.whole_redis import NOTHING, Cluster
 
-from playground.systems.redis_server import served
+from playground.extras.protocols.redis_server import served
 
 pytestmark = [pytest.mark.long, pytest.mark.outside]
 

@@ -12,8 +12,8 @@ from helpers.redis_commands import COMPARED, OTHERS, any_command, patterns
 from helpers.tiers import cases
 from helpers.whole_redis import NOTHING, SERVICE, Cluster
 
+from playground.extras.protocols.redis_server import process, served
 from playground.io.errors import BadInput
-from playground.systems.redis_server import process, served
 
 pytestmark = pytest.mark.slow
 
@@ -165,7 +165,7 @@ def test_unsubscribing_from_nothing_is_confirmed_once(cluster):
 
 
 def test_the_tested_version_of_fakeredis_is_the_one_that_the_extra_installs():
-    project = (Path(__file__).parents[4] / "pyproject.toml").read_text(encoding="utf-8")
+    project = (Path(__file__).parents[5] / "pyproject.toml").read_text(encoding="utf-8")
     assert f'"fakeredis=={process.FAKEREDIS}"' in project
 
 

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from helpers.whole_redis import Cluster
 
+from playground.extras.protocols.redis_server import process
 from playground.io.errors import BadInput
-from playground.systems.redis_server import process
 
 STEPS, MEMORY = "-ERR the script was stopped after 20,000,000 steps", "-ERR the script was stopped at 64 MiB"
 

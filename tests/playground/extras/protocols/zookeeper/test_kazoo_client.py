@@ -10,7 +10,7 @@ import pytest
 from helpers.dialing import cluster_of, complaints, replayed_digest
 from kazoo.client import KazooClient
 
-from playground.serving.background import serving
+from playground.extras.serving.background import serving
 
 pytestmark = pytest.mark.slow
 

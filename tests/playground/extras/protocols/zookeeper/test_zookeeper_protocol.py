@@ -11,11 +11,11 @@ from kazoo.exceptions import NoNodeError, RolledBackError, RuntimeInconsistency
 from kazoo.protocol import serialization as kazoo
 from msgspec.structs import replace
 
+from playground.extras.protocols.zookeeper.words import ALWAYS, WHILE_SERVING
+from playground.extras.serving.gateway import framed
 from playground.runs.playing.run import Run
-from playground.serving.gateway import framed
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import planted
-from playground.systems.keeper.zookeeper.words import ALWAYS, WHILE_SERVING
 
 pytestmark = pytest.mark.slow
 

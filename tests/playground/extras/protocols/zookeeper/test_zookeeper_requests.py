@@ -11,8 +11,8 @@ from kazoo.protocol import serialization as kazoo
 from kazoo.security import make_digest_acl
 from msgspec.structs import replace
 
+from playground.extras.serving.gateway import framed
 from playground.runs.playing.run import Run
-from playground.serving.gateway import framed
 from playground.session.language.sockets import SocketClock
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import planted

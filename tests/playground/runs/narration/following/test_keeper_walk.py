@@ -9,8 +9,8 @@ from helpers.walks import FAULTS, Walk, started
 
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.zab import messages as zab
-from playground.systems.keeper import zab_steps
 from playground.systems.keeper.lookup import carried, zxid_words
+from playground.systems.keeper.narration.fault_walkthrough import zab as zab_steps
 
 
 def test_a_plain_election_is_zabs_phases_and_each_stops_with_its_message_in_the_picture():

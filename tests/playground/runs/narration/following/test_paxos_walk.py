@@ -7,7 +7,7 @@ from helpers.walks import Walk, started
 
 from algorithms.paxos.machine import PaxosMachine
 from algorithms.paxos.messages import Accept, Accepted, Chosen, Prepare, PrePrepare, Promise
-from playground.systems.paxos import reaction
+from playground.systems.paxos.narration import fault_walkthrough as reaction
 
 BASIC = {"pre_prepare": False, "check_quorum": False, "leader_stickiness": False}
 

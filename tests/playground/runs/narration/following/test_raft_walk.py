@@ -8,7 +8,7 @@ from helpers.walks import Walk, started
 
 from algorithms.raft.messages import AppendEntriesResponse, RequestVote
 from playground.session.digest import Digest
-from playground.systems.raft import election_steps
+from playground.systems.raft.narration.fault_walkthrough import election as election_steps
 
 BASIC = {"pre_vote": False, "check_quorum": False, "leader_stickiness": False}
 

@@ -39,7 +39,7 @@ from playground.session.default_cluster import showcase
 from playground.session.digest import Digest
 from playground.session.session import Session
 from playground.systems.broker import lookup
-from playground.systems.broker.reaction.controller import ControllerSteps
+from playground.systems.broker.narration.fault_walkthrough.controller import ControllerSteps
 
 pytestmark = pytest.mark.slow
 

@@ -29,4 +29,4 @@ def promise_with(*slots: int) -> Promise:
     ],
 )
 def test_short_words_are_about_slots_and_leave_out_the_ballot(message: Record, words: str) -> None:
-    assert Speech("playground.systems.paxos.speech").short(message) == words
+    assert Speech("playground.systems.paxos.narration.messages").short(message) == words

@@ -6,7 +6,7 @@ import pytest
 
 from algorithms.ring.view import RingView
 from playground.session.session import Session
-from playground.systems.ring.report import RingFacts, peak, section_of
+from playground.systems.ring.narration.report import RingFacts, peak, section_of
 
 SECOND = 1_000_000
 

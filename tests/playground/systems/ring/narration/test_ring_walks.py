@@ -28,7 +28,7 @@ from algorithms.ring.table import names_of, placement
 from playground.runs.narration.following.follower import Follower
 from playground.session.digest import Digest
 from playground.systems.ring import lookup
-from playground.systems.ring.reaction.hints import HintSteps
+from playground.systems.ring.narration.fault_walkthrough.hints import HintSteps
 
 pytestmark = pytest.mark.slow
 

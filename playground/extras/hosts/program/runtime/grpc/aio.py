@@ -10,8 +10,8 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, NoReturn, Self
 
-from playground.systems.program.runtime.grpc import blocking
-from playground.systems.program.runtime.grpc.calling import (
+from playground.extras.hosts.program.runtime.grpc import blocking
+from playground.extras.hosts.program.runtime.grpc.calling import (
     CANCELLED_HERE,
     BaseChannel,
     CallOptions,
@@ -19,7 +19,7 @@ from playground.systems.program.runtime.grpc.calling import (
     describe,
     metadata_of,
 )
-from playground.systems.program.runtime.grpc.handling import (
+from playground.extras.hosts.program.runtime.grpc.handling import (
     BaseContext,
     BaseServer,
     GenericRpcHandler,
@@ -27,9 +27,9 @@ from playground.systems.program.runtime.grpc.handling import (
     Router,
     RpcMethodHandler,
 )
-from playground.systems.program.runtime.grpc.listener import Incoming
-from playground.systems.program.runtime.grpc.poller import POLLER, seconds_until
-from playground.systems.program.runtime.grpc.status import (
+from playground.extras.hosts.program.runtime.grpc.listener import Incoming
+from playground.extras.hosts.program.runtime.grpc.poller import POLLER, seconds_until
+from playground.extras.hosts.program.runtime.grpc.status import (
     AbortError,
     ChannelConnectivity,
     Codec,
@@ -40,7 +40,7 @@ from playground.systems.program.runtime.grpc.status import (
     UsageError,
     missing,
 )
-from playground.systems.program.runtime.grpc.wire import Response, serialized
+from playground.extras.hosts.program.runtime.grpc.wire import Response, serialized
 
 
 def _in_this_loop(function: Callable[..., object]) -> Callable[..., None]:

@@ -10,7 +10,7 @@ from types import TracebackType
 from typing import Any, NoReturn, Self
 from weakref import proxy, ref
 
-from playground.systems.program.runtime.grpc.calling import (
+from playground.extras.hosts.program.runtime.grpc.calling import (
     CANCELLED_HERE,
     BaseChannel,
     CallOptions,
@@ -18,7 +18,7 @@ from playground.systems.program.runtime.grpc.calling import (
     describe,
     metadata_of,
 )
-from playground.systems.program.runtime.grpc.handling import (
+from playground.extras.hosts.program.runtime.grpc.handling import (
     BaseContext,
     BaseServer,
     GenericRpcHandler,
@@ -26,9 +26,9 @@ from playground.systems.program.runtime.grpc.handling import (
     Router,
     RpcMethodHandler,
 )
-from playground.systems.program.runtime.grpc.listener import Incoming
-from playground.systems.program.runtime.grpc.poller import POLLER, Callbacks, Work, seconds_until
-from playground.systems.program.runtime.grpc.status import (
+from playground.extras.hosts.program.runtime.grpc.listener import Incoming
+from playground.extras.hosts.program.runtime.grpc.poller import POLLER, Callbacks, Work, seconds_until
+from playground.extras.hosts.program.runtime.grpc.status import (
     LOG,
     ChannelConnectivity,
     Codec,
@@ -39,8 +39,8 @@ from playground.systems.program.runtime.grpc.status import (
     StandIn,
     StatusCode,
 )
-from playground.systems.program.runtime.grpc.wire import Response, serialized
-from playground.systems.program.runtime.scheduler import SCHEDULER, always
+from playground.extras.hosts.program.runtime.grpc.wire import Response, serialized
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER, always
 
 NO_DEADLINE = float(1 << 63)
 """What a handler is told of the time that remains if its call has no deadline, in seconds."""

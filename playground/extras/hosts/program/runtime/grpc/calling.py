@@ -7,11 +7,11 @@ from functools import partial
 from itertools import count
 from typing import Any, NamedTuple, NoReturn
 
-from playground.systems.program.runtime.grpc.poller import POLLER, time_after
-from playground.systems.program.runtime.grpc.status import LOG, Codec, Pairs, StandIn, StatusCode, missing
-from playground.systems.program.runtime.grpc.subchannel import Outgoing, Subchannel
-from playground.systems.program.runtime.grpc.wire import Request, Response, serialized
-from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.grpc.poller import POLLER, time_after
+from playground.extras.hosts.program.runtime.grpc.status import LOG, Codec, Pairs, StandIn, StatusCode, missing
+from playground.extras.hosts.program.runtime.grpc.subchannel import Outgoing, Subchannel
+from playground.extras.hosts.program.runtime.grpc.wire import Request, Response, serialized
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 
 CANCELLED_HERE = "Locally cancelled by application!"
 

@@ -8,17 +8,17 @@ from importlib.abc import Loader
 from importlib.machinery import ModuleSpec
 from types import ModuleType
 
-from playground.systems.program.calls import StoodIn
-from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.ending import NotSimulated
-from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.calls import StoodIn
+from playground.extras.hosts.program.runtime.edition import EDITION
+from playground.extras.hosts.program.runtime.ending import NotSimulated
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 
 
 class Finder(Loader):
     def find_spec(self, name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
         if name.partition(".")[0] != "grpc":
             return None
-        from playground.systems.program.runtime.grpc.modules import MODULES  # Most programs never need it.
+        from playground.extras.hosts.program.runtime.grpc.modules import MODULES  # Most programs never need it.
 
         # A warm parent serves both editions, so it only loads the stand-in, and leaves the import to its children.
         if SCHEDULER.line is None or EDITION.is_first or name not in MODULES:

@@ -6,12 +6,20 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import Any, NamedTuple, NoReturn
 
-from playground.systems.program.runtime.grpc.calling import metadata_of
-from playground.systems.program.runtime.grpc.listener import Incoming, Listener
-from playground.systems.program.runtime.grpc.poller import POLLER, seconds_until
-from playground.systems.program.runtime.grpc.status import LOG, AbortError, Codec, Pairs, StandIn, StatusCode, missing
-from playground.systems.program.runtime.grpc.wire import Response
-from playground.systems.program.runtime.uncaught import note_uncaught
+from playground.extras.hosts.program.runtime.grpc.calling import metadata_of
+from playground.extras.hosts.program.runtime.grpc.listener import Incoming, Listener
+from playground.extras.hosts.program.runtime.grpc.poller import POLLER, seconds_until
+from playground.extras.hosts.program.runtime.grpc.status import (
+    LOG,
+    AbortError,
+    Codec,
+    Pairs,
+    StandIn,
+    StatusCode,
+    missing,
+)
+from playground.extras.hosts.program.runtime.grpc.wire import Response
+from playground.extras.hosts.program.runtime.uncaught import note_uncaught
 
 
 class RpcMethodHandler(NamedTuple):

@@ -8,9 +8,9 @@ from contextlib import suppress
 from functools import partial
 from selectors import EVENT_READ
 
-from playground.systems.program.runtime.grpc.poller import POLLER, Work, time_after
-from playground.systems.program.runtime.grpc.status import Pairs, StatusCode
-from playground.systems.program.runtime.grpc.wire import (
+from playground.extras.hosts.program.runtime.grpc.poller import POLLER, Work, time_after
+from playground.extras.hosts.program.runtime.grpc.status import Pairs, StatusCode
+from playground.extras.hosts.program.runtime.grpc.wire import (
     Cancel,
     Connection,
     Frame,
@@ -20,7 +20,7 @@ from playground.systems.program.runtime.grpc.wire import (
     address_of,
     excess,
 )
-from playground.systems.program.runtime.names import Address
+from playground.extras.hosts.program.runtime.names import Address
 
 
 class Incoming:

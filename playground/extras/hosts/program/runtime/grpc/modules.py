@@ -7,7 +7,7 @@ from functools import partial
 from types import GenericAlias, ModuleType
 from typing import Any, NoReturn
 
-from playground.systems.program.runtime.grpc import aio, blocking, handling, status
+from playground.extras.hosts.program.runtime.grpc import aio, blocking, handling, status
 
 VERSION = "1.86.1"
 """The release of grpcio with which the stand-in was compared."""

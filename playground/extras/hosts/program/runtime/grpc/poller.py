@@ -13,11 +13,11 @@ from dataclasses import dataclass, field
 from heapq import heappop, heappush
 from math import ceil
 
-from playground.systems.program.runtime.ending import described, refuse
-from playground.systems.program.runtime.grpc.status import LOG
-from playground.systems.program.runtime.polling import Selector
-from playground.systems.program.runtime.scheduler import LONGEST_WAIT, SCHEDULER
-from playground.systems.program.runtime.uncaught import note_uncaught
+from playground.extras.hosts.program.runtime.ending import described, refuse
+from playground.extras.hosts.program.runtime.grpc.status import LOG
+from playground.extras.hosts.program.runtime.polling import Selector
+from playground.extras.hosts.program.runtime.scheduler import LONGEST_WAIT, SCHEDULER
+from playground.extras.hosts.program.runtime.uncaught import note_uncaught
 
 Work = Callable[[], object]
 

@@ -8,9 +8,9 @@ from collections.abc import Callable
 from enum import Enum, IntEnum
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from playground.systems.program.runtime.ending import refuse
-from playground.systems.program.runtime.stand_ins import GAP
-from playground.systems.program.runtime.uncaught import CallFailed
+from playground.extras.hosts.program.runtime.ending import refuse
+from playground.extras.hosts.program.runtime.stand_ins import GAP
+from playground.extras.hosts.program.runtime.uncaught import CallFailed
 
 Pairs = tuple[tuple[str, Any], ...]
 """Metadata or options, each as a key and a value."""

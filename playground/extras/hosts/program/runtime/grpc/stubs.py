@@ -7,9 +7,9 @@ import re
 import shlex
 from pathlib import Path
 
+from playground.extras.hosts.program.calls import Refuse
+from playground.extras.hosts.program.failures import Frame, place
 from playground.io.python_sources import is_own
-from playground.systems.program.calls import Refuse
-from playground.systems.program.failures import Frame, place
 
 GENERATED = re.compile(r"(\w+?)_pb2(?:_grpc)?(?:\.py)?")
 NEARBY = ("", "*/", "*/*/", "../", "../*/")

@@ -12,10 +12,10 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from playground.systems.program.runtime.grpc.poller import POLLER, Timer, Work, seconds_until, time_after
-from playground.systems.program.runtime.grpc.status import ChannelConnectivity as State
-from playground.systems.program.runtime.grpc.status import Pairs, StatusCode
-from playground.systems.program.runtime.grpc.wire import (
+from playground.extras.hosts.program.runtime.grpc.poller import POLLER, Timer, Work, seconds_until, time_after
+from playground.extras.hosts.program.runtime.grpc.status import ChannelConnectivity as State
+from playground.extras.hosts.program.runtime.grpc.status import Pairs, StatusCode
+from playground.extras.hosts.program.runtime.grpc.wire import (
     Cancel,
     Connection,
     Frame,
@@ -25,7 +25,7 @@ from playground.systems.program.runtime.grpc.wire import (
     address_of,
     excess,
 )
-from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 
 MULTIPLIER, JITTER = 1.6, 0.2
 SHORTEST_BACKOFF = 0.1

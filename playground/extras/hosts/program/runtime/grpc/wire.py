@@ -10,11 +10,11 @@ from typing import Any
 
 import msgspec
 
-from playground.systems.program.calls import WINDOW
-from playground.systems.program.runtime import variables
-from playground.systems.program.runtime.grpc.poller import POLLER
-from playground.systems.program.runtime.grpc.status import Codec, Pairs, StatusCode, missing
-from playground.systems.program.runtime.names import ANY, LOOPBACK, Address
+from playground.extras.hosts.program.calls import WINDOW
+from playground.extras.hosts.program.runtime import variables
+from playground.extras.hosts.program.runtime.grpc.poller import POLLER
+from playground.extras.hosts.program.runtime.grpc.status import Codec, Pairs, StatusCode, missing
+from playground.extras.hosts.program.runtime.names import ANY, LOOPBACK, Address
 
 HEADER = 4
 DEFAULT_PORT = 443

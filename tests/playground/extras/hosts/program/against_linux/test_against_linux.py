@@ -12,7 +12,7 @@ from helpers.platforms import needs_linux
 from helpers.programs import printed
 from helpers.tiers import cases
 
-from playground.systems.program.differences import DIFFERENCES
+from playground.extras.hosts.program.differences import DIFFERENCES
 
 pytestmark = needs_linux
 PROBES = Path(__file__).with_name("probes.py")

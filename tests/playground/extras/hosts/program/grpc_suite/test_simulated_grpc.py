@@ -11,8 +11,8 @@ import pytest
 from helpers.programs import compile_grpc, failures, played, printed, scenario
 from helpers.tiers import cases
 
+from playground.extras.hosts.program.runtime.stand_ins import GAP
 from playground.io.errors import BadInput
-from playground.systems.program.runtime.stand_ins import GAP
 
 HERE = Path(__file__).parent
 SERVER = """
