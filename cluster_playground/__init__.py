@@ -5,10 +5,7 @@ of the same name. This name is ours alone, so it is safe to import anywhere. Tha
 pytest loads in every project, `promises`, which users' programs call, and `clashes` and `stable_hashes`, which must
 work before the other packages are imported.
 
-The rest keeps released names and forms working. Start with `moved`, the table of old import paths, which `aliases`
-serves. `renamed_members` is the table of old attributes; the other modules adapt old interfaces to today's.
-
-Old names know today's code, not the reverse. The import contract "Old names stay at the edge" lists the exceptions.
+`compat` keeps released names and forms working.
 
 These parts of the project reach into the import system or into private members of the interpreter. With a new version
 of Python, run their tests first, with `-m ""`. The runtime for programs lists its own such parts.
@@ -25,14 +22,17 @@ of Python, run their tests first, with `-m ""`. The runtime for programs lists i
   `tests/playground/extras/labs/test_lab_grading.py`.
 - `playground/io/debugger.py`: It extends pdb, and sets the trace function itself. See
   `tests/playground/debug/test_stopping_in_pdb.py`.
-- `playground/extras/hosts/maelstrom/guests/own_modules.py`, `real_io.py`: A finder gives each server its own modules, and an
-  audit hook keeps it from shared files. It reads the frame of `shutil.rmtree`. See
+- `playground/extras/hosts/maelstrom/guests/own_modules.py`, `real_io.py`: A finder gives each server its own modules,
+  and an audit hook keeps it from shared files. It reads the frame of `shutil.rmtree`. See
   `tests/playground/extras/hosts/maelstrom/test_class_isolation.py`.
 - `playground/extras/hosts/maelstrom/guests/surroundings.py`: It replaces clocks and threads during a turn. See
   `tests/playground/extras/hosts/maelstrom/test_class_surroundings.py`.
 - `tui/browser/inside/packed.py`: A path hook loads bytecode, which must be that of Pyodide's Python. See
   `tests/tui/browser`.
 """
+
+import sys
+from importlib.machinery import ModuleSpec
 
 
 def prepare_imports() -> None:
@@ -42,3 +42,20 @@ def prepare_imports() -> None:
 
     keep_old_paths()
     share_names()
+
+
+class _OldSubmodules:
+    """Finds the modules that have moved to `compat`, even if none of the four packages has been imported.
+
+    It is asked last, so that pytest and users' programs do not pay for the table of old paths.
+    """
+
+    def find_spec(self, name: str, path: object, target: object = None) -> ModuleSpec | None:
+        if name.rpartition(".")[0] != __name__:
+            return None
+        from cluster_playground.compat.aliases import spec_of_old_path
+
+        return spec_of_old_path(name, __path__)
+
+
+sys.meta_path.append(_OldSubmodules())

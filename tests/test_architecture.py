@@ -19,11 +19,13 @@ from helpers.contracts import CONTRACTS, is_extra
 
 from playground import runs
 from playground.cli.main import app
-from playground.session.plugin.catalogue import BUILT_IN, FOR_LESSONS
+from playground.session.plugin.catalogue import BUILT_IN, FOR_LESSONS, SIDE_BY_SIDE, module_of
 from playground.session.session import Session
 from playground.session.spec import Spec
 
 SYSTEMS = (*BUILT_IN, *FOR_LESSONS)
+PACKAGES = {module_of(system, "system").removesuffix(".system") for system in SYSTEMS}
+OF_ONE_SYSTEM = {"playground.extras.protocols.kafka", "playground.extras.protocols.zookeeper"}
 ROOT = Path(__file__).parent.parent
 A_WHILE = 3_000_000
 """Microseconds, enough for an election."""
@@ -96,10 +98,10 @@ def modules(folder: Path) -> set[str]:
     return {".".join(path.relative_to(ROOT).with_suffix("").parts) for path in found}
 
 
-def test_the_first_table_calls_every_package_core_or_extra() -> None:
-    rows = re.findall(r"^\| (?:\*\*core|extra).*", PAGE.partition("\n## ")[0], re.MULTILINE)
+def test_the_first_table_names_every_package() -> None:
+    rows = re.findall(r"^\| (?:\*\*core|further|extra).*", PAGE.partition("\n## ")[0], re.MULTILINE)
     named = {path.replace("/", ".") for row in rows for path in re.findall(r"`([\w/]+)`", row)}
-    parents = ("playground", "playground/systems", "playground/teaching")
+    parents = ("playground", "playground/systems", "playground/teaching", "playground/extras")
     packages = {path.parent for parent in ("", *parents) for path in (ROOT / parent).glob("*/__init__.py")}
     listed = packages - {ROOT / each for each in (*parents, "tests")}
     assert {".".join(path.relative_to(ROOT).parts) for path in listed} - named == set()
@@ -122,16 +124,28 @@ def test_the_contracts_name_every_system_and_everything_that_must_not_know_one(p
     """A system needs no package in `tui`, and the linter refuses a name that does not exist."""
     bound, forbidden = contract(f"{package}.systems.replicated")
     packages = {f"{package}.systems.{system}" for system in SYSTEMS} & modules(ROOT / package / "systems")
-    shared = modules(ROOT / package) | modules(ROOT / package / "systems") - packages
+    if package == "playground":
+        packages = PACKAGES | OF_ONE_SYSTEM
+    folders = [ROOT / package / folder for folder in ("", "systems", "extras", "extras/hosts")]
+    containers = {f"{package}.{name}" for name in ("systems", "extras", "extras.hosts", "extras.protocols")}
+    shared = {module for folder in folders for module in modules(folder)} - containers - packages
     hosts, unknown_to_hosts = contract("playground.extras.own_code")
-    assert shared - bound - hosts - {f"{package}.systems"} == set()
-    assert {name.rpartition(".")[2] for name in unknown_to_hosts} == {*SYSTEMS} - {"maelstrom"}
+    assert shared - bound - hosts == set()
+    assert {name.rpartition(".")[2] for name in unknown_to_hosts - OF_ONE_SYSTEM} == {*SYSTEMS} - {"maelstrom"}
     assert packages | {f"algorithms.{system}" for system in SYSTEMS} == forbidden
 
 
 def test_the_contract_that_keeps_systems_apart_names_them_all() -> None:
     (named,) = (each["modules"] for each in CONTRACTS if each["type"] == "independence")
-    assert {*named} == {f"playground.systems.{system}" for system in SYSTEMS}
+    assert {*named} == PACKAGES
+
+
+@pytest.mark.parametrize("system", SIDE_BY_SIDE)
+def test_each_of_the_five_systems_has_its_wording_under_the_names_of_the_page(system: str) -> None:
+    named = re.findall(r"^\| `(\w+)` \| all \|", PAGE, re.MULTILINE)
+    own = {name.rpartition(".")[2] for name in modules(ROOT / "playground" / "systems" / system / "narration")}
+    assert named
+    assert {*named} <= own
 
 
 @pytest.mark.slow

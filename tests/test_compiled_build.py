@@ -67,6 +67,6 @@ def test_the_version_says_which_build_runs() -> None:
 @pytest.mark.outside
 @pytest.mark.skipif(not shutil.which("cc") or not find_spec("setuptools"), reason="needs cc and setuptools")
 def test_the_compiled_build_forks_and_gives_the_digests_of_the_pure_one(tmp_path: Path) -> None:
-    subprocess.run([sys.executable, "-P", ROOT / "tests" / "compiled.py", tmp_path], check=True)
+    subprocess.run([sys.executable, "-P", ROOT / "tests" / "tools" / "compiled.py", tmp_path], check=True)
     assert "(compiled)" in subprocess.check_output([tmp_path / "playground", "--version"], text=True)
     assert digests_in(tmp_path / "fast") == digests_in(ROOT)[:1] * 3

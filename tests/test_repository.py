@@ -173,7 +173,9 @@ def test_a_system_that_is_named_is_found(plant: str) -> None:
 def may_name_a_system(path: str, text: str) -> bool:
     """Whether a file is shared by all systems, and has such a word at all. Few have, and parsing takes long."""
     folders = Path(path).parts[:-1]
-    if folders[0] not in ("playground", "tui") or "systems" in folders or folders[-1].endswith("-lab"):
+    if folders[0] not in ("playground", "tui") or folders[-1].endswith("-lab"):
+        return False
+    if {"systems", "hosts", "protocols"} & {*folders}:
         return False
     if path.endswith(("/registry.py", "/catalogue.py")):
         return False
@@ -235,7 +237,8 @@ def test_a_headless_run_loads_no_screen() -> None:
 )
 def test_a_run_loads_only_the_systems_that_are_in_it(scenario: str, systems: set[str]) -> None:
     """Apart from the packages themselves, and the forms that the command language is made of."""
-    inside = re.compile(rf"(?:algorithms|playground\.systems)\.({'|'.join(BUILT_IN)})\.(?!language$|language\.forms$)")
+    folders = r"(?:algorithms|playground\.systems|playground\.extras\.\w+)"
+    inside = re.compile(rf"{folders}\.({'|'.join(BUILT_IN)})\.(?!language$|language\.forms$)")
     assert {found[1] for name in loaded_by(scenario) if (found := inside.match(name))} == systems
 
 

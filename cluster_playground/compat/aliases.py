@@ -171,3 +171,9 @@ def keep_old_paths() -> None:
     """Install the finder for `MOVED`, once."""
     if _ALIASES not in sys.meta_path:
         sys.meta_path.insert(0, _ALIASES)
+
+
+def spec_of_old_path(name: str, path: Sequence[str]) -> ModuleSpec | None:
+    """Find a module for an import that has begun before the finder was installed."""
+    keep_old_paths()
+    return _ALIASES.find_spec(name, path)

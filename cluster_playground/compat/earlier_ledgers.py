@@ -7,11 +7,11 @@ from nodes.observation import Observation
 from nodes.world import World
 from playground.session.plugin.system import Section
 from playground.status.timeline import Seat, Timeline, Vacancy
-from playground.systems.replicated.narration import event_log as story
+from playground.systems.replicated.narration import event_log
 from playground.systems.replicated.narration.report import vacancy_section
 
 
-class ReplicatedLog(ServiceLog, story.ReplicatedLog):
+class ReplicatedLog(ServiceLog, event_log.ReplicatedLog):
     """The event log of a replicated log, with `crown`."""
 
 

@@ -41,7 +41,6 @@ MOVED = {
     **OF_0_9_0,
     **OF_0_8_0,
     **OF_0_7_0,
-    "playground.teaching.lessons.grading:HEADING": "playground.teaching.lessons.hand_in",
     "playground.cli.handlers.run:Move": "playground.cli.handlers.run_progress",
     "playground.cli.handlers.run:QUICK": "playground.cli.handlers.run_progress",
     "algorithms.broker.replication.follower:BACKOFF": "algorithms.broker.settings:FETCH_BACKOFF",
@@ -102,10 +101,8 @@ MOVED = {
     "playground.outside": "playground.io",
     "playground.outside.collector": "playground.io.garbage",
     "playground.outside.saved_files": "playground.session.saved_files",
-    "playground.own_code": "playground.session.own_code",
     "playground.search.own_nodes:Failure": ":Counterexample",
     "playground.testing.own_code": "playground.own_code",
-    "playground.own_code.programs.arrangement:INTERNAL": "playground.own_code.programs.topics",
     "playground.testing.programs": "playground.own_code.programs",
     "playground.testing.own_code.examination": "playground.own_code.search playground.own_code.options",
     "playground.testing.programs.failure": "playground.own_code.failed_run",
@@ -116,7 +113,6 @@ MOVED = {
     "playground.testing.programs.trial_run": "playground.own_code.programs.dry_run",
     "playground.testing.programs.trial_run:Rehearsal": "playground.own_code.programs.dry_run:DryRun",
     "playground.systems.maelstrom.rehearsal": "playground.systems.maelstrom.dry_run",
-    "playground.systems.maelstrom.guests.attributes": "playground.systems.variables.copies",
     "tui.tiles.logs:has_dim_entries": ":has_unsaved_entries",
     "playground.testing.programs.rehearsal": "playground.own_code.programs.patterns",
     "playground.placement": "playground.search.placement playground.search.placement.comparison",
@@ -324,7 +320,8 @@ MOVED = {
     "playground.systems.replicated.system:check_client": "playground.systems.primary_backup.system:SYSTEM.check",
     "tui.terminal": "tui.terminal.driver",
     "playground.session.plugin.flat": (
-        "cluster_playground.compat.flat_systems cluster_playground.compat.flat_workloads playground.session.stored_workloads"
+        "cluster_playground.compat.flat_systems cluster_playground.compat.flat_workloads "
+        "playground.session.stored_workloads"
     ),
     "playground.session.plugin.flat:FlatSystem": "playground.session.plugin.system:System",
     "playground.session.plugin.flat:ReleasedWorkload": "playground.session.workload:WorkloadSpec",
@@ -408,10 +405,8 @@ MOVED = {
     "tui.systems.keeper.builder": "tui.systems.keeper.display",
     "tui.frame.operations": "tui.capture.operations",
     "playground.systems.trio_program.packets": "playground.systems.program.packets",
-    "playground.systems.trio_program.settings": "playground.systems.program.settings",
     "playground.systems.trio_program.sockets": "playground.systems.program.trio_sockets",
     "playground.systems.trio_program.sockets:addresses": "playground.systems.program.cluster",
-    "playground.systems.trio_program.system": "playground.systems.program.system playground.systems.program.no_crash",
     "playground.systems.trio_program.tasks": "playground.systems.program.tasks",
     "playground.systems.trio_program.transport": "playground.systems.program.transport",
     "tui.systems.trio_program.pane": "tui.systems.program.pane",
@@ -450,7 +445,9 @@ MOVED = {
     "tui.systems.registry:pane_of": ":display_of",
     "tui.screens.comparison:COLUMN": ":LABEL",
     "tui.systems.usual": "cluster_playground.compat.panes.usual",
-    "tui.widgets.cells": "cluster_playground.compat.panes.drawing cluster_playground.compat.panes.widget tui.widgets.part",
+    "tui.widgets.cells": (
+        "cluster_playground.compat.panes.drawing cluster_playground.compat.panes.widget tui.widgets.part"
+    ),
     "tui.widgets.event_log": "tui.dashboard.events",
     "tui.widgets.keybar:StatusLine": "cluster_playground.compat.panes.status_line",
     "tui.widgets.lines": "cluster_playground.compat.panes.lines",
@@ -493,5 +490,4 @@ MOVED = {
         f"playground.debug.travel.comparison:{name}": "cluster_playground.compat.earlier_figures"
         for name in ("Figures", "figures", "recording_and_figures", "number_text")
     },
-    "playground.teaching.labs.submissions": "playground.teaching.labs.archives playground.teaching.labs.layouts",
 }

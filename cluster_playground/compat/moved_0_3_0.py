@@ -19,7 +19,6 @@ OF_0_3_0 = {
     "playground.systems.keeper.checks.read_only": "playground.systems.keeper.checks.sessions",
     "playground.systems.keeper.checks.resources": "playground.systems.keeper.checks.locks",
     "playground.systems.keeper.timings": "playground.systems.keeper.settings",
-    "playground.systems.program.checks.settling": "playground.systems.program.checks.checker",
     "playground.systems.program.checks.watcher": "playground.systems.program.checks.checker",
     "playground.systems.program.keep_alive": "playground.systems.program.transport",
     "playground.systems.program.runtime.adapting": "playground.systems.program.runtime.stand_ins",

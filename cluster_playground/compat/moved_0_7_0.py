@@ -65,14 +65,6 @@ OF_0_7_0 = {
     "playground.runs.traffic": "playground.runs.checking.traffic",
     "playground.runs.units": "playground.runs.conditions.unit_mistakes",
     "playground.runs.what_if": "playground.runs.scenarios.what_if",
-    "playground.systems.maelstrom.search.cluster": (
-        "playground.systems.maelstrom.search.steps playground.systems.maelstrom.search.endings "
-        "playground.systems.maelstrom.search.host"
-    ),
-    "playground.systems.maelstrom.search.story": (
-        "playground.systems.maelstrom.search.entries playground.systems.maelstrom.search.folding "
-        "playground.systems.maelstrom.search.conclusion"
-    ),
     "tui.systems.ring.band": "tui.tiles.band",
     # Single names.
     "playground.debug.causes.graph:DOWN": "playground.debug.causes.roles",

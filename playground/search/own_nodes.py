@@ -13,7 +13,7 @@ from playground.checks.verdict import CheckResult
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.told import Told
 from playground.session.own_code import hosting, is_hosted
-from playground.session.plugin.catalogue import OWN_CODE
+from playground.session.plugin.catalogue import OWN_CODE, module_of
 from playground.session.recording import Recording
 
 USUAL_STEPS = 200_000
@@ -91,7 +91,7 @@ def search_node(
 
     A class that `hosting().confined` has admitted is searched in a sandbox, by one process.
     """
-    searching = import_module(f"playground.systems.{OWN_CODE}.search.searching")
+    searching = import_module(module_of(OWN_CODE, "search.searching"))
     results: Generator[Searched] = searching.search(
         scenario, steps, faults, sizes, seed, jobs, checks_progress, end, ignores_crashes
     )

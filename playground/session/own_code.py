@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeVar
 
 from playground.io.escaping import as_argument, visible
-from playground.session.plugin.catalogue import OWN_CODE
+from playground.session.plugin.catalogue import OWN_CODE, module_of
 from playground.session.plugin.registry import system_of
 
 if TYPE_CHECKING:
@@ -90,7 +90,7 @@ class Hosting(Protocol):
 
 def hosting() -> Hosting:
     """It is imported when it is first needed."""
-    return import_module(f"playground.systems.{OWN_CODE}.hosting")
+    return import_module(module_of(OWN_CODE, "hosting"))
 
 
 def is_hosted(spec: Spec) -> bool:

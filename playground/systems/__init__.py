@@ -1,9 +1,9 @@
-"""The systems, each in a package of its own; `playground.session.plugin.registry` finds them by name.
+"""The built-in systems, each in a package of its own; `playground.session.plugin.registry` finds them by name.
 
 A package has what scripts and reports need of an algorithm: its settings, requests, questions, checks, faults and
 wording. Start with `system.py` of `primary_backup`, the smallest. Systems do not import each other. What several need
-is in `replicated` (logs), `store` (keys and values), `servers` (shutting down), `program` (users' programs and their
-sockets) and `variables` (what users' servers hold). Nothing here knows the screen.
+is in `replicated` (logs), `store` (keys and values) and `servers` (shutting down). The hosts of users' code and the
+wire protocols are in `playground.extras`. Nothing here knows the screen.
 
 A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-in.md`). To add one:
 
@@ -29,15 +29,13 @@ A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-i
 | entry | holds |
 | --- | --- |
 | `system.py` | its parts; `settings.py`, `limits.py` and `workload.py` beside it if they are long |
-| `production.py`, `spelling.py` | the defaults and setting names of the real system, if it imitates one |
+| `production.py`, `real_setting_names.py` | the defaults and setting names of the real system, if it imitates one |
 | `state.py` | what a service looks like now, and when it counts as settled |
-| `story.py` | the sentences for its notes, and its narrator |
-| `speech.py` | what its messages say; `Messaging.sayings` names it |
-| `report.py` | its section of a report, and what a session counts for it |
+| `narration/` | its wording; `docs/design/architecture.md` says which file feeds which part of the screen |
+| `dashboard_defaults.py` | its settings and workload in the cluster that the dashboard opens |
+| `safer_settings.py` | the smallest change with which it survives each single fault, which reports advise |
 | `lookup.py` | functions that find its machines in a world; checks use these, never the state |
-| `following.py` | the steps of a followed request, and of its reaction to a fault |
 | `practice/` or `practice.py` | its questions for `playground practice`, if `PRACTICE` in the catalogue names it |
 | `typed_client.py` | its client for tests, as in `cluster.raft`; `playground/__init__.py` declares the attribute |
 | `language/`, `checks/`, `faults/` | commands and questions; checkers, models and planted bugs; faults and races |
-| `gateway.py`, or a folder named after the protocol | its wire protocol |
 """

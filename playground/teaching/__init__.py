@@ -1,5 +1,5 @@
-"""Lessons, which a reader plays, and labs, in which a learner writes the server.
+"""Lessons, which a reader plays, and questions for practice.
 
-Start with `lessons`: texts with questions that a cluster answers. `labs` has the graded exercises, `practice` asks
-about fresh cases, and `first_steps` says what a newcomer is offered first. Nothing here knows the screen.
+Start with `lessons`: texts with questions that a cluster answers. `practice` asks about fresh cases, and `first_steps`
+says what a newcomer is offered first. Nothing here knows the screen. The labs are in `playground.extras.labs`.
 """

@@ -1,7 +1,6 @@
 """The import contracts of `pyproject.toml`."""
 
 import tomllib
-from fnmatch import fnmatchcase
 from pathlib import Path
 
 PROJECT = tomllib.loads((Path(__file__).parents[2] / "pyproject.toml").read_text(encoding="utf-8"))
@@ -10,5 +9,5 @@ CONTRACTS = PROJECT["tool"]["importlinter"]["contracts"]
 
 
 def is_extra(module):
-    """Whether the contract that keeps the core free of the extras names this module or package."""
-    return any(fnmatchcase(module, pattern) for pattern in EXTRAS)
+    """Whether the contract that keeps the core free of the extras names this module or a package above it."""
+    return any(f"{module}.".startswith(f"{extra}.") for extra in EXTRAS)

@@ -17,7 +17,7 @@ from pathlib import Path
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import built_in, load
 
-TABLE = Path(__file__).with_name("digests.json")
+TABLE = Path(__file__).parents[1] / "digests.json"
 OTHER_SEEDS = (2001, 2002)
 DIGITS = 16
 """The number of digits kept of a digest. Two histories in 2^64 have the same ones."""

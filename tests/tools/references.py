@@ -1,6 +1,7 @@
 """Compares every model of `playground check` with a reference that tries everything, on small generated histories.
 
-Run alone: python tests/tools/references.py [--histories 100000] [CASE ...]. The tests compare 2,000 histories of each model.
+Run alone: python tests/tools/references.py [--histories 100000] [CASE ...].
+The tests compare 2,000 histories of each model.
 """
 
 from __future__ import annotations

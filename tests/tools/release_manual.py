@@ -1,4 +1,6 @@
-"""Keeps the manual of a release as a fixture: `python -P tests/tools/release_manual.py tests/released/manuals/COMMIT.json`.
+"""Keeps the manual of a release as a fixture.
+
+    python -P tests/tools/release_manual.py tests/released/manuals/COMMIT.json
 
 Run it with the Python in which a clone of the release is installed. For each page it saves the files, the commands, and
 the exit codes that the release gives.

@@ -6,12 +6,13 @@ To let `playground test` notice something new, follow `saves` through this packa
    which their `DryRun` fills in. Record the fact there, not what follows from it.
 2. If a run under faults may be the first to show it, count it in `Evidence`, and read that in
    `NodeObservations.updated`. The search then begins again with the wider plan.
-3. Draw the conclusion in `playground/extras/own_code/node_plan.py` or `playground/extras/own_code/programs/plan.py`, unless a flag
-   has settled it. Add a `Choice` with the reason and that flag. Set `narrows` if it leaves something untested, so that
-   a pass says so. Set `suspect_in` if it could make correct code fail, so that the failure gives the flag.
+3. Draw the conclusion in `playground/extras/own_code/node_plan.py` or `playground/extras/own_code/programs/plan.py`,
+   unless a flag has settled it. Add a `Choice` with the reason and that flag. Set `narrows` if it leaves something
+   untested, so that a pass says so. Set `suspect_in` if it could make correct code fail, so that the failure gives the
+   flag.
 4. If it switches on a check, add the words for the headline to `playground/extras/own_code/coverage.py`.
-5. Add a row to `tests/playground/extras/own_code/test_plans.py`, which needs no simulation. Then test with a small program
-   that the dry run does see it.
+5. Add a row to `tests/playground/extras/own_code/test_plans.py`, which needs no simulation. Then test with a small
+   program that the dry run does see it.
 
 A new flag is an option in `playground/cli/test.py` and a field of `Options`.
 """

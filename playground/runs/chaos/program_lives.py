@@ -36,7 +36,7 @@ class Death(Protocol):
 
 
 class Life(Protocol):
-    """`systems.program.activity.Activity` explains the fields."""
+    """`extras.hosts.program.activity.Activity` explains the fields."""
 
     has_saved: bool
     heard: Counter[str]

@@ -10,7 +10,7 @@ from pathlib import Path
 from playground.io.input_file import read_text
 
 FOLDER = Path(__file__).parents[2] / "scenarios"
-LABS = Path(__file__).parents[2] / "teaching" / "labs"
+LABS = Path(__file__).parents[2] / "extras" / "labs"
 """It has a folder for each built-in lab, whose tests are scenarios too."""
 SUFFIX = ".toml"
 HANDOUT, RULES = "README.md", "rules.py"

@@ -59,6 +59,8 @@ PROGRAM = "program"
 """The kind of service that runs unchanged Python programs."""
 OWN_CODE = "maelstrom"
 """The system whose servers are a person's own code."""
+_EXTRAS = {**dict.fromkeys((*HOSTS, OWN_CODE), "hosts"), "redis_server": "protocols"}
+"""By system that is no built-in algorithm: its folder in `playground.extras`."""
 GROUP = "cluster_playground.systems"
 API_VERSION = 1
 """The version of the plug-in API. A system made for another one is refused."""
@@ -179,10 +181,16 @@ def in_use(name: str) -> Installed:
     return system
 
 
+def module_of(system: str, part: str) -> str:
+    """The import path of a part of one of our own systems, such as its `checks`."""
+    folder = f"extras.{_EXTRAS[system]}" if system in _EXTRAS else "systems"
+    return f"playground.{folder}.{system}.{part}"
+
+
 def load(name: str) -> Installed:
     """The system of this name, only to look at. Raises BadInput."""
     if name in BUILT_IN or name in HOSTS or _is_for_lessons(name):
-        found: Installed = import_module(f"playground.systems.{name}.system").SYSTEM
+        found: Installed = import_module(module_of(name, "system")).SYSTEM
         return found
     if name not in _from_elsewhere():
         meant = nearest(system_called(name) or name, (*names(), *HOSTS))

@@ -45,8 +45,9 @@ from playground.systems.keeper.checks.watcher import KeeperWatcher
 from playground.systems.keeper.faults.kinds import KeeperFaults
 from playground.systems.keeper.language.forms import FORMS
 from playground.systems.keeper.lookup import carried
+from playground.systems.keeper.narration.event_log import KeeperLog
 from playground.systems.keeper.narration.report import KeeperLedger, section_of
-from playground.systems.keeper.narration.what_happened import KeeperLog, KeeperNarrator
+from playground.systems.keeper.narration.what_happened import KeeperNarrator
 from playground.systems.keeper.settings import RANGES, REAL_TIMINGS, check
 from playground.systems.keeper.state import KeeperSettling, KeeperState
 from playground.systems.keeper.validation import PLACES, place, refusal, request, resolve

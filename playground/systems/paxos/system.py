@@ -26,8 +26,9 @@ from playground.session.plugin.system import (
 from playground.session.workload import KvWorkload
 from playground.systems.paxos.checks import NAMES, PaxosChecker
 from playground.systems.paxos.checks.watcher import PaxosWatcher
+from playground.systems.paxos.narration.event_log import PaxosLog
 from playground.systems.paxos.narration.report import PaxosLedger, section_of
-from playground.systems.paxos.narration.what_happened import PaxosLog, PaxosNarrator
+from playground.systems.paxos.narration.what_happened import PaxosNarrator
 from playground.systems.paxos.state import PaxosState
 from playground.systems.replicated.checks.agreement import SAME_STORE
 from playground.systems.replicated.checks.checker import OneCopy, SameStore

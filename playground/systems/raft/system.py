@@ -45,7 +45,8 @@ from playground.session.workload import KvWorkload
 from playground.systems.raft.checks.checker import CHECKS, AlwaysTrue
 from playground.systems.raft.checks.safety import RaftInvariants
 from playground.systems.raft.checks.weaknesses import weaknesses
-from playground.systems.raft.narration.what_happened import RaftLog, RaftNarrator
+from playground.systems.raft.narration.event_log import RaftLog
+from playground.systems.raft.narration.what_happened import RaftNarrator
 from playground.systems.raft.production import ETCD_TIMINGS, PRODUCTION
 from playground.systems.raft.state import RaftSettling, RaftState
 from playground.systems.replicated.checks.checker import OneCopy, SameStore

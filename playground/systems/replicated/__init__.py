@@ -1,5 +1,5 @@
 """The common part of Raft and Multi-Paxos: both keep the same key-value store on a replicated log.
 
-Start with `system`, whose parts each of the two extends. `following` and `quorum_write` tell the way of one request.
+Start with `system`, whose parts each of the two extends. `narration` has the wording that they share.
 Other systems borrow from here too, so nothing here may import Raft, Paxos or any other system.
 """

@@ -53,8 +53,9 @@ from playground.systems.ring.dashboard_defaults import SHOWING
 from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.lookup import servers, store_of, value
+from playground.systems.ring.narration.event_log import RingLog
 from playground.systems.ring.narration.report import holdings, recovery_in, removed_in, section_of
-from playground.systems.ring.narration.what_happened import RingLog, RingNarrator
+from playground.systems.ring.narration.what_happened import RingNarrator
 from playground.systems.ring.production import CASSANDRA_TIMINGS, PRODUCTION
 from playground.systems.ring.safer_settings import caveats, cure
 from playground.systems.ring.settings import CLIENT_RANGES, RANGES, VARIABLES, check

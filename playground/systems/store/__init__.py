@@ -1,5 +1,5 @@
 """The key-value store that several systems provide, each in its own way.
 
-Start with `language`, which has the commands that all stores take, such as `put x 1`. `redis` lets real Redis clients
-use any of them. Nothing here knows how a store is replicated.
+Start with `language`, which has the commands that all stores take, such as `put x 1`. Nothing here knows how a store is
+replicated.
 """

@@ -23,7 +23,9 @@ TABLE = {
     "shop.stays:total": "shop.sales.sales",
 }
 FILES = {
-    "__init__": f"import sys\nfrom cluster_playground.compat.aliases import *\nsys.meta_path.insert(0, Aliases({TABLE}))",
+    "__init__": (
+        f"import sys\nfrom cluster_playground.compat.aliases import *\nsys.meta_path.insert(0, Aliases({TABLE}))"
+    ),
     "stays": "own = 1",
     "sales/__init__": "",
     "sales/sales": "total, basket = 7, 'no module'",
@@ -138,6 +140,12 @@ gc.freeze()
 @pytest.mark.slow
 def test_every_old_path_of_the_playground_can_be_imported_and_replaces_nothing(tmp_path):
     assert python(tmp_path, "-c", EVERY_ENTRY) == "pass"
+
+
+@pytest.mark.slow
+def test_an_old_module_of_cluster_playground_needs_no_other_import_first(tmp_path):
+    program = "import cluster_playground.moved as old; print(old.__name__)"
+    assert python(tmp_path, "-c", program) == "cluster_playground.compat.moved"
 
 
 def test_the_screens_counted_keeps_its_argument_and_its_form():

@@ -180,7 +180,9 @@ def test_every_ablation_is_a_valid_method_with_a_column_of_its_own() -> None:
 
 @pytest.mark.slow
 def test_every_change_that_is_drawn_by_machine_compiles() -> None:
-    drawn = run_path(str(PACKAGES / "tests" / "mutants.py"))["mutations_of"](PACKAGES / "algorithms/ring/agreement.py")
+    drawn = run_path(str(PACKAGES / "tests/tools/mutants.py"))["mutations_of"](
+        PACKAGES / "algorithms/ring/agreement.py"
+    )
     operators = set()
     for each in drawn:
         with planted(each):

@@ -17,7 +17,7 @@ from playground.systems.broker.narration import request_walkthrough as broker
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.primary_backup.following import PrimaryTracer
 from playground.systems.raft.narration.request_walkthrough import RaftLogs
-from playground.systems.ring.narration import what_happened as story
+from playground.systems.ring.narration import what_happened
 from playground.systems.ring.state import RingState
 
 SERVICES = {
@@ -333,7 +333,8 @@ PLANTED = {
         RingState, "copies", property(_all_have_arrived), joined, "All <#>",
     ),
     "hash mod n joins a ring": (
-        story, "_change", lambda *_: "n6 joins the ring", lambda: joined(placement="modulo"), "copies of keys",
+        what_happened, "_change", lambda *_: "n6 joins the ring", lambda: joined(placement="modulo"),
+        "copies of keys",
     ),
     "one side declares the others dead": (Servers, "sides", _one_side, lambda: split("ring"), "declared dead"),
     "one side keeps the hints": (Servers, "sides", _one_side, lambda: split("ring"), "The others keep"),

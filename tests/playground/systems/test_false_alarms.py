@@ -29,7 +29,7 @@ WITHOUT_EXEMPTION = {
         "n2 held the committed entry 2",
     ),
     "raft-new-leader-without-a-no-op": (
-        ("raft.settling:RaftSettling._waits_for_a_write", "state.commit_index < self._reached", "False"),
+        ("raft.state:RaftSettling._waits_for_a_write", "state.commit_index < self._reached", "False"),
         "liveness",
         "not every server has the leader's log",
     ),
@@ -111,7 +111,7 @@ WITHOUT_EXEMPTION = {
         "n5 has only 0 of 1 records",
     ),
     "broker-throttled-move-outlasts-the-run": (
-        ("broker.settling:_throttled_time", "return max(", "return 0 and max("),
+        ("broker.state.settling:_throttled_time", "return max(", "return 0 and max("),
         "liveness",
         "1 of 3 replicas in sync",
     ),

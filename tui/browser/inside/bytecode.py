@@ -34,6 +34,7 @@ WANTED = (
     "playground/systems/*/system.py",
     "playground/systems/*/language/*.py",
     "playground/systems/*/checks/*.py",
+    "playground/extras/*/*/system.py",
     "playground/systems/broker/narration/lag.py",
 )
 """With what these import. Any other module is compiled in the page, if it is ever needed."""

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.table import placement
-from playground.systems.ring.narration.what_happened import Rebalance, RingLog
+from playground.systems.ring.narration.event_log import Rebalance, RingLog
 from playground.systems.ring.state import RingState
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import mix

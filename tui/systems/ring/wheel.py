@@ -14,7 +14,7 @@ from rich.cells import cell_len
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.table import owners_at
 from playground.io.escaping import visible
-from playground.systems.ring.narration.what_happened import Written
+from playground.systems.ring.narration.event_log import Written
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Dots, Point
 from tui.drawing.glyphs import Kind

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from importlib import import_module
-from importlib.util import find_spec
 
 from playground.checks.histories import edn
 from playground.cli import placement
@@ -13,19 +12,19 @@ from playground.extras.serving.ports import Limits
 from playground.io import amounts, input_file, ranges, tables, unpacking
 from playground.io.limits import Limit, size
 from playground.io.ranges import MOST_JOBS
+from playground.io.release import PACKAGES
 from playground.session.language import grammar
 from playground.session.origin import MOST_KEPT
-from playground.session.plugin.catalogue import BUILT_IN, LANGUAGE_PACKAGES
 from playground.session.spec_tables import LONGEST_NAME
 from playground.teaching.lessons import grading, tasks
 
 
 def limits() -> Iterator[Limit]:
-    """The limits of files, clusters, commands and real clients, then those of each system."""
+    """The limits of files, clusters, commands and real clients, then those of each system and protocol."""
     yield from (*_of_files(), *_of_clusters(), *_of_commands(), *_of_real_clients(Limits()))
-    for name in dict.fromkeys((*LANGUAGE_PACKAGES, *BUILT_IN)):
-        if find_spec(module := f"playground.systems.{name}.limits"):
-            yield from import_module(module).LIMITS
+    for pattern in ("systems/*/limits.py", "extras/*/*/limits.py"):
+        for file in sorted((PACKAGES / "playground").glob(pattern), key=lambda file: file.parts):
+            yield from import_module(".".join(file.relative_to(PACKAGES).with_suffix("").parts)).LIMITS
 
 
 def _of_files() -> Iterator[Limit]:

@@ -32,7 +32,7 @@ from playground.runs.chaos.profiles import PROFILES
 from playground.session.default_cluster import PRODUCTION, named_cluster
 from playground.session.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
 from playground.session.language.keywords import RESERVED
-from playground.session.plugin.catalogue import BUILT_IN, PROGRAM
+from playground.session.plugin.catalogue import BUILT_IN, PROGRAM, module_of
 from playground.session.plugin.registry import system_of
 from playground.session.production import parts_of
 from playground.session.spec import service_of
@@ -200,7 +200,7 @@ def checks() -> str:
 
 
 def _guarantees(system: str) -> Iterable[tuple[str, str]]:
-    guarantees: dict[str, str] = import_module(f"playground.systems.{system}.checks").GUARANTEES
+    guarantees: dict[str, str] = import_module(module_of(system, "checks")).GUARANTEES
     guarantees = guarantees | ({INVARIANTS: GUARANTEE} if INVARIANTS in system_of(system).checking.names else {})
     return ((f"`{name}`", guarantee) for name, guarantee in guarantees.items())
 
@@ -227,8 +227,8 @@ def limits_table() -> str:
 
 
 def served(path: str) -> str:
-    """The table of this module below `playground.systems`."""
-    module = import_module(f"playground.systems.{path}")
+    """The table of this module below `playground.extras`."""
+    module = import_module(f"playground.extras.{path}")
     return table(module.COLUMNS, module.rows())
 
 
@@ -247,13 +247,13 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "kinds of faults": fault_kinds,
     "profiles": lambda: table(("profile", "faults"), ((f"`{name}`", each.summary) for name, each in PROFILES.items())),
     "limits": limits_table,
-    "Kafka requests": lambda: served("broker.kafka.served"),
-    "Kafka settings without effect": lambda: served("broker.kafka.without_effect"),
-    "Redis server's settings": lambda: served("redis_server.served"),
-    "differences from Linux": lambda: served("program.differences"),
-    "names of variables": lambda: served("variables.names"),
-    "Redis commands": lambda: served("store.redis.served"),
-    "ZooKeeper requests": lambda: served("keeper.zookeeper.served"),
+    "Kafka requests": lambda: served("protocols.kafka.served"),
+    "Kafka settings without effect": lambda: served("protocols.kafka.without_effect"),
+    "Redis server's settings": lambda: served("protocols.redis_server.served"),
+    "differences from Linux": lambda: served("hosts.program.differences"),
+    "names of variables": lambda: served("hosts.variables.names"),
+    "Redis commands": lambda: served("protocols.redis.served"),
+    "ZooKeeper requests": lambda: served("protocols.zookeeper.served"),
     "stable API": lambda: described(STABLE),
     "provisional API": lambda: described(PROVISIONAL),
 }

@@ -7,9 +7,8 @@ Each system words its own steps (see `playground.session.plugin.following`). Fol
 Steps are not scripted: a system's tracer sees each turn of the real run. So the screen, the lessons and a script's
 report show a new step without any change. To add one:
 
-1. Find the tracer in the system's package. That of a request is in `following.py`. Reactions are in Raft's
-   `election_steps.py` and `repair_steps.py`, the keeper's `zab_steps.py`, the synod's `following.py`, and otherwise
-   in the module or package called reaction.
+1. Find the tracer in the system's `narration/request_walkthrough.py` or `narration/fault_walkthrough`. The synod and
+   primary-backup have theirs in `following.py`.
 2. In its method `take(turn)`, find the decision with `notes(turn, RULE)`, and add the sentence with `trail.tell`.
    `trail.gather` makes one step for all nodes that do the same, and `trail.is_first` leaves out repetitions.
 3. If no note tells of the decision yet, add a `Rule` to the algorithm, and return its note. That changes no digest.

@@ -3,7 +3,7 @@
 A record waits from when its leader would hand it out until a member of the group has delivered it to its application.
 A record that is delivered again after a rebalance has been read already. Times are microseconds of true time.
 
-This module measures. `lag_causes` explains and `lag_words` words; they are loaded once a group falls behind.
+This module measures. `lag_causes` explains and `narration.lag` words; they are loaded once a group falls behind.
 """
 
 from __future__ import annotations

@@ -1,34 +1,17 @@
-"""What a Raft service goes through: the sorts of its events, and its story."""
+"""The lines of Raft under "what happened"."""
 
 from __future__ import annotations
 
 from typing import ClassVar
 
-from algorithms.machine import Append, Record
+from algorithms.machine import Append
 from algorithms.raft import rules
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import RequestVote, RequestVoteResponse, TimeoutNow
 from nodes.observation import Turn
-from playground.session.events.happening import Sort
 from playground.status.election_story import ElectionNarrator
 from playground.status.story import cites
 from playground.status.values import Health
-from playground.systems.replicated.narration.event_log import ReplicatedLog
-from playground.systems.replicated.narration.raft_chapter import raft_chapter
-
-
-class RaftLog(ReplicatedLog):
-    """A won election and requests for votes are important."""
-
-    chapters = (raft_chapter(rules), *ReplicatedLog.chapters)
-    routine_under_load = (*ReplicatedLog.routine_under_load, rules.TAKE_SNAPSHOT)
-    notes: ClassVar = {rules.COMMIT: Sort.COMMIT, rules.LEARN_COMMIT: Sort.COMMIT, rules.TRUNCATE: Sort.MOVE}
-
-    def sort_of(self, turn: Turn) -> Sort:
-        return Sort.LEADER if cites(turn, rules.WIN) else super().sort_of(turn)
-
-    def sort_of_message(self, message: Record) -> Sort | None:
-        return Sort.ELECTION if type(message) is RequestVote else super().sort_of_message(message)
 
 
 class RaftNarrator(ElectionNarrator):

@@ -1,150 +1,39 @@
-"""What a ring store goes through: the sorts of its events, its recent writes, and its story."""
+"""The lines of the ring under "what happened"."""
 
 from __future__ import annotations
 
-from collections import Counter, deque
+from collections import Counter
 from typing import Any, ClassVar
 
-from msgspec import Struct
-
-from algorithms.machine import Received, Record, Save, TimerFired, counted
-from algorithms.placement.ring import Member
+from algorithms.machine import Record, TimerFired, counted
 from algorithms.ring import rules
-from algorithms.ring.commands import Delete, Read, Write
 from algorithms.ring.expulsion import newly_expelled
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import (
     Accept,
     Accepted,
-    ChangeRequest,
     Compare,
     Differ,
     FetchKeys,
     KeysFetched,
-    ReadRequest,
-    RepairRequest,
     RingIs,
-    RingResponse,
     Store,
-    WriteRequest,
 )
-from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.table import Ring
-from algorithms.ring.versions import VectorClock, Versions, covers
+from algorithms.ring.versions import VectorClock, covers
 from nodes.agenda import Arrival
 from nodes.observation import Turn
 from playground.io.escaping import visible
-from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.common_sentences import GATEWAYS
-from playground.session.events.happening import Sort
-from playground.session.events.service_log import ServiceNotes
 from playground.status.response import Response
 from playground.status.story import Narrator, cites
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
 from playground.systems.ring.lookup import alive
 from playground.systems.ring.movement import Change, copies_of, divisor
+from playground.systems.ring.narration.event_log import MAX_KEYS
 from playground.systems.ring.narration.eviction import Countdown, HeldBack
 from playground.systems.ring.narration.since_fault import Placement, Traces, placement_of, ring_response
 from playground.systems.ring.state import RingState
-
-RING = Chapter(
-    "ring",
-    rules_in(rules),
-    "A store like Dynamo or Cassandra. Consistent hashing divides the keys into ranges, and several nodes own "
-    "each range. A hint is a write that a node keeps for an owner that does not answer. Anti-entropy is a "
-    "background repair that compares two nodes' data, and a tombstone marks a deleted key. The nodes agree on "
-    "each membership change with Paxos, and each change starts a new ring epoch.",
-    {
-        "change": "n4 joins",
-        "file": "photo.jpg",
-        "flags": "",
-        "held": 2,
-        "owner": "n2",
-        "owners": ("n1", "n2"),
-        "stand_in": "n3",
-        "weight": 2,
-        "proposer": "n1",
-        "peer": "n2",
-        "members": ("n1", "n2", "n5"),
-    },
-    of_clients=(rules.RETRY, rules.MARKED_DOWN, rules.OUTCOME),
-)
-
-
-MAX_WRITES = 300
-MAX_KEYS = 200
-MAX_SOURCES = 10_000
-
-
-class Written(Struct, frozen=True):
-    """A node has written a key to its disk."""
-
-    at: int
-    node: str
-    key: str
-    source: str = ""
-    """The node from which it has fetched the key; empty for any other write."""
-
-
-class Rebalance(Struct):
-    """The latest change of members, also if it has got a new goal on its way."""
-
-    before: tuple[Member, ...]
-    sources: dict[tuple[str, str], str]
-    """By key and node: the node from which it has first fetched that key meanwhile."""
-    ended: int | None = None
-
-
-class RingLog(ServiceNotes):
-    """A ring store has no leaders."""
-
-    chapters = (RING, GATEWAYS)
-    routine_under_load = (rules.READ, rules.WRITE, rules.ANTI_ENTROPY)
-    requests = (ReadRequest, WriteRequest, ChangeRequest, RepairRequest)
-    responses = (RingResponse,)
-    notes = dict.fromkeys((rules.SUSPECTED, rules.DEAD, rules.ALIVE), Sort.SUSPICION)
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.writes: deque[Written] = deque(maxlen=MAX_WRITES)
-        self.rebalance: Rebalance | None = None
-        self._newest = (1, "")
-        self.on_save = {Versions: self.saved, Ring: self.epoch}
-
-    def saved(self, turn: Turn, save: Save) -> None:
-        """A key was written to the node's disk."""
-        if not save.cell.startswith(KEY_CELL):
-            return
-        key = save.cell.removeprefix(KEY_CELL)
-        source = ""
-        if type(turn.event) is Received and type(turn.event.message) is KeysFetched:
-            source = turn.event.source
-        self.writes.append(Written(turn.at, turn.node, key, source))
-        latest = self.rebalance
-        if source and latest is not None and latest.ended is None and len(latest.sources) < MAX_SOURCES:
-            latest.sources.setdefault((key, turn.node), source)
-
-    def asks(self, command: Record) -> None:
-        """The user reads or changes a key."""
-        if isinstance(command, Read | Write | Delete):
-            self.asked = command.key
-            self.times_asked += 1
-
-    def epoch(self, turn: Turn, save: Save) -> Sort | None:
-        """A node saves a ring. If it is the newest, its turn is the start or the end of a move."""
-        ring = save.value
-        assert isinstance(ring, Ring), "Entered in `on_save` for rings only."
-        name = (ring.epoch, ring.proposer)
-        if name <= self._newest:
-            return None
-        self._newest = name
-        latest = self.rebalance
-        if ring.coming and (latest is None or latest.ended is not None or latest.before != ring.members):
-            self.rebalance = Rebalance(ring.members, {})
-        elif not ring.coming and latest is not None and latest.ended is None:
-            latest.ended = turn.at
-        return Sort.MOVE if ring.coming else Sort.EPOCH
 
 
 class RingNarrator(Narrator):

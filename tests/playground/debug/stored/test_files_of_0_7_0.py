@@ -43,7 +43,7 @@ def test_a_recording_is_the_saved_run(file):
 
 @pytest.mark.slow
 def test_a_saved_failure_that_was_due_to_the_order_of_setting_up_is_gone():
-    shutil.copy(FOLDER.parents[1] / "playground" / "systems" / "maelstrom" / "programs" / "early_gossip.py", ".")
+    shutil.copy(FOLDER.parents[1] / "playground/extras/hosts/maelstrom/programs/early_gossip.py", ".")
     ran = playground("test", "early_gossip.py", "early-gossip.json")
     assert ran.code == 0, ran.both
 

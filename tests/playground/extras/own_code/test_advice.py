@@ -30,7 +30,7 @@ ROOT = Path(__file__).parents[4]
 @pytest.fixture(autouse=True)
 def shell(tmp_path, monkeypatch, capsys):
     shutil.copytree(ROOT / "examples" / "programs", tmp_path, dirs_exist_ok=True)
-    shutil.copy(ROOT / "tests" / "playground" / "own_code" / "bugs" / "tiny_raft.py", tmp_path)
+    shutil.copy(Path(__file__).parent / "bugs" / "tiny_raft.py", tmp_path)
     monkeypatch.chdir(tmp_path)
     skip_shrinking(monkeypatch)
     yield Shell(capsys)

@@ -7,7 +7,7 @@ from helpers.walks import Walk, started
 
 from algorithms.paxos.machine import PaxosMachine
 from algorithms.paxos.messages import Accept, Accepted, Chosen, Prepare, PrePrepare, Promise
-from playground.systems.paxos.narration import fault_walkthrough as reaction
+from playground.systems.paxos.narration import fault_walkthrough
 
 BASIC = {"pre_prepare": False, "check_quorum": False, "leader_stickiness": False}
 
@@ -132,6 +132,6 @@ def test_each_sentence_on_a_leader_is_true_under_random_faults(seed):
 
 @pytest.mark.slow
 def test_the_property_catches_a_walk_that_counts_a_promise_too_few(monkeypatch):
-    listed = reaction.listed
-    monkeypatch.setattr(reaction, "listed", lambda nodes, *most: listed(nodes[:2], *most))
+    listed = fault_walkthrough.listed
+    monkeypatch.setattr(fault_walkthrough, "listed", lambda nodes, *most: listed(nodes[:2], *most))
     assert any(untrue_steps(seed) for seed in range(3))

@@ -8,7 +8,7 @@ from helpers.walks import Walk, started
 
 from algorithms.raft.messages import AppendEntriesResponse, RequestVote
 from playground.session.digest import Digest
-from playground.systems.raft.narration.fault_walkthrough import election as election_steps
+from playground.systems.raft.narration.fault_walkthrough import election
 
 BASIC = {"pre_vote": False, "check_quorum": False, "leader_stickiness": False}
 
@@ -56,7 +56,7 @@ def test_candidates_that_stand_together_share_their_steps_and_endless_elections_
     equal = {"election_timeout_shortest": 200_000, "election_timeout_longest": 200_000}
     walk = Walk(started("raft", until=0, is_idle=True, **equal, **BASIC)).run(3_000_000)
     walk.assert_told("n1, n2, n3, n4 and n5", "refuse any other candidate", "split vote", "no election has succeeded")
-    assert len(walk.texts) <= 2 * election_steps.MOST_TERMS + 1
+    assert len(walk.texts) <= 2 * election.MOST_TERMS + 1
 
 
 def test_a_server_whose_disk_is_full_is_not_said_to_vote():
@@ -279,6 +279,6 @@ def test_each_sentence_is_true_of_the_run_under_random_faults(seed):
 
 @pytest.mark.slow
 def test_the_property_catches_a_walk_that_credits_a_server_which_has_not_acted(monkeypatch):
-    they = election_steps.they
-    monkeypatch.setattr(election_steps, "they", lambda nodes, *verbs: they(sorted({"n1", "n2", *nodes}), *verbs))
+    they = election.they
+    monkeypatch.setattr(election, "they", lambda nodes, *verbs: they(sorted({"n1", "n2", *nodes}), *verbs))
     assert any(untrue_steps(seed) for seed in range(3))
