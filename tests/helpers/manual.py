@@ -12,7 +12,7 @@ from helpers.warm import run_python
 
 ROOT = Path(__file__).parents[2]
 
-ONLY_OUR_PLUGIN = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "playground.testing.plugin"}
+ONLY_OUR_PLUGIN = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "cluster_playground.pytest_plugin"}
 """The environment in which pytest starts quickly."""
 
 

@@ -18,10 +18,10 @@ from helpers.screen.boards import Watched
 from msgspec.structs import replace
 
 from playground.runs.conditions.evaluation import evaluate
+from playground.runs.narration.story.monitor import Monitor
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import RunResult
 from playground.runs.scenarios.scenario import read_scenario
-from playground.runs.status.monitor import Monitor
 from playground.session.language import complete, names_of, parse_condition
 from playground.session.plugin import catalogue as systems
 from playground.session.plugin.registry import system_of

@@ -15,9 +15,9 @@ from msgspec.structs import replace
 
 from playground.io.errors import BadInput
 from playground.runs.conditions.evaluation import evaluate
+from playground.runs.narration.story.monitor import Monitor
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import read_scenario
-from playground.runs.status.monitor import Monitor
 from playground.session import recording
 from playground.session.default_cluster import side_by_side
 from playground.session.language import Form, complete, names_of, parse, parse_condition, write
