@@ -433,12 +433,15 @@ def _replica_sets(ring: HashRing, n: int) -> frozenset[frozenset[str]]:
 # ---------------------------------------------------------------- calm
 
 
-def unrest(world: World, service: str, may_differ: bool = False) -> str:
-    """The first sign that the ring is not calm yet; empty if it is. With `may_differ`, unequal replicas are none."""
-    return next(_unrest(world, service, may_differ), "")
+def unrest(world: World, service: str, may_differ: bool = False, hint_age: int = 0) -> str:
+    """The first sign that the ring is not calm yet; empty if it is. With `may_differ`, unequal replicas are none.
+
+    Nor are hints that are younger than `hint_age` (us), unless their node has read them from its disk.
+    """
+    return next(_unrest(world, service, may_differ, hint_age), "")
 
 
-def _unrest(world: World, service: str, may_differ: bool) -> Iterator[str]:
+def _unrest(world: World, service: str, may_differ: bool, hint_age: int) -> Iterator[str]:
     states, ring = servers(world, service), table(world, service)
     if ring is None:
         yield f"no server of {service} is up"
@@ -455,15 +458,16 @@ def _unrest(world: World, service: str, may_differ: bool) -> Iterator[str]:
     for name, other in product(ring.names, repeat=2):
         if not states[name].is_alive(other):
             yield f"{name} believes that {other} is {states[name].membership.status(other)}"
-    yield from _leftovers(states)
+    yield from _leftovers(states, hint_age)
     if not may_differ:
         yield from differences(states)
 
 
-def _leftovers(states: dict[str, State]) -> Iterator[str]:
+def _leftovers(states: dict[str, State], hint_age: int) -> Iterator[str]:
     for name, state in states.items():
         for target, count in state.hints.counts():
-            yield f"{name} keeps {count} hint{'' if count == 1 else 's'} for {target}"
+            if not hint_age or state.hints.age_for(target, state.now) >= min(hint_age, state.now):
+                yield f"{name} keeps {count} hint{'' if count == 1 else 's'} for {target}"
     for name, state in states.items():
         for each in state.unheard:
             yield f"{name} has yet to hear {each.owner}, which owned some of its ranges before"
@@ -526,6 +530,7 @@ class RingSettling:
         self._probe = Probe(session, service, RETRY)
         self._looked_at = -LOOK
         self._unrest = ""
+        self._overtime_since: int | None = None
 
     def look(self) -> str | None:
         if not (self._written and self._read):
@@ -537,17 +542,20 @@ class RingSettling:
             return None
         self._looked_at = now
         state = self._session.state(self._service)
-        self._unrest = state.unsettled
+        # Healthy writes leave hints too if `replica_timeout` is short, so in overtime only the earlier ones count.
+        hint_age = 0 if self._overtime_since is None else now - self._overtime_since
+        self._unrest = unrest(self._session.world, self._service, hint_age=hint_age)
         # By then, each write that missed a replica during the faults has left its hint.
         is_hinted = now > self._written_at + max(JUST_NOW, state.settings.operation_timeout)
         if self._unrest and is_hinted and waits_for_an_operator(state.settings):
-            self._unrest = unrest(self._session.world, self._service, may_differ=True)
+            self._unrest = unrest(self._session.world, self._service, may_differ=True, hint_age=hint_age)
             return None if self._unrest else "a fresh write could be read, no hint was left and nothing moved"
         return None if self._unrest else "a fresh write could be read, and all replicas were equal and nothing moved"
 
     def begin_overtime(self, spec: ServiceSpec) -> int:
         """A node is first seen alive again, and then gets its data. Probes and anti-entropy go to one peer in a round,
         and a parcel of hints that was lost is sent again in the third."""
+        self._overtime_since = self._session.world.now
         settings: Any = spec.settings
         client: Any = spec.client
         nodes = len(servers(self._session.world, self._service))

@@ -52,7 +52,7 @@ GUARANTEES = {
     DISTINCT_REPLICAS: "each success is confirmed by R or W different replicas, or by nodes with hints for them",
     NO_RESURRECTION: "a value never comes back after an acknowledged write or delete has replaced it",
     REPLICAS_PLACED: "in the end each key is on its N nodes and no other, in different zones if there are enough",
-    REPLICAS_CONVERGE: "the replicas of each key are equal within 10 s after healing, or one cycle of anti-entropy",
+    REPLICAS_CONVERGE: "the replicas of each key are equal within 10 s after healing, or one cycle of their repair",
     ONE_OWNER: "each epoch of the ring has one member list, so each range has one owner",
     DURABLE_COPIES: "an acknowledged write always has a durable copy on some disk",
     LEAST_MOVED: "a membership change moves at most the necessary data, plus 10% and one chunk",

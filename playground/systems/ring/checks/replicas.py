@@ -38,6 +38,8 @@ def time_to_converge(evidence: Evidence) -> int:
     ring, settings = evidence.tables.newest, evidence.settings
     cycle = len(ring.members) * settings.anti_entropy_interval if ring and settings.anti_entropy else 0
     hints = CONVERGE_WITHIN + 3 * settings.hint_interval if settings.hint_files else 0
+    if settings.hinted_handoff and not settings.anti_entropy:  # Only hints repair. A lost parcel takes three rounds.
+        hints = max(hints, 3 * settings.hint_interval)
     back_off = USER_TIMEOUT if evidence.world.transport else 0
     return back_off + max(CONVERGE_WITHIN, cycle, hints)
 

@@ -114,6 +114,18 @@ def test_hints_of_healthy_writes_fail_no_ring_whatever_runs_beside_it(services):
 
 
 @pytest.mark.slow
+def test_only_the_hints_from_before_the_overtime_must_be_delivered(monkeypatch):
+    monkeypatch.setattr(settling, "TRICKLE", 1)
+    assert broken(script_run(f'set services=["ring"]; {ENDLESS_HINTS}').play().result()) == []
+
+
+@pytest.mark.slow
+def test_without_anti_entropy_replicas_may_differ_until_their_hints_are_due():
+    steps = 'set services=["ring"]; set ring.anti_entropy=false; set ring.hint_interval=30s; kill n2; wait 1s'
+    assert broken(script_run(steps).play().result()) == []
+
+
+@pytest.mark.slow
 def test_hints_that_are_never_delivered_fail_after_the_overtime_too(monkeypatch):
     monkeypatch.setattr(handoff, "_send_if_due", lambda state, target: None)
     assert "liveness" in broken(script_run(f'set services=["ring"]; {ENDLESS_HINTS}').play().result())
