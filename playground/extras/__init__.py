@@ -1,4 +1,4 @@
-"""What the dashboard, chaos scripts and lessons do not need. Skip it until you want one of these commands.
+"""Users' code, served protocols and labs. Skip them until you want one of these commands.
 
     own_code    `playground test`: plans the faults for a user's code, searches for a failure, and reports it
     hosts       runs a user's class or program as one more machine of the simulation

@@ -32,6 +32,7 @@ A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-i
 | `production.py`, `real_setting_names.py` | the defaults and setting names of the real system, if it imitates one |
 | `state.py` | what a service looks like now, and when it counts as settled |
 | `narration/` | its wording; `docs/design/architecture.md` says which file feeds which part of the screen |
+| `story.py`, `speech.py`, `following.py`, `report.py` | the wording of a small system, which has no such folder |
 | `dashboard_defaults.py` | its settings and workload in the cluster that the dashboard opens |
 | `safer_settings.py` | the smallest change with which it survives each single fault, which reports advise |
 | `lookup.py` | functions that find its machines in a world; checks use these, never the state |

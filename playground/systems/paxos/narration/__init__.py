@@ -1,6 +1,6 @@
 """Puts Multi-Paxos into words for people. It only reads the run, and the checks must not read it.
 
-`what_happened` has the lines of that list, `event_log` the sorts of events, and `messages` what each message says.
+`what_happened` has the dashboard's lines, `event_log` the sorts of events, and `messages` what each message says.
 `request_walkthrough` follows a request step by step, and `fault_walkthrough` the reaction to a fault.
 
 `report` is its section of a report.
