@@ -530,6 +530,7 @@ class RingSettling:
         self._probe = Probe(session, service, RETRY)
         self._looked_at = -LOOK
         self._unrest = ""
+        self._began = session.world.now
         self._overtime_since: int | None = None
 
     def look(self) -> str | None:
@@ -554,7 +555,10 @@ class RingSettling:
 
     def begin_overtime(self, spec: ServiceSpec) -> int:
         """A node is first seen alive again, and then gets its data. Probes and anti-entropy go to one peer in a round,
-        and a parcel of hints that was lost is sent again in the third."""
+        and a parcel of hints that was lost is sent again in the third.
+
+        That counts from the healing. Only the hints that the load has made until now get their time anew.
+        """
         self._overtime_since = self._session.world.now
         settings: Any = spec.settings
         client: Any = spec.client
@@ -562,7 +566,9 @@ class RingSettling:
         detection = 2 * nodes * settings.probe_interval
         hints = settings.operation_timeout + 3 * settings.hint_interval
         cycle = nodes * settings.anti_entropy_interval if settings.anti_entropy else 0
-        return int(client.try_timeout + detection + max(hints, cycle) + 2 * settings.exchange_timeout)
+        recovery = client.try_timeout + detection + max(hints, cycle) + 2 * settings.exchange_timeout
+        anew = hints if self._session.spec.work(self._service) is not None else 0
+        return int(max(self._began + recovery - self._overtime_since, anew))
 
     def _set_clocks(self) -> None:
         """Correct clocks that are so wrong that servers would drop each other's writes as expired for ever."""
