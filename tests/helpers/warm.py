@@ -61,6 +61,7 @@ def _serve():
     gc.disable()
     for package in PRELOADED:
         _import_all(package)
+    import_module("hypothesis")  # Imported after the freeze, it would warn that nothing refers to Trio's RNG.
     gc.freeze()
     gc.enable()
     while line := sys.stdin.readline().strip():

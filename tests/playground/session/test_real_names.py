@@ -131,7 +131,7 @@ def test_every_real_name_in_a_sentence_is_accepted():
     root = Path(playground.__file__).parent.parent
     paths = (path for package in ("algorithms", "playground", "tui") for path in (root / package).rglob("*.*"))
     # These list what is not modelled, or speak of the settings of real clients and their topics.
-    skipped = {"spelling.py", "kafka", "program", "timestamps.py", "storage.py"}
+    skipped = {"real_setting_names.py", "kafka", "program", "timestamps.py", "storage.py"}
     read = (path for path in paths if path.suffix in (".py", ".md", ".toml") and skipped.isdisjoint(path.parts[-3:]))
     names = {name: path.name for path in read for text in texts_in(path) for name in real_names_in(text)}
     assert "min.insync.replicas" in names

@@ -82,13 +82,13 @@ def test_a_divergence_names_the_file_and_the_library_that_have_changed(saved, mo
     ],
 )
 def test_a_trio_program_that_starts_a_subprocess_runs_with_a_warning(code):
-    Path("tools.py").write_text(f"import sys\n{code}\n")
-    main = "async def main():\n    print('got', int(tools.version()))\n    await trio.sleep_forever()\ntrio.run(main)"
-    Path("worker.py").write_text(f"import trio, tools\n{main}\n")
+    Path("shell.py").write_text(f"import sys\n{code}\n")
+    main = "async def main():\n    print('got', int(shell.version()))\n    await trio.sleep_forever()\ntrio.run(main)"
+    Path("worker.py").write_text(f"import trio, shell\n{main}\n")
     Path("s.toml").write_text(SCENARIO.format(kind="trio_program"))
     ran = playground("run", "s.toml", "--events")
     assert (ran.code, "got 7" in ran.out) == (0, True), ran.both
-    assert "starts a subprocess (tools.py, line 3), which is not simulated" in ran.err
+    assert "starts a subprocess (shell.py, line 3), which is not simulated" in ran.err
 
 
 @pytest.mark.slow

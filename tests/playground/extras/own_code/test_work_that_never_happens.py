@@ -132,8 +132,6 @@ REQUEUE = stage("raw", f"{PRINT} if b'!' in r.value else send('raw', r.value + b
         slow=[
             ((RELAY, STRICT_SINK), (), {"raw"}, []),
             ((stage("raw", "send('claen', r.value)"), SINK), (), {"clean"}, ["dead-end", "unfed"]),
-        ],
-        long=[
             ((stage("raw", f"send('claen', r.value); {PRINT}"), SINK), (), {"raw", "clean"}, ["dead-end"]),
             ((stage("raw", f"send('report', r.value); {PRINT}"), SINK), (), {"raw", "clean"}, []),
             ((stage("raw", "pass"), SINK), (), {"clean"}, ["unfed"]),
