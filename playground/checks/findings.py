@@ -27,6 +27,7 @@ class Findings:
         self._world = world
         self._found: dict[str, list[Finding]] = {}
         self._count: dict[str, int] = {}
+        self._began_at: dict[str, list[int]] = {}
 
     def add(
         self,
@@ -50,6 +51,8 @@ class Findings:
         Findings without an `excuse` come first, so that any number of excused ones cannot hide a bug.
         """
         self._count[check] = self._count.get(check, 0) + 1
+        if lasting and at is not None:
+            self._began_at.setdefault(check, []).append(at)
         kept = self._found.setdefault(check, [])
         place = len(kept) if excuse else sum(not finding.weakness for finding in kept)
         if place >= MOST:
@@ -77,4 +80,6 @@ class Findings:
         if not count:
             return CheckResult(check, "pass", fine)
         kept = self._found[check]
-        return CheckResult(check, "fail", f"{kept[0]}{in_total(count)}", tuple(kept), promise=fine, total=count)
+        detail = f"{kept[0]}{in_total(count)}"
+        began_at = tuple(self._began_at.get(check, ()))
+        return CheckResult(check, "fail", detail, tuple(kept), promise=fine, total=count, began_at=began_at)

@@ -123,6 +123,8 @@ class CheckResult(Record, frozen=True):
     """What it has seen work, and what a pass needs it to have seen. The checks of users' code set it."""
     preface: str = ""
     """The words that an expectation has put before the check's own `detail`, for the readers of JSON."""
+    began_at: tuple[int, ...] = ()
+    """The instant of each `lasting` finding, with those that are not kept; empty if they were not noted."""
 
     def quoting(self, lines: Sequence[str]) -> CheckResult:
         """The result with these lines below its text. They are indented, so that none can pass for the report's."""

@@ -61,6 +61,10 @@ class Answers:
         """The outcome of this request; None while it is in progress."""
         return self._ended.get(request_id)
 
+    def ids_by_place(self) -> dict[int, int]:
+        """The id of each request, by the number of the intervention that sent it."""
+        return {place: request_id for request_id, place in self._places.items()}
+
     def reasons(self) -> dict[int, str]:
         """Why interventions, by number, were refused or have an unknown outcome."""
         found = {self._places[request_id]: reason_of(outcome) for request_id, outcome in self._ended.items()}

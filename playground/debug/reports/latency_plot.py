@@ -57,7 +57,7 @@ class LatencyPlot:
         return picture("The latency of each request over time", (LEFT + WIDTH + RIGHT, top + 30), *parts, class_="plot")
 
     def _x(self, at: int) -> float:
-        return LEFT + WIDTH * at / max(1, self._overview.until)
+        return LEFT + WIDTH * max(0, at) / max(1, self._overview.until)
 
     def _rise(self, took: int) -> float:
         return HEIGHT * log10(max(1, took / MS)) / self._decades

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 import tomli_w
@@ -26,10 +26,11 @@ from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run, played
 from playground.runs.reports.figure_table import as_texts, run_rows, sweep_rows
-from playground.runs.reports.headline import headline
+from playground.runs.reports.headline import headline, own_words
 from playground.runs.reports.sentences import (
     caveat,
     check_lines,
+    design_lines,
     guarantee_words,
     idle_lines,
     shortfall_lines,
@@ -37,7 +38,7 @@ from playground.runs.reports.sentences import (
     why_lines,
 )
 from playground.runs.reports.terminal import MARKS
-from playground.runs.reports.timeline import timeline_of
+from playground.runs.reports.timeline import timeline_of_run
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.events.explanation import explanation
 from playground.session.events.sentences import sentence
@@ -66,6 +67,7 @@ def chapter(
 ) -> Chapter:
     """Describe a run. `repeat` replaces the usual command. A run that `is_replayable` gets a line to share."""
     recording = running.recording
+    result = running.with_overview(result)
     check, finding = first_violation(result.checks) or (None, Finding(""))
     service, focus = _focus(running, result, check, finding)
     overview, spans = result.overview, running.fault_spans()[:MOST_COMMANDS]
@@ -85,17 +87,18 @@ def chapter(
         "run.html",
         result=result,
         caveat=caveat(result),
-        headline=headline(result),
-        timeline=timeline_of(overview, verbose=False) if overview else None,
-        rows=as_texts(run_rows(overview)) if overview else (),
+        headline=" ".join((*own_words(result), headline(result))).strip(),
+        timeline=timeline_of_run(result, verbose=False),
+        rows=as_texts(run_rows(overview)) if overview and overview.has_load else (),
         remarks=[
             *(idle_lines(overview) if overview else ()),
-            *(why_lines(result) if overview else ()),
-            *(line for found in result.by_design for line in found.lines()),
+            *why_lines(result),
+            *design_lines(result, accepted=False),
+            *design_lines(result, accepted=True),
             *shortfall_lines(result, verbose=True),
             *filter(None, [result.cluster_line or result.short_timeouts]),
         ],
-        plot=LatencyPlot(overview).svg() if overview else "",
+        plot=LatencyPlot(overview).svg() if overview and overview.has_load else "",
         story=running.scenario.story,
         summary=summary_lines(replace(result, drawn=())),
         checks=[(each, *_worded(each)) for each in sorted(result.checks, key=lambda each: each.verdict)],
@@ -110,7 +113,7 @@ def chapter(
             for each in (explanation(trace.log.lines, focus or finding, check.service or service) if check else ())
         ],
         service=service,
-        lanes={node: list(trace.roles.bands(node, service, recording.until)) for node in diagram.rows},
+        lanes={node: _from_zero(trace.roles.bands(node, service, recording.until)) for node in diagram.rows},
         faults=fault_lanes(spans, recording.until),
         served=_served(running.histories[service], recording.until),
         whole=Diagram(graph, 0, recording.until),
@@ -125,6 +128,11 @@ def chapter(
         excerpt=(max(0, graph.since), graph.recording.until) if isinstance(trace, Excerpt) else None,
     )
     return Chapter(result.scenario, result.outcome, html)
+
+
+def _from_zero(bands: Iterable[tuple[int, int, str]]) -> list[tuple[int, int, str]]:
+    """The bands within the picture. A production cluster boots before the time 0."""
+    return [(max(0, since), until, state) for since, until, state in bands if until > 0]
 
 
 def _focus(running: Run, result: RunResult, check: CheckResult | None, finding: Finding) -> tuple[str, Finding | None]:

@@ -14,11 +14,17 @@ from playground.runs.commands.given_commands import Given, given_commands
 from playground.runs.commands.given_commands import resized_service as resized_service
 from playground.runs.commands.halts import Halt
 from playground.session.language import Ask, Command, parse, write
+from playground.session.language.requests import request_of, verb_of
+from playground.session.language.sockets import is_socket_line
 from playground.session.language.values import Choice, OnLinks, OnNodes, Partition, Some, names_in
 from playground.session.recording import Intervention
 from playground.status.patience import SILENCE
 
 _USUAL_QUEUE = f" queue {Limit('', '', 0).queue}B"
+_CHANGES = ("add consumer", "remove consumer", "group remove", "elect", "topic alter", "topic delete")
+"""The requests that change a cluster although they name no server."""
+_SENT_TO_A_NODE = ("propose", "learn", "reconnect")
+"""The requests that name a server only as their addressee."""
 
 
 class FaultSpan(Record, frozen=True):
@@ -68,8 +74,18 @@ def testing_times(faults: Sequence[FaultSpan], has_workload: bool) -> list[range
 def fault_spans(
     commands: Sequence[Intervention], end: int, nodes: Sequence[str] = (), halts: Sequence[Halt] = ()
 ) -> tuple[FaultSpan, ...]:
-    """A span for each fault and each change of members, in a run that began with these nodes. A repair has none."""
-    return tuple(span_of(given, end) for given in given_commands(commands, nodes, halts) if given.is_fault)
+    """A span for each fault and each change of a cluster that began with these nodes. A repair has none."""
+    return tuple(span_of(given, end) for given in given_commands(commands, nodes, halts) if has_span(given))
+
+
+def has_span(given: Given) -> bool:
+    """Whether the command is a fault, or a request that changes the cluster and not its data."""
+    recorded = given.recorded
+    if not recorded.is_request or is_socket_line(recorded.text):
+        return given.is_fault
+    ask = parse(recorded.text)
+    verb = verb_of(ask.request) if isinstance(ask, Ask) else ""
+    return verb in _CHANGES or (given.is_fault and verb not in _SENT_TO_A_NODE)
 
 
 def span_of(fault: Given, end: int) -> FaultSpan:
@@ -81,7 +97,8 @@ def _label(command: Intervention, nodes: Sequence[str]) -> str:
     """The command as a script would have it: without its client or defaults, and with `*` for all nodes."""
     done = parse(command.text)
     if isinstance(done, Ask):
-        return write(replace(done, client=None))
+        row = request_of(type(done.request))
+        return write(done if row and row.picks_client else replace(done, client=None))
     everyone = (Some(Choice.EVERYONE),)
     match done, _as_typed(command):
         case Partition(sides), Partition(typed) if len(typed) == len(sides):

@@ -7,7 +7,8 @@
     result          what a run comes to, with the checks as its scenario expects them
     background      the services that a brief report leaves out
     overview        the part of the result that puts the services side by side
-    scoreboard      the part with their traffic, and the table of "compare = true"
+    account         the part with the typed requests, their answers, and what the steps confirmed
+    scoreboard      the part with the services' traffic, and the table of "compare = true"
     real_clients    the part about clients that have connected from outside
     weaknesses      tells a design's documented weaknesses from bugs
     suspects        finds out by further runs which of several weaknesses has done the harm

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import behind_the_wall
-from playground.runs.commands.fault_spans import FaultSpan, span_of
+from playground.runs.commands.fault_spans import FaultSpan, has_span, span_of
 from playground.runs.commands.given_commands import Given, added_node
 from playground.runs.commands.standing_faults import Standing, StandingFaults
 from playground.runs.playing.run import Run
@@ -31,7 +31,7 @@ class Variant(NamedTuple):
         """The run, which has ended, without these of its `fault_spans`."""
         recording = run.recording_before_settling
         given = run.given_commands()
-        kept = (each for each in given if not (each.is_fault and span_of(each, recording.until) in without))
+        kept = (each for each in given if not (has_span(each) and span_of(each, recording.until) in without))
         return cls(recording.first(0), tuple(kept), run.scenario.expect.settle)
 
     def play(self) -> tuple[Run, list[Intervention]]:

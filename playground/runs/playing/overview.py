@@ -7,6 +7,9 @@ from playground.figures.experience import Experience
 from playground.figures.record import ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
 
+MANY_TYPED = 50
+"""So many requests of steps or programs are as good as a workload."""
+
 
 class Overview(Record, frozen=True):
     """The services by name, up to the final healing at `until` (us)."""
@@ -19,6 +22,15 @@ class Overview(Record, frozen=True):
     """The services without a workload, each with the `prerequisite` of one."""
     is_script: bool = False
     """Whether advice must be lines of a chaos script, and not of TOML."""
+    is_sparse: bool = False
+    """Whether its only service has had too few requests to sum them up."""
+
+    @property
+    def has_load(self) -> bool:
+        """Whether there is enough to show in strips and a table."""
+        if self.is_sparse:
+            return False
+        return any(name not in self.unloaded or own.requests >= MANY_TYPED for name, own in self.figures.items())
 
     @property
     def idle(self) -> list[str]:

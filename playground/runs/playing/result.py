@@ -17,6 +17,7 @@ from playground.figures.record import ServiceFigures
 from playground.io.escaping import as_argument
 from playground.runs.checking.statistics import LeaderTerm, Stats
 from playground.runs.commands.shortfalls import Shortfall
+from playground.runs.playing.account import Account
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.real_clients import ClientReport
 from playground.runs.playing.weaknesses import DesignFinding
@@ -83,7 +84,7 @@ class RunResult(Record, frozen=True):
     gaps: tuple[Remark, ...] = ()
     """What the evidence lacks, if that has made the run undecided."""
     overview: Overview | None = None
-    """What the strips and the table show. For a single service of a TOML scenario, see `Run.with_overview`."""
+    """What the timeline, strips and table show. For a single service of a TOML scenario, see `Run.with_overview`."""
     by_design: tuple[DesignFinding, ...] = ()
     """The documented weaknesses that explain failed checks, unless the scenario itself expects or allows these."""
     is_idle: bool = False
@@ -100,6 +101,8 @@ class RunResult(Record, frozen=True):
     """The steps that the check `steps` complains of."""
     background: tuple[str, ...] = ()
     """The services that a brief report leaves out."""
+    account: Account | None = None
+    """What a report tells of the steps; see `Run.with_overview`. Programs and real clients have none."""
 
     @property
     def assumptions(self) -> list[Shortfall]:

@@ -31,6 +31,7 @@ from playground.runs.commands.assumptions import assumptions
 from playground.runs.commands.circumstances import Played
 from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.conditions.evaluation import calls_in
+from playground.runs.playing.account import account_of
 from playground.runs.playing.background import in_background
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.real_clients import client_warnings
@@ -42,12 +43,12 @@ from playground.runs.playing.weaknesses import DesignFinding, design_findings, w
 from playground.runs.scenarios.scenario import SETTLE, Scenario
 from playground.runs.steps.claims import failed_steps
 from playground.runs.steps.line import Claim, Line
+from playground.runs.steps.readings import parts_of
 from playground.runs.steps.script import Script
 from playground.runs.steps.show import GAP, ReportBlock
 from playground.session.digest import Digest
 from playground.session.failure import crash_handler
 from playground.session.language import parse
-from playground.session.language.conditions import Both
 from playground.session.language.steps import Expect, ExpectFor, Show, readers_of_input
 from playground.session.language.table import FIGURES
 from playground.session.language.validity import checks_of
@@ -332,15 +333,15 @@ class Run(CheckedSession):
         return walks_in(self.session, recording, list(self._script.followed.values()))
 
     def with_overview(self, result: RunResult) -> RunResult:
-        """The result for a report, in which one service under load gets the strips and the table that several get.
-
-        A search has no use for them, and a run that is over in a moment has too few requests for a picture.
-        """
-        spec = self.scenario.spec
-        has_load = any(spec.work(service.name) for service in spec.services)
-        if result.overview or not (has_load and result.figures) or self._healed_at < SHORTEST_PICTURE:
+        """The result with all that the timeline of a report needs. A search has no use for that."""
+        if result.account or not result.figures:
             return result
-        return replace(result, overview=self._overview(self.experiences(), result.figures))
+        overview = result.overview
+        if overview is None:
+            overview = self._overview(self.experiences(), result.figures)
+            overview = replace(overview, is_sparse=bool(overview.unloaded) or self._healed_at < SHORTEST_PICTURE)
+        account = account_of(self.scenario, self._script, self.given_commands(), self._healed_at)
+        return replace(result, overview=overview, account=account)
 
     def _by_design(self, checks: list[CheckResult], figures: dict[str, ServiceFigures]) -> tuple[DesignFinding, ...]:
         """The weaknesses that explain what has failed against the scenario's expectations."""
@@ -419,9 +420,7 @@ def _closing_expectations(lines: tuple[Line, ...]) -> Iterator[Line]:
         lambda line: isinstance(line.step, Expect | ExpectFor | Show) or not line.number, reversed(lines)
     ):
         if isinstance(line.step, Expect | ExpectFor):
-            condition = line.step.condition
-            parts = condition.conditions if isinstance(condition, Both) else (condition,)
-            for part in parts:
+            for part in parts_of(line.step.condition):
                 if all(call.function in FIGURES for call in calls_in(part)):
                     yield replace(line, step=Expect(part))
 

@@ -8,23 +8,29 @@ from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.figures.record import ServiceFigures
+from playground.figures.words.outages import extent_of
 from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
 from playground.io.wording import listed
+from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.weaknesses import HANGING, HARMS
+from playground.runs.reports.on_screen.ending import as_sentence
+from playground.status.backlog import LONG_UNREAD
 from playground.status.faults import together
 from playground.status.words import lasting, they
+from playground.status.words import listed as few_listed
 
 
 def headline(result: RunResult) -> str:
     """How it ended, the worst first, and what the checks make of that if they pass.
 
-    A run without an overview has too few requests to sum them up, so it has a headline only if harm was done.
+    A run with too few requests to sum them up has a headline only if harm was done.
     """
-    harm = lasting_harm(result)
-    services = [each for each in result.figures.values() if each.requests]
-    ending = harm or (_recovery(services) if result.overview else "")
+    overview = result.overview
+    lasting_part = lasting_harm(result)
+    harm = f"{_overload(result)} {lasting_part}".lstrip() if lasting_part else ""
+    ending = harm or (_recovery(overview) if overview and not overview.is_sparse else "")
     if result.outcome != "pass" or result.interrupted:
         return ending
     stale = _stale_reads(result)
@@ -32,12 +38,32 @@ def headline(result: RunResult) -> str:
         verb = "expects" if any(check.expected == "fail" for check in broken) else "allows"
         sentences = [harm, stale, f"A guarantee was broken, as the scenario {verb}."]
     elif result.excused:
-        sentences = [ending, f"The run passes: {_allowed(result)} by design."]
+        sentences = [ending, _nothing_lost(result), f"The run passes: {_allowed(result)} by design."]
     elif ending or stale:
         sentences = [harm, stale, "" if harm else ending, "No guarantee was broken."]
     else:
         sentences = []
     return " ".join(filter(None, sentences))
+
+
+def own_words(result: RunResult) -> list[str]:
+    """The result as the scenario's `show` steps state it. That may be false if the run has gone otherwise."""
+    if result.account is None or result.outcome != "pass" or result.failed_steps:
+        return []
+    return [as_sentence(visible(point), result.account.names) for point in result.account.points]
+
+
+def closing_words(result: RunResult) -> str:
+    """The verdict in a few words, for the end of a report; empty if the count of the checks says it all."""
+    if result.outcome != "pass":
+        names = [check.name for check in result.checks if check.verdict != "pass" and check.name != STEPS]
+        if any(check.name == STEPS and check.verdict != "pass" for check in result.checks):
+            names += dict.fromkeys(f"line {step.line}" for step in result.failed_steps) or [STEPS]
+        return f"The run {'is undecided' if result.is_undecided else 'fails'}: see {few_listed(names)} above."
+    services = list(result.figures.values())
+    if any(_losses(services)):
+        return "Data is lost."
+    return "Not all had recovered." if lasting_harm(result) else ""
 
 
 def broken_checks(result: RunResult) -> list[CheckResult]:
@@ -51,9 +77,33 @@ def _stale_reads(result: RunResult) -> str:
     return f"Clients got {stale}." if stale else ""
 
 
+def _overload(result: RunResult) -> str:
+    """An overload fails requests everywhere, so the few shards that count as down would understate it."""
+    clauses = [
+        f"{each.title} was overloaded, and {each.failed:,} of its {counted(each.requests, 'request')} failed"
+        for each in result.figures.values()
+        if each.hindrance and each.failed
+    ]
+    return _sentence("; ".join(clauses)) if clauses else ""
+
+
+def _noticed(result: RunResult) -> list[tuple[str, str, int]]:
+    """The harm by design that clients can notice, each kind once, as its service, its noun and its count."""
+    harms = ((each.service, *harm) for each in result.by_design if each.is_accepted for harm in each.harm.items())
+    return [(service, noun, count) for service, noun, count in dict.fromkeys(harms) if noun in HARMS.values()]
+
+
+def _nothing_lost(result: RunResult) -> str:
+    """A check of the servers' own state can fail although the clients have lost nothing."""
+    lost = [result.figures[each.service].lost_writes for each in result.by_design if each.service in result.figures]
+    if not lost or _noticed(result) or any(each.lost_writes for each in result.figures.values()):
+        return ""
+    return "No write is known to be lost." if None in lost else "No write was lost."
+
+
 def _allowed(result: RunResult) -> str:
     """`9 stale reads in the ring are`, with the verb."""
-    harms = [(each.service, *harm) for each in result.by_design if each.is_accepted for harm in each.harm.items()]
+    harms = _noticed(result)
     if any(noun == HANGING for _, noun, _ in harms):
         return "that harm is"
     if any(each.lost_writes for each in result.figures.values()):
@@ -145,16 +195,22 @@ def _behind(services: Sequence[ServiceFigures]) -> Iterator[str]:
         yield f"the {'group' if len(names) == 1 else 'groups'} {they(names, 'is', 'are')} behind"
 
 
-def _recovery(services: Sequence[ServiceFigures]) -> str:
-    """For a run without lasting harm."""
+def _recovery(overview: Overview) -> str:
+    """How a run without lasting harm has gone."""
+    services = [each for each in overview.figures.values() if each.requests]
     if all(each.longest_outage is None for each in services):
         return "No outage was measured."
-    worst = max(services, key=lambda each: each.longest_outage or 0)
-    if worst.longest_outage:
+    outages = (_longest_outage(overview, name) for name, each in overview.figures.items() if each.requests)
+    (longest, extent), worst = max(zip(outages, services, strict=True), key=lambda pair: pair[0])
+    is_start_left_out = longest < max(each.longest_outage or 0 for each in services)
+    when = " after the start" if is_start_left_out else ""
+    if longest:
         place = f", in {worst.title}," if len(services) > 1 else ""
-        text = f"Nothing is down at the end; the longest outage{place} lasted {lasting(worst.longest_outage)}"
+        text = f"Nothing is down at the end; the longest outage{when}{place} lasted {lasting(longest)}"
+        text += f" ({extent})" if extent else ""
     else:
         text = "No request met an outage" if any(map(_had_unasked_outage, services)) else "No system had an outage"
+        text += when
     others = []
     if clients := sorted({client for each in services for client in each.cut_off}):
         others.append(f"{they(clients, 'was', 'were')} not served for a time")
@@ -162,9 +218,21 @@ def _recovery(services: Sequence[ServiceFigures]) -> str:
         others.append(f"{counted(failed, 'request')} failed")
     if waiting := sum(each.waiting for each in services):
         others.append(f"{counted(waiting, 'request')} had no answer yet")
+    unread = max(each.unread_for or 0 for each in services)
+    if unread - longest >= LONG_UNREAD:
+        others.append(f"records lay unread for {lasting(unread)}")
     if not others:
         return f"{text}."
-    return f"{text}. Also, {together(others)}." if worst.longest_outage else f"{text}, but {together(others)}."
+    return f"{text}. Also, {together(others)}." if longest else f"{text}, but {together(others)}."
+
+
+def _longest_outage(overview: Overview, service: str) -> tuple[int, str]:
+    """Its length, and its extent if it was partial. The time in which the cluster starts is no outage of a fault."""
+    figures = overview.figures[service]
+    if not (overview.faults and overview.is_down_at_start(service)):
+        return figures.longest_outage or 0, extent_of(figures.peak, figures.shard_noun) if figures.peak else ""
+    later = (each.overlap(overview.faults[0].since, overview.until) for each in overview.experiences[service].outages)
+    return max(later, default=0), ""
 
 
 def _had_unasked_outage(figures: ServiceFigures) -> bool:

@@ -5,43 +5,70 @@ Standing under a step is no claim that its fault was the cause. Times are micros
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from bisect import bisect_left, bisect_right
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from itertools import chain
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
+from algorithms.units import SECOND
 from playground.figures.experience import Experience
-from playground.figures.record import ServiceFigures
+from playground.figures.measure.intervals import joined, times_of
+from playground.figures.measure.requests import End, Request
+from playground.figures.measure.summary import kind_of
+from playground.figures.record import Period, ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
+from playground.session.language.names import words_in
 from playground.status.backlog import Unread
 from playground.status.patience import PATIENCE
 from playground.status.stoppage import Stoppage
 from playground.status.timeline import Leadership
+
+SOON = SECOND
+"""While other faults are in force, what begins later than this does not count as following the end of one."""
 
 
 class Reaction(NamedTuple):
     """What began in one service during one step."""
 
     figures: ServiceFigures
-    unexplained: int
-    """How many of its slow or unserved requests lie outside of all outages."""
+    """Its counts lack the requests that an outage has delayed or failed."""
+    failed_in_outages: list[Request]
+    """The requests that have failed in the outages of this step, however late."""
+    lost: int
+    """How many of the writes that were acknowledged in this step are known to be lost."""
     elected: Sequence[Leadership]
     stoppages: Sequence[Stoppage]
     behind: Sequence[Unread]
     held_back: Sequence[Unread]
     has_requests: bool = True
     """False if the screen has forgotten some, so that they cannot be counted."""
+    is_harmed_already: bool = False
+    """Whether an outage, a stoppage or a backlog of an earlier step goes on."""
+
+    @property
+    def unexplained(self) -> int:
+        """How many of its slow or unserved requests lie outside of all outages."""
+        return self.figures.slow + self.figures.failed + self.figures.waiting
 
 
 class Step(NamedTuple):
-    """The `faults` that came together at the beginning of its `time`; there are none at the start of the run."""
+    """The `faults` that came together at the beginning of its `time`, and those that `ended` then."""
 
     time: range
     faults: Sequence[FaultSpan]
+    ended: Sequence[FaultSpan]
     earlier: Sequence[FaultSpan]
     """The faults that were still in force then."""
     events: Sequence[FaultSpan]
     """What the cluster did to its own nodes."""
     reactions: dict[str, Reaction]
+
+    @property
+    def is_start(self) -> bool:
+        return not self.faults and not self.ended
 
     @property
     def harm(self) -> tuple[bool, int, int]:
@@ -52,35 +79,59 @@ class Step(NamedTuple):
         lengths += (each.length for own in reactions for each in own.stoppages)
         lengths += (each.length for own in reactions for each in (*own.behind, *own.held_back))
         requests = sum(own.unexplained + (own.figures.stale_reads or 0) for own in reactions)
-        return any(each.lasts for each in periods), max(lengths, default=0), requests
+        is_lasting = any(each.lasts for each in periods) or any(own.lost for own in reactions)
+        return is_lasting, max(lengths, default=0), requests
 
 
-def steps_of(overview: Overview) -> list[Step]:
-    """In order. They cover the whole run."""
+class _Boundary(NamedTuple):
+    """Where a step begins."""
+
+    at: int
+    faults: list[FaultSpan]
+    ended: list[FaultSpan]
+
+
+def steps_of(
+    overview: Overview, apart: Collection[FaultSpan] = (), lost_at: Mapping[str, Sequence[int]] | None = None
+) -> list[Step]:
+    """The steps in order. They cover the whole run.
+
+    The faults in `apart` join no earlier ones. `lost_at` says, by service, when each lost write was acknowledged.
+    """
     commands = [span for span in overview.faults if span.is_command]
-    groups = list(_simultaneous(commands))
-    if not groups or groups[0][0].since > 0:
-        groups.insert(0, [])
-    starts = [group[0].since if group else 0 for group in groups]
+    boundaries = [_Boundary(group[0].since, group, []) for group in _simultaneous(commands, apart)]
+    if not boundaries or boundaries[0].at > 0:
+        boundaries.insert(0, _Boundary(0, [], []))
+    _add_ends(boundaries, commands, overview)
+    starts = [each.at for each in boundaries]
     times = list(map(range, starts, [*starts[1:], overview.until + 1]))
-    reactions = {name: list(_reactions(own, times)) for name, own in overview.experiences.items()}
+    reactions = {
+        name: _reactions(own, times, (lost_at or {}).get(name, ())) for name, own in overview.experiences.items()
+    }
+    if commands and not boundaries[0].faults:
+        for own in reactions.values():
+            own[:2] = _apart_from_start(own[0], own[1], starts[1])
     return [
         Step(
             time=time,
-            faults=faults,
-            earlier=[span for span in commands if span.since < time.start < span.until],
+            faults=boundary.faults,
+            ended=boundary.ended,
+            earlier=[it for it in commands if it.since < time.start < it.until and it not in boundary.ended],
             events=[span for span in overview.faults if not span.is_command and span.since in time],
             reactions={name: own[number] for name, own in reactions.items()},
         )
-        for number, (time, faults) in enumerate(zip(times, groups, strict=True))
+        for number, (time, boundary) in enumerate(zip(times, boundaries, strict=True))
     ]
 
 
-def _simultaneous(faults: Sequence[FaultSpan]) -> Iterator[list[FaultSpan]]:
+# ---------------------------------------------------------------- where steps begin
+
+
+def _simultaneous(faults: Sequence[FaultSpan], apart: Collection[FaultSpan]) -> Iterator[list[FaultSpan]]:
     """No request can tell faults apart that follow each other faster than it becomes slow."""
     group: list[FaultSpan] = []
     for fault in faults:
-        if group and fault.since - group[0].since >= PATIENCE:
+        if group and (fault.since - group[0].since >= PATIENCE or fault in apart):
             yield group
             group = []
         group.append(fault)
@@ -88,19 +139,125 @@ def _simultaneous(faults: Sequence[FaultSpan]) -> Iterator[list[FaultSpan]]:
         yield group
 
 
-def _reactions(experience: Experience, times: Sequence[range]) -> Iterator[Reaction]:
+def _add_ends(boundaries: list[_Boundary], faults: Sequence[FaultSpan], overview: Overview) -> None:
+    """Add the end of each fault that something follows, which would otherwise stand under an unrelated fault."""
+    changes = sorted({overview.until, *(at for each in faults for at in (each.since, each.until))})
+    for fault in sorted(faults, key=lambda each: each.until):
+        end = fault.until
+        if not fault.since + PATIENCE <= end < overview.until - PATIENCE:
+            continue
+        until = changes[bisect_left(changes, end + PATIENCE)]
+        if any(other.since <= end < other.until for other in faults):
+            until = min(until, end + SOON)
+        place = bisect_left(boundaries, end + PATIENCE, key=lambda each: each.at)
+        latest = boundaries[place - 1]
+        is_joined = end - latest.at < PATIENCE
+        experiences = overview.experiences.values()
+        has_outage = any(_follows(period, fault, until) for own in experiences for period in own.figures.periods)
+        has_election = any(_waited_for(fault, until, own) for own in experiences)
+        if has_outage and is_joined:
+            latest.ended.append(fault)
+        elif has_outage or (has_election and not is_joined and fault not in latest.faults):
+            boundaries.insert(place, _Boundary(end, [], [fault]))
+
+
+def _follows(period: Period, ended: FaultSpan, until: int) -> bool:
+    """Whether the outage begins between the fault's end and `until`, and its cause does not point to other nodes."""
+    if not ended.until <= period.since < until - PATIENCE:
+        return False
+    missing = {each.node for phase in period.phases[:1] for each in phase.cause.missing}
+    return not missing or not missing.isdisjoint(words_in(ended.command))
+
+
+def _waited_for(ended: FaultSpan, until: int, experience: Experience) -> bool:
+    """Whether a leader is elected between the fault's end and `until`, in an outage that its nodes had caused."""
+    if not any(ended.until <= each.since < until for each in experience.elected):
+        return False
+    periods = (each for each in experience.figures.periods if each.since < ended.until <= each.until)
+    missing = {each.node for period in periods for phase in period.phases for each in phase.cause.missing}
+    return not missing.isdisjoint(words_in(ended.command))
+
+
+# ---------------------------------------------------------------- what belongs to each
+
+
+def _reactions(experience: Experience, times: Sequence[range], lost_at: Sequence[int]) -> list[Reaction]:
     figures = experience.figures
     patience = experience.patience
     stoppages = figures.further_stoppages
     behind = experience.times_behind()
     held_back = [group.held_back for group in figures.groups.values() if group.held_back]
-    for time in times:
-        yield Reaction(
-            figures=experience.summary(time.start, time.stop),
-            unexplained=experience.troubled_outside_outages(time.start, time.stop),
-            elected=[each for each in experience.elected if each.since in time],
+    outages = joined(times_of(chain(experience.outages, *experience.client_outages.values())))
+    harmed = [*outages, *(range(each.since, each.until) for each in stoppages)]
+    harmed += (range(each.since, each.until) for each in (*behind, *held_back))
+    inside: list[Request] = []
+    outside: list[Request] = []
+    for request in experience.requests:
+        (inside if request.is_troubled(patience) and _meets(request, outages) else outside).append(request)
+    otherwise = experience._replace(requests=outside)
+    reactions = [
+        Reaction(
+            figures=otherwise.summary(time.start, time.stop),
+            failed_in_outages=[],
+            lost=sum(time.start < at <= time.stop for at in lost_at),  # A command follows the turns of its instant.
+            elected=[each for each in experience.elected if time.start < each.since <= time.stop],
             stoppages=[each for each in stoppages if each.since in time],
             behind=[each for each in behind if each.since + patience in time],
             held_back=[each for each in held_back if each.since in time],
             has_requests=time.start >= experience.forgotten_until,
+            is_harmed_already=any(time.start in each for each in harmed),
         )
+        for time in times
+    ]
+    begun = [(period, each) for each in reactions for period in each.figures.periods if not period.is_earlier]
+    for request in inside:
+        if begun and not request.is_served and request.end is not End.WAITING:
+            _, reaction = max(begun, key=lambda pair: _fit(pair[0], request))
+            reaction.failed_in_outages.append(request)
+    return reactions
+
+
+def _meets(request: Request, outages: Sequence[range]) -> bool:
+    begun = bisect_right(outages, request.ended, key=lambda time: time.start)
+    return begun > 0 and request.began <= outages[begun - 1].stop
+
+
+def _fit(period: Period, request: Request) -> tuple[bool, bool, int]:
+    """A key by which the outage that has failed a request is the greatest."""
+    overlap = min(period.until, request.ended) - max(period.since, request.began)
+    has_shard = not period.shards or any(shard in period.shards for shard in request.shards)
+    has_kind = period.only in ("", kind_of(request.is_read))
+    return overlap >= 0, has_shard and has_kind and period.client in ("", request.client), overlap
+
+
+def _apart_from_start(start: Reaction, first: Reaction, at: int) -> tuple[Reaction, Reaction]:
+    """Split an outage in two if the first fault, at the instant `at`, gives it a new cause before the cluster is up."""
+    known = [phase.cause for period in start.figures.periods for phase in period.phases]
+    later = (phase.cause for period in first.figures.periods if period.is_earlier for phase in period.phases)
+    if all(any(map(cause.is_like, known)) for cause in later):
+        return start, first
+    before = tuple(_until(each, at) if each.until > at else each for each in start.figures.periods)
+    rest = (each for each in first.figures.periods if not each.is_earlier or each.until - at >= PATIENCE)
+    after = tuple(_since(each, at) if each.is_earlier else each for each in rest)
+    failed = [*start.failed_in_outages, *first.failed_in_outages]
+    return (
+        start._replace(
+            figures=replace(start.figures, periods=before), failed_in_outages=[it for it in failed if it.ended <= at]
+        ),
+        first._replace(
+            figures=replace(first.figures, periods=after), failed_in_outages=[it for it in failed if it.ended > at]
+        ),
+    )
+
+
+def _until(period: Period, at: int) -> Period:
+    longest = at - period.since
+    return replace(
+        period, until=at, shortest=min(period.shortest, longest), longest=longest, is_open=False, lasts=False
+    )
+
+
+def _since(period: Period, at: int) -> Period:
+    longest = period.until - at
+    shortest = max(0, longest - (period.longest - period.shortest))
+    return replace(period, since=at, shortest=shortest, longest=longest, is_earlier=False)

@@ -14,9 +14,9 @@ from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.scoreboard import traffic_rows
 from playground.runs.reports.figure_table import GLUE, Row, run_rows, table_lines
-from playground.runs.reports.sentences import idle_lines, shortfall_lines, why_lines
+from playground.runs.reports.sentences import design_lines, idle_lines, shortfall_lines, why_lines
 from playground.runs.reports.strips import LONGEST_NAME, Strips
-from playground.runs.reports.timeline import Timeline, timeline_of
+from playground.runs.reports.timeline import Timeline, timeline_of_run
 from playground.status.words import fitted
 
 INDENT = "  "
@@ -28,12 +28,12 @@ def middle_of(result: RunResult, overview: Overview, width: int, verbose: bool) 
     """Its lines, `width` columns wide."""
     yield from (Text(line, "yellow") for line in _in_few_lines(list(idle_lines(overview)), width))
     yield Text()
-    yield from Strips(overview, width).lines()
-    yield Text()
-    yield from timeline_lines(timeline_of(overview, verbose), width)
-    yield Text()
-    yield from headed_table([*run_rows(overview), *traffic_rows(result.shown)], width)
-    yield Text()
+    if overview.has_load:
+        yield from (*Strips(overview, width).lines(), Text())
+    if timeline := list(timeline_lines(timeline_of_run(result, verbose), width)):
+        yield from (*timeline, Text())
+    if overview.has_load or traffic_rows(result.shown):
+        yield from (*headed_table([*run_rows(overview), *traffic_rows(result.shown)], width), Text())
     yield from remarks_of(result, width, verbose)
 
 
@@ -45,7 +45,7 @@ def headed_table(rows: Sequence[Row], width: int) -> list[Text]:
 def remarks_of(result: RunResult, width: int, verbose: bool) -> Iterator[Text]:
     """What stands below the table."""
     yield from (Text(line) for sentence in why_lines(result) for line in wrapped(sentence, width))
-    by_design = (line for finding in result.by_design if finding.is_accepted for line in finding.lines())
+    by_design = design_lines(result, accepted=True)
     yield from (Text(line, "yellow") for line in _in_few_lines([*by_design, *shortfall_lines(result, verbose)], width))
     yield from (Text(line, "dim") for line in wrapped(result.cluster_line or result.short_timeouts, width))
 
@@ -66,7 +66,8 @@ def timeline_lines(timeline: Timeline, width: int) -> Iterator[Text]:
     names = (name for entry in timeline.entries for name, _ in entry.lines)
     margin = len(INDENT) + min(LONGEST_NAME, max(map(len, names), default=0)) + 2
     for entry in timeline.entries:
-        yield from (Text(line, "magenta") for line in _beside(f"{entry.time}  ", entry.heading, width))
+        style = "" if entry.is_aside else "magenta"
+        yield from (Text(line, style) for line in _beside(f"{entry.time}  ", entry.first_line, width))
         for name, sentence in entry.lines:
             yield from map(Text, _beside((INDENT + fitted(name, LONGEST_NAME)).ljust(margin), sentence, width))
     yield from map(Text, wrapped(timeline.left_out, width))

@@ -7,15 +7,14 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
+from msgspec.structs import replace
+
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import CheckResult, in_total
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import value_of
-from playground.figures.words.sentences import (
-    of_misread,
-    sentences_of,
-)
+from playground.figures.words.sentences import of_misread
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.chaos.drawing import AT_THE_BUDGET
@@ -24,7 +23,7 @@ from playground.runs.playing.result import IDLE_CORE, LIVENESS, STEPS, RunResult
 from playground.session.language import write_duration
 from playground.session.recording import Intervention
 from playground.status.backlog import NEVER_READ, READ_TWICE
-from playground.status.words import lasting
+from playground.status.patience import PATIENCE
 from playground.status.words import listed as few_listed
 
 MOST_LEADERS = 6
@@ -35,6 +34,8 @@ MOST_KINDS = 6
 LONGEST_FAULTS = 130
 """Characters up to which faults are listed one by one. More of them are counted by kind."""
 MOST_SHARDS, MOST_SHORTFALLS = 12, 5
+LONGEST_STORY = 380
+"""Characters, which make five lines."""
 MOST_BLAMED = 8
 """Each fault costs `blame` another run."""
 NOT_MEASURED = "nobody asked before the final healing, so no outage was measured"
@@ -91,7 +92,8 @@ def caveat(result: RunResult) -> str:
     """What follows the title if the run shows less than its verdict suggests."""
     if result.unserved:
         return " (nothing was served)"
-    if overview := result.overview:
+    overview = result.overview
+    if overview and not overview.is_sparse:
         is_untested = bool(overview.faults) and len(overview.idle) == len(overview.figures)
     else:
         is_untested = result.is_idle and result.has_random_faults and result.effort is None and not result.clients
@@ -103,7 +105,7 @@ def caveat(result: RunResult) -> str:
 
 
 def idle_lines(overview: Overview) -> Iterator[str]:
-    if idle := overview.idle:
+    if not overview.is_sparse and (idle := overview.idle):
         when = "under the faults" if overview.faults else "before the last step"
         yield f"idle: no client was sending to {listed(idle)} {when}."
         unloaded = {name: overview.unloaded[name] for name in idle if name in overview.unloaded}
@@ -125,13 +127,29 @@ def _load_in_toml(prerequisites: dict[str, str]) -> Iterator[str]:
 
 
 def why_lines(result: RunResult) -> Iterator[str]:
-    """What a run without a timeline has suffered, and why. Of one that has a timeline, only what belongs to no step."""
+    """The harm that belongs to no step of the timeline, and its cause."""
     for service, figures in result.figures.items():
-        if result.overview is None:
-            yield from sentences_of(service, figures)
-        else:
-            yield from of_misread(service, figures, NEVER_READ)
-            yield from of_misread(service, figures, READ_TWICE)
+        yield from of_misread(service, figures, NEVER_READ)
+        yield from of_misread(service, figures, READ_TWICE)
+
+
+def design_lines(result: RunResult, accepted: bool) -> Iterator[str]:
+    """The weaknesses that have shown. Harm that several of them explain is counted once."""
+    told: list[tuple[str, dict[str, int]]] = []
+    for finding in result.by_design:
+        if finding.is_accepted == accepted:
+            yield from (replace(finding, harm={}) if (finding.service, finding.harm) in told else finding).lines()
+            told.append((finding.service, finding.harm))
+
+
+def story_in_brief(story: str) -> str:
+    """The first sentences of a scenario's story."""
+    text, *others = re.split(r"(?<=[.?!]) ", " ".join(story.split()))
+    for sentence in others:
+        if len(f"{text} {sentence}") > LONGEST_STORY:
+            break
+        text += f" {sentence}"
+    return text
 
 
 def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:
@@ -142,7 +160,7 @@ def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:
     return [visible(str(each)) for each in shown] + [f"-v shows {counted(more, 'more such remark')}."] * bool(more)
 
 
-def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
+def check_lines(check: CheckResult, verbose: bool = False, with_expectation: bool = True) -> list[str]:
     """The lines of a check that did not simply pass: its outcome and purpose, then the violation and its cause.
 
     The first line follows the check's id and a colon.
@@ -152,7 +170,8 @@ def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
     if check.holds:
         return ["this check passes, but the scenario expects it to fail"]
     purpose = f" It verifies that {guarantee}." if (guarantee := guarantee_words(check)) else ""
-    return [f"{_OUTCOMES[check.expected]}.{purpose}", *violation_lines(check, verbose)]
+    outcome = _OUTCOMES[check.expected if with_expectation else "pass"]
+    return [f"{outcome}.{purpose}", *violation_lines(check, verbose)]
 
 
 def guarantee_words(check: CheckResult) -> str:
@@ -185,15 +204,21 @@ def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
 
 
 def blame_command(result: RunResult) -> str:
-    """The command that tells which fault did which harm, if faults overlap and no guarantee is broken."""
-    if result.overview is None or not result.typed or result.interrupted:
+    """The command that tells which fault did which harm, if the timeline cannot and no guarantee is broken."""
+    if result.overview is None or result.overview.is_sparse or not result.typed or result.interrupted:
         return ""
     if any(check.expected == "fail" or (check.verdict != "pass" and check.name != STEPS) for check in result.checks):
         return ""
     faults = [span for span in result.overview.faults if span.is_command]
-    if len(faults) > MOST_BLAMED or not any(later.since < span.until for span, later in pairwise(faults)):
+    if not 1 < len(faults) <= MOST_BLAMED:
         return ""
-    harms = ((it.periods, it.slow, it.failed, it.stale_reads, it.lost_writes) for it in result.figures.values())
+    services = result.figures.values()
+    periods = [period for each in services for period in each.periods]
+    faults_overlap = any(later.since < span.until or later.since == span.since for span, later in pairwise(faults))
+    harm_overlaps = any(it.since + PATIENCE < fault.since < it.until for it in periods for fault in faults[1:])
+    if not (faults_overlap or harm_overlaps or any(each.lost_writes for each in services)):
+        return ""
+    harms = ((it.periods, it.slow, it.failed, it.stale_reads, it.lost_writes) for it in services)
     return f"playground blame {result.arguments}" if any(map(any, harms)) else ""
 
 
@@ -203,7 +228,8 @@ def next_command(result: RunResult) -> str:
     if not result.typed or result.interrupted or not failed:
         return ""
     violated = [check.name for check in failed if check.holds is False and check.name != STEPS]
-    if not violated and result.overview:  # A figure has its cause long before the step that expected it.
+    if not violated and result.overview and not result.overview.is_sparse:
+        # A figure has its cause long before the step that expected it.
         return f"playground play {result.arguments}"
     if not violated:
         around = " --around 1s" if any(check.findings for check in failed) else ""
@@ -219,22 +245,21 @@ def next_command(result: RunResult) -> str:
 
 
 def brief_lines(result: RunResult, with_faults: bool = True) -> list[str]:
-    """The faults, what clients saw, and whatever else a reader must not miss. An overview speaks for its services."""
+    """What a reader must not miss, beside the timeline. Programs and real clients have none, and so get more here."""
     lines = _fault_lines(result) if with_faults or result.effort else []
-    if with_faults and not result.faults and (asked := _one_by_one(result.requests)):  # Then these are what was done.
-        lines.append(f"commands: {asked}")
     overview = result.overview
     if overview is None:
         lines += _leaders(result, FEW)
     for section in result.sections:
         # The table says little of a system that counts no recovery. The lines of the others are for -v.
-        if overview is None or not overview.figures[section.service].recovery:
+        if not (overview and overview.has_load and overview.figures[section.service].recovery):
             lines += [f"{section.service}: {line}" for line in section.lines_in_brief]
     if overview is None:
-        lines += [*_clients(result), *why_lines(result)]
+        lines += _operations(result)
     lines += map(str, result.clients)
     lines += [_sometimes(text, held) for text, held in result.sometimes if text != AT_THE_BUDGET]
-    lines += _not_done(result, FEW)
+    if result.account is None:
+        lines += _not_done(result, FEW)
     return [*lines, *result.warnings, *_files(result)]
 
 
@@ -246,7 +271,7 @@ def summary_lines(result: RunResult) -> list[str]:
     for section in result.sections:
         lines += [f"{section.service}: {line}" for line in section.lines]
     if result.overview is None:
-        lines += [*_clients(result), *why_lines(result)]
+        lines += _operations(result)
     lines += [line for service, figures in result.figures.items() for line in _outage_details(service, figures)]
     lines += map(str, result.clients)
     lines += [_sometimes(text, held) for text, held in result.sometimes]
@@ -331,37 +356,8 @@ def _outage_details(service: str, figures: ServiceFigures) -> Iterator[str]:
         yield f"{service}: the most frequent error: {figures.error}"
 
 
-def _clients(result: RunResult) -> Iterator[str]:
-    """The figures of a run with one service, as a sentence."""
-    if not result.figures:
-        yield from _operations(result)
-        return
-    (figures,) = result.figures.values()
-    if not figures.requests:
-        if result.faults and result.is_idle:
-            yield f"clients: {NOT_MEASURED}"
-        return
-    others = (
-        (figures.failed - figures.unknown, "failed"),
-        (figures.unknown, "had an unknown outcome"),
-        (figures.waiting, "still waited at the last step"),
-    )
-    counts = [f"{counted(figures.served, 'request')} succeeded", *(f"{n:,} {what}" for n, what in others if n)]
-    yield f"clients: {', '.join(counts)}; {_outage_words(figures)}"
-
-
-def _outage_words(figures: ServiceFigures) -> str:
-    if figures.longest_outage is None:
-        return "nobody asked under the faults, so no outage was measured"
-    if figures.longest_outage:
-        return f"the longest outage lasted {value_of(figures, 'longest_outage')}"
-    if (figures.longest_wait or 0) >= LONG_WAIT:
-        return f"there was no outage of the service, but a client waited {lasting(figures.longest_wait or 0)}"
-    return "there was no outage"
-
-
 def _operations(result: RunResult) -> Iterator[str]:
-    """The same for programs and real clients, whose operations go on in the settle phase."""
+    """What programs and real clients got. Their operations go on in the settle phase."""
     stats = result.stats
     outage, wait = stats.longest_outage // MS * MS, stats.longest_wait // MS * MS
     lasted = f"the longest outage lasted {write_duration(outage)}" if outage else "there was no outage"

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
+from textwrap import wrap
 from typing import TYPE_CHECKING
 
 from rich.console import Console
@@ -19,16 +20,18 @@ from playground.runs.playing.background import without_background
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.scoreboard import COLUMNS
 from playground.runs.reports import timeline
-from playground.runs.reports.headline import headline, lasting_harm
+from playground.runs.reports.headline import closing_words, headline, lasting_harm, own_words
 from playground.runs.reports.layout import assumption_lines, middle_of, wrapped
 from playground.runs.reports.sentences import (
     blame_command,
     brief_lines,
     caveat,
     check_lines,
+    design_lines,
     next_command,
     seconds,
     size_line,
+    story_in_brief,
     summary_lines,
     unserved_line,
     verdict_line,
@@ -74,7 +77,7 @@ def print_report(
     if not verbose:
         result = without_background(result)
     _print_opening(result, verbose, console)
-    for line in _design_lines(result, accepted=False):
+    for line in design_lines(result, accepted=False):
         _print_line(Text(line, "yellow"), console)
     notations = Notations()
     _print_checks(result, verbose, console, notations)
@@ -83,11 +86,13 @@ def print_report(
         _print_notation(notations.new_in([line]), console)
     if result.outcome != "pass":
         _print_headline(result, console)
+    elif result.account and result.account.story:
+        _print_story(result.account.story, verbose, console)
     _print_middle(result, verbose, console)
     if verbose:
         lines = [*summary_lines(result), size_line(result, wall_seconds)]
     else:
-        is_told = result.overview is not None and 0 < len(result.overview.faults) <= timeline.MOST_STEPS
+        is_told = result.overview is not None and len(result.overview.faults) <= timeline.MOST_STEPS
         lines = brief_lines(result, with_faults=not is_told)
     for line in lines:
         if verbose:
@@ -116,6 +121,8 @@ def _print_opening(result: RunResult, verbose: bool, console: Console) -> None:
 
 
 def _print_headline(result: RunResult, console: Console) -> None:
+    for line in (line for point in own_words(result) for line in wrapped(point, width_of_tables(console))):
+        _print_line(Text(line, "bold"), console)
     harm = lasting_harm(result)
     for line in wrapped(headline(result), width_of_tables(console)):
         _print_line(Text(line, "yellow" if harm else ""), console)
@@ -123,9 +130,19 @@ def _print_headline(result: RunResult, console: Console) -> None:
         console.print(Text(f"  {line}"), soft_wrap=True)
 
 
+def _print_story(story: str, verbose: bool, console: Console) -> None:
+    for paragraph in story.split("\n\n") if verbose else [story_in_brief(story)]:
+        console.print()
+        for line in wrap(paragraph, width_of_tables(console), break_on_hyphens=False):
+            _print_line(Text(line, "dim"), console)
+
+
 def _print_closing(result: RunResult, verbose: bool, advice: str, console: Console) -> None:
-    if result.outcome == "pass" and result.overview is not None:
-        _print_sentence(verdict_line(result, verbose), result, console)
+    if result.overview is not None:  # The timeline may have scrolled the first lines away.
+        mark, colour = MARKS[result.outcome]
+        count = verdict_line(result, verbose) if result.outcome == "pass" else ""
+        for line in wrapped(" ".join(filter(None, (mark, closing_words(result), count))), width_of_tables(console)):
+            _print_line(Text(line, colour), console)
     # Commands are never broken into lines, so that they can be copied.
     if blame := blame_command(result):
         console.print(Text(f"  which fault did what: {blame}"), soft_wrap=True)
@@ -138,23 +155,20 @@ def _print_closing(result: RunResult, verbose: bool, advice: str, console: Conso
 
 def _print_middle(result: RunResult, verbose: bool, console: Console) -> None:
     if result.overview is None:
-        lines = [Text(line, "yellow") for line in _design_lines(result, accepted=True)]
+        lines = [Text(line, "yellow") for line in design_lines(result, accepted=True)]
     else:
         lines = list(middle_of(result, result.overview, width_of_tables(console), verbose))
     for text in lines:
         _print_line(text, console, 2 if text else 0)
     for shown in result.shown:
-        _print_shown(shown, verbose, console)
+        if shown.columns or isinstance(shown, WalkBlock) or result.account is None:  # The timeline has single values.
+            _print_shown(shown, verbose, console)
 
 
 def width_of_tables(console: Console | None = None) -> int:
     """The columns that an indented table may take on standard output."""
     console = console or Console()
     return (min(console.width, WIDEST) if console.is_terminal else PLAIN) - 2
-
-
-def _design_lines(result: RunResult, accepted: bool) -> list[str]:
-    return [line for finding in result.by_design if finding.is_accepted == accepted for line in finding.lines()]
 
 
 def _print_sentence(sentence: str, result: RunResult, console: Console) -> None:
@@ -187,13 +201,10 @@ def _print_checks(result: RunResult, verbose: bool, console: Console, notations:
     are_several = len({check.service for check in result.checks if check.service}) > 1
     expected = [check for check in result.checks if check.verdict == "pass" and check.is_expected_failure]
     expected = [check for check in expected if verbose or check.name not in result.excused]
-    if expected:  # The reason comes first, so that a tick beside a failure is no surprise.
-        verb = "expects" if any(check.expected == "fail" for check in expected) else "allows"
-        subject = "a check" if len(expected) == 1 else "some checks"
-        reason = f" The reason: {visible(result.because)}" if result.because else ""
-        _print_line(f"This scenario {verb} {subject} to fail. Such a failure is shown with a ✓.{reason}", console)
+    if expected and result.because:
+        _print_sentence(f"The reason: {visible(result.because)}", result, console)
     for check in expected:
-        _print_check(check, are_several, verbose, console, notations)
+        _print_check(check, are_several, verbose, console, notations, with_expectation=result.outcome != "pass")
     for check in result.checks:
         if check.name == STEPS and check.verdict == "fail" and result.failed_steps:
             _print_failed_steps(result.failed_steps, verbose, console)
@@ -216,10 +227,20 @@ def _print_failed_steps(steps: Sequence[Claim], verbose: bool, console: Console)
         _print_line(f"-v shows {counted(len(steps) - len(shown), 'more failed step')}.", console)
 
 
-def _print_check(check: CheckResult, are_several: bool, verbose: bool, console: Console, notations: Notations) -> None:
-    """Print one check. Among several services it names its own, unless its id begins with that name."""
-    mark, colour = MARKS[check.verdict]
-    first, *others = check_lines(check, verbose)
+def _print_check(
+    check: CheckResult,
+    are_several: bool,
+    verbose: bool,
+    console: Console,
+    notations: Notations,
+    with_expectation: bool = True,
+) -> None:
+    """Print one check. Among several services it names its own, unless its id begins with that name.
+
+    The headline of a run that passes has said already that a failure is expected.
+    """
+    mark, colour = ("!", "yellow") if check.is_expected_failure else MARKS[check.verdict]
+    first, *others = check_lines(check, verbose, with_expectation)
     is_named = not are_several or not check.service or check.name.startswith(f"{check.service}:")
     where = "" if is_named else f" (in the {check.service} service)"
     _print_line(Text.assemble((f"{mark} {check.name}", colour), f"{where}: {first}"), console)

@@ -2,22 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.figures.measure.witness import SEVERAL
-from playground.figures.record import Period, ServiceFigures
-from playground.figures.words.outages import instant, main_phases, of_period
-from playground.figures.words.sentences import behind_words, held_back_words, request_words, stoppage_words
-from playground.io.escaping import visible
+from playground.figures.record import Period
+from playground.figures.words.outages import NOTICEABLE, instant, main_phases, of_period
+from playground.figures.words.sentences import (
+    LONGEST_ERROR,
+    behind_words,
+    held_back_words,
+    request_words,
+    stoppage_words,
+)
+from playground.io.escaping import brief, visible
 from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.playing.account import Kind, Moment
 from playground.runs.playing.overview import Overview
+from playground.runs.playing.result import RunResult
+from playground.runs.playing.weaknesses import HARMS, LOST
 from playground.runs.reports.incident import Reaction, Step, steps_of
-from playground.status.causes import Cause
-from playground.status.patience import PATIENCE
+from playground.runs.reports.moments import asides, refusal
+from playground.status.causes import Cause, Reason
+from playground.status.patience import PATIENCE, SILENCE
 from playground.status.words import lasting, listed
 
 MOST_STEPS = 8
@@ -26,6 +37,8 @@ WORST_STEPS = 5
 MOST_PERIODS = 4
 """Of one service in one step. The shorter ones are summed up."""
 MOST_NAMED = 3
+MOST_ASIDES = 30
+"""Of more lines between the faults, the first and the last are shown, unless the report is verbose."""
 
 
 class Entry(NamedTuple):
@@ -34,6 +47,14 @@ class Entry(NamedTuple):
     time: str
     heading: str
     lines: Sequence[tuple[str, str]]
+    outcome: str = ""
+    """What fits beside the heading: the answer to a request, or that a fault has done no harm."""
+    is_aside: bool = False
+    """Whether it is a request or an observation, which lies within the step above it."""
+
+    @property
+    def first_line(self) -> str:
+        return f"{self.heading} → {self.outcome}" if self.outcome else self.heading
 
 
 class Timeline(NamedTuple):
@@ -43,50 +64,165 @@ class Timeline(NamedTuple):
     left_out: str = ""
 
 
-def timeline_of(overview: Overview, verbose: bool) -> Timeline:
-    steps = steps_of(overview)
-    if overview.faults and not steps[0].faults and not _is_eventful(steps[0]):
+def timeline_of_run(result: RunResult, verbose: bool) -> Timeline:
+    """The timeline with what only a finished run knows. It is empty for programs and real clients."""
+    if result.overview is None:
+        return Timeline(())
+    lost_at = {
+        check.service: check.began_at or [each.at for each in check.findings if each.lasting and each.at]
+        for check in result.checks
+        if HARMS.get(check.name.rpartition(":")[2]) == LOST
+    }
+    return timeline_of(result.overview, verbose, result.account.moments if result.account else (), lost_at)
+
+
+def timeline_of(
+    overview: Overview,
+    verbose: bool,
+    moments: Sequence[Moment] = (),
+    lost_at: Mapping[str, Sequence[int]] | None = None,
+) -> Timeline:
+    """The steps, with the `moments` between them. `lost_at` says, by service, when lost writes were acknowledged."""
+    steps = steps_of(overview, set(_after_requests(moments)), lost_at)
+    wording = _Wording(overview, steps, verbose)
+    if steps[0].is_start and not _is_eventful(steps[0]) and (overview.faults or not overview.has_load):
         del steps[0]
     shown = steps
-    if len(steps) > MOST_STEPS and not verbose:
+    left_out = []
+    if sum(bool(step.faults) for step in steps) > MOST_STEPS and not verbose:
         worst = sorted(steps, key=lambda step: step.harm, reverse=True)[:WORST_STEPS]
         shown = sorted(worst, key=lambda step: step.time.start)
-    known: dict[str, list[Cause]] = {name: [] for name in overview.experiences}
-    entries = [_entry(step, overview, known, verbose) for step in shown]
-    if len(shown) == len(steps):
-        return Timeline(entries)
-    others = sum(len(step.faults) for step in steps) - sum(len(step.faults) for step in shown)
-    return Timeline(entries, f"These are the {len(shown)} worst times; -v adds the other {counted(others, 'fault')}.")
+        others = sum(len(step.faults) for step in steps) - sum(len(step.faults) for step in shown)
+        left_out.append(f"These are the {len(shown)} worst times; -v adds the other {counted(others, 'fault')}.")
+        moments = [each for each in moments if each.kind is not Kind.REPAIR]
+    placed = []
+    told: set[int] = set()
+    for step in shown:
+        places = [place for place, moment in enumerate(moments) if _is_told_by(step, moment)]
+        told.update(places)
+        entry = wording.entry(step, [moments[place] for place in places])
+        placed.append((step.time.start, min(places, default=-1), entry))
+    between = list(asides(moments, told, verbose))
+    if len(between) > MOST_ASIDES and not verbose:
+        left_out.append(f"-v adds {counted(len(between) - MOST_ASIDES, 'more line')} of requests and observations.")
+        del between[MOST_ASIDES // 2 : -MOST_ASIDES // 2]
+    placed += ((it.at, it.place, Entry(instant(it.at), it.text, (), it.outcome, is_aside=True)) for it in between)
+    return Timeline([entry for *_, entry in sorted(placed, key=lambda each: each[:2])], " ".join(left_out))
+
+
+def _after_requests(moments: Sequence[Moment]) -> Iterator[FaultSpan]:
+    """The faults that a request or an observation separates from the fault before, however short the time is."""
+    is_separated = False
+    for moment in moments:
+        if moment.span and is_separated:
+            yield moment.span
+        if moment.kind is not Kind.REPAIR:
+            is_separated = moment.span is None
+
+
+def _is_told_by(step: Step, moment: Moment) -> bool:
+    if moment.kind is Kind.REPAIR:
+        return any(each.until == moment.at for each in step.ended)
+    return moment.span in step.faults
 
 
 def _is_eventful(start: Step) -> bool:
     """The first requests of a run are often slow, because clients have yet to find their servers."""
-    _, longest, _ = start.harm
-    figures = [each.figures for each in start.reactions.values()]
-    return bool(longest or start.events) or any(each.failed or each.stale_reads for each in figures)
+    is_lasting, longest, _ = start.harm
+    reactions = start.reactions.values()
+    return bool(is_lasting or longest or start.events) or any(
+        each.figures.failed or each.figures.stale_reads or each.elected for each in reactions
+    )
 
 
-def _entry(step: Step, overview: Overview, known: dict[str, list[Cause]], verbose: bool) -> Entry:
-    """`known` has the causes that the entry before has given for each service, and gets those of this one."""
-    lines = [("", sentence) for sentence in _events(step.events, overview.until)]
-    for name, reaction in step.reactions.items():
-        first, *others = _sentences(reaction, step.time, overview.figures[name], known[name], verbose)
-        lines += [(name, first), *(("", sentence) for sentence in others)]
-        known[name] = [phase.cause for period in reaction.figures.periods for phase in main_phases(period)]
-    return Entry(instant(step.time.start), _heading(step, overview.until), lines)
+class _Wording:
+    """Words steps in their order, and leaves out what the entries before have said."""
+
+    def __init__(self, overview: Overview, steps: Sequence[Step], verbose: bool) -> None:
+        self._overview = overview
+        self._verbose = verbose
+        self._lost = {name: sum(step.reactions[name].lost for step in steps) for name in overview.experiences}
+        self._causes: dict[str, list[Cause]] = {name: [] for name in overview.experiences}
+        """By service: the causes of the outages in the entry before."""
+        self._told_until = 0
+
+    def entry(self, step: Step, commands: Sequence[Moment]) -> Entry:
+        """The entry of the next step. Only the services to which something happens get a line."""
+        end = self._overview.until
+        lines = [("", sentence) for sentence in _events(step.events, end)]
+        for name, reaction in step.reactions.items():
+            sentences = self._sentences(name, reaction, step.time)
+            lines += (("" if number else name, sentence) for number, sentence in enumerate(sentences))
+            self._causes[name] = [phase.cause for period in reaction.figures.periods for phase in main_phases(period)]
+        self._told_until = step.time.stop
+        heading = _heading(step, end)
+        outcome = "; ".join(filter(None, map(refusal, commands)))
+        if lines:
+            heading += _in_force(step.earlier)
+        elif self._overview.has_load:
+            outcome = outcome or _without_news(step)
+        return Entry(instant(step.time.start), heading, lines, outcome)
+
+    def _sentences(self, service: str, reaction: Reaction, time: range) -> Iterator[str]:
+        whole = self._overview.figures[service]
+        known = self._causes[service]
+        if lost := reaction.lost:
+            bound = "At least " if self._lost[service] < (whole.lost_writes or 0) else ""
+            yield f"{bound}{counted(lost, 'write')} {'is' if lost == 1 else 'are'} acknowledged now, and lost later."
+        periods = [each for each in reaction.figures.periods if self._is_news(each, time, known)]
+        lesser = [] if self._verbose else _lesser(periods)
+        just_told: list[Cause] = []
+        for period in (each for each in periods if each not in lesser):
+            sentence = of_period(period, whole.shard_noun, time, known)
+            yield sentence if period.client else _capital(sentence)
+            just_told = [] if period.is_earlier else [phase.cause for phase in main_phases(period)[-1:]]
+        yield from (_capital(stoppage_words(each, whole, just_told)) for each in reaction.stoppages)
+        if lesser:
+            yield _summed_up(lesser)
+        yield from (_capital(behind_words(each)) for each in reaction.behind)
+        yield from (_capital(held_back_words(each)) for each in reaction.held_back)
+        counts = list(_elections(reaction))
+        if service not in self._overview.unloaded:  # A typed request has its own line.
+            counts += _requests(reaction, has_outage=bool(reaction.figures.periods))
+        if stale := reaction.figures.stale_reads:
+            counts.append(f"{counted(stale, 'read')} {'is' if stale == 1 else 'are'} stale.")
+        if counts:
+            yield " ".join(counts)
+
+    def _is_news(self, period: Period, time: range, known: Sequence[Cause]) -> bool:
+        """An outage is told where it begins, with its whole length, and again only if it gets a new cause."""
+        if not period.is_earlier:
+            return True
+        if self._told_until < time.start:
+            return period.lasts or period.until - time.start >= PATIENCE
+        return any(
+            each.length >= NOTICEABLE and not any(map(each.cause.is_like, known)) for each in main_phases(period)
+        )
+
+
+def _without_news(step: Step) -> str:
+    reactions = step.reactions.values()
+    if any(each.is_harmed_already or each.figures.periods for each in reactions):
+        return "no new outage"
+    if any(each.figures.requests for each in reactions):
+        return "requests are served promptly"
+    return "no client sends a request" if len(step.time) >= SILENCE else ""
 
 
 def _heading(step: Step, end: int) -> str:
-    if not step.faults:
+    if step.is_start:
         return "the start"
-    faults = [visible(each.command) + _duration(each, end) for each in step.faults]
+    faults = [f"the end of {visible(each.command)}" for each in step.ended]
+    faults += (visible(each.command) + _duration(each, end) for each in step.faults)
     if len(faults) > MOST_STEPS:
         faults[MOST_NAMED:] = [f"{len(faults) - MOST_NAMED:,} more faults"]
-    heading = "; ".join(faults)
-    if len(step.earlier) > MOST_NAMED:
-        return f"{heading} ({len(step.earlier):,} earlier faults are still in force)"
-    earlier = "; ".join(visible(each.command) for each in step.earlier)
-    return f"{heading} (still in force: {earlier})" if earlier else heading
+    return "; ".join(faults)
+
+
+def _in_force(earlier: Sequence[FaultSpan]) -> str:
+    if len(earlier) > MOST_NAMED:
+        return f" ({len(earlier):,} earlier faults are still in force)"
+    return f" (still in force: {'; '.join(visible(each.command) for each in earlier)})" if earlier else ""
 
 
 def _duration(span: FaultSpan, end: int) -> str:
@@ -102,30 +238,15 @@ def _events(events: Sequence[FaultSpan], end: int) -> Iterator[str]:
         yield f"That happens {counted(len(more), 'more time')}."
 
 
-def _sentences(
-    reaction: Reaction, time: range, whole: ServiceFigures, known: Sequence[Cause], verbose: bool
-) -> list[str]:
-    """At least one. `whole` has the figures of the whole run."""
-    figures = reaction.figures
-    periods = [
-        each for each in figures.periods if not each.is_earlier or each.lasts or each.until - time.start >= PATIENCE
-    ]
-    gravest = sorted(periods, key=lambda each: (not each.is_earlier, each.lasts, each.longest), reverse=True)
-    lesser = [] if verbose or len(periods) <= MOST_PERIODS else gravest[MOST_PERIODS - 1 :]
-    found = []
-    just_told: list[Cause] = []
-    for period in (each for each in periods if each not in lesser):
-        sentence = of_period(period, figures.shard_noun, time, known)
-        found.append(sentence if period.client else _capital(sentence))
-        just_told = [] if period.is_earlier else [phase.cause for phase in main_phases(period)[-1:]]
-    found += (_capital(stoppage_words(each, whole, just_told)) for each in reaction.stoppages)
-    if lesser:
-        found.append(_summed_up(lesser))
-    found += (_capital(behind_words(each)) for each in reaction.behind)
-    found += (_capital(held_back_words(each)) for each in reaction.held_back)
-    if brief := " ".join(_counts(reaction, has_outage=bool(periods))):
-        found.append(brief)
-    return found
+def _lesser(periods: Sequence[Period]) -> list[Period]:
+    """If there are too many: those that are only summed up. Of several with the same causes, the gravest is told."""
+    if len(periods) <= MOST_PERIODS:
+        return []
+    told: dict[frozenset[Reason], Period] = {}
+    for period in sorted(periods, key=lambda each: (not each.is_earlier, each.lasts, each.longest), reverse=True):
+        if len(told) < MOST_PERIODS - 1:
+            told.setdefault(frozenset(phase.cause.reason for phase in main_phases(period)), period)
+    return [each for each in periods if each not in told.values()]
 
 
 def _summed_up(periods: Sequence[Period]) -> str:
@@ -137,22 +258,29 @@ def _summed_up(periods: Sequence[Period]) -> str:
     return f"{len(periods):,} more outages{whose}, of up to {longest}, lie between {since} and {until} (-v)."
 
 
-def _counts(reaction: Reaction, has_outage: bool) -> Iterator[str]:
-    figures = reaction.figures
+def _elections(reaction: Reaction) -> Iterator[str]:
     if len(reaction.elected) == 1:
         yield f"{reaction.elected[0].node} is elected at {instant(reaction.elected[0].since)}."
     elif reaction.elected:
         yield f"{len(reaction.elected):,} leaders are elected, the last at {instant(reaction.elected[-1].since)}."
+
+
+def _requests(reaction: Reaction, has_outage: bool) -> Iterator[str]:
     if not reaction.has_requests:
         yield "Its requests are too old to be counted here."
         return
-    # An outage says already that its requests had to wait.
-    if not has_outage or figures.failed or reaction.unexplained >= SEVERAL:
-        is_explained = has_outage and any(period.phases for period in figures.periods)
-        is_error_news = not is_explained or reaction.unexplained >= SEVERAL
-        yield _capital(request_words(figures if is_error_news else replace(figures, error="")))
-    if stale := figures.stale_reads:
-        yield f"{counted(stale, 'read')} {'is' if stale == 1 else 'are'} stale."
+    figures = reaction.figures
+    # An outage says already that its requests had to wait. It names their error, since people search for that.
+    if failed := reaction.failed_in_outages:
+        ((error, _),) = Counter(each.error for each in failed).most_common(1)
+        quoted = f' ("{brief(error, LONGEST_ERROR)}")' if error else ""
+        yield f"{counted(len(failed), 'request')} {'fails' if len(failed) == 1 else 'fail'}{quoted}."
+        if figures.error == error:
+            figures = replace(figures, error="")
+    if not has_outage and reaction.unexplained:
+        yield _capital(request_words(figures))
+    elif figures.failed or reaction.unexplained >= SEVERAL:
+        yield f"Apart from outages, {request_words(figures)}"
 
 
 def _capital(sentence: str) -> str:

@@ -46,6 +46,8 @@ def claim(script: ScriptState, line: Line, held: bool, detail: str) -> None:
         ):
             patient = write_step(WaitUntil(step.condition, LONGEST_WAIT))
             detail += f"; no time has passed since the last command, so try: {patient}"
+        if held:
+            script.note_reading(line, step.condition)
     if isinstance(step, Expect) and script.session.spec.script_rules:
         detail += _about_the_loop(script, line, held)
     at = script.now - script.start

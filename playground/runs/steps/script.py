@@ -24,7 +24,7 @@ from playground.runs.steps.line import Claim, Line
 from playground.runs.steps.loops_and_triggers import Watchful, play_schedule, repeat, watch
 from playground.runs.steps.request_outcomes import not_done
 from playground.runs.steps.rolling_restart import roll
-from playground.runs.steps.show import Showing
+from playground.runs.steps.show import GAP, Showing
 from playground.runs.steps.state import ScriptState, Thread
 from playground.session.language import faults_of, parse
 from playground.session.language.resolve import bind, bind_node
@@ -175,8 +175,11 @@ class Script(ScriptState):
                 node = self.node_meant_by(who)
                 self.session.note_name(name, bind_node(who, self.names), node)
                 self.names[name] = (Named(node),)
+                self.note_reading(line)
             case Show():
                 self.shown += self._showing.show(step, self.now - self.start, self.bound)
+                if not self.shown[-1].columns and GAP not in step.label:
+                    self.note_reading(line, shown=self.shown[-1].lines[0])
             case _:
                 assert_never(step)
 

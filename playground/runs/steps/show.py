@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from playground.session.session import Session
 
 GAP = "{}"
-"""A label with this is a sentence, and the answer takes its place. It is for the screen's result, not the report."""
+"""A label with this is a sentence, and the answer takes its place. It states the result of a run that passes."""
 
 
 class ReportBlock(Record, frozen=True, tag="Shown"):

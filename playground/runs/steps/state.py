@@ -9,10 +9,11 @@ from typing import TYPE_CHECKING
 
 from playground.runs.commands.shortfalls import Shortfalls
 from playground.runs.commands.standing_faults import StandingFaults
-from playground.runs.conditions.evaluation import Bound, explain, holds, named
+from playground.runs.conditions.evaluation import Bound, explain, holds, look_up, named
 from playground.runs.conditions.inquiry import Inquiry
 from playground.runs.steps.follow import FollowedCommand
 from playground.runs.steps.line import Claim, Line
+from playground.runs.steps.readings import Reading, open_questions
 from playground.runs.steps.request_outcomes import StepRequest
 from playground.runs.steps.show import ReportBlock
 from playground.session.language import write_step
@@ -85,6 +86,8 @@ class ScriptState:
         """Whether the condition of each `sometimes` step has held so far, by the step's text."""
         self.shown: list[ReportBlock] = []
         """The results of `show` steps."""
+        self.readings: list[Reading] = []
+        """What the steps without commands have seen."""
         self.followed: dict[int, FollowedCommand] = {}
         """The steps with `follow` that have begun, by line."""
         self.shortfalls = Shortfalls(session, self.standing)
@@ -101,6 +104,12 @@ class ScriptState:
         number = len(self.session.interventions)
         first = FollowedCommand(write_step(line.step), action.command, at=self.now, number=number, until=self.now)
         self.followed.setdefault(line.number, first).until = self.now + action.lasts
+
+    def note_reading(self, line: Line, held: Condition | None = None, shown: str = "") -> None:
+        """Keep what this step sees now: a condition that has `held`, a value that is `shown`, or a new name."""
+        questions = () if held is None else open_questions(held)
+        values = {part: look_up(call, self.session, self.bound) for part, call in questions}
+        self.readings.append(Reading(line, self.now, len(self.session.interventions), dict(self.names), values, shown))
 
     # ------------------------------------------------------------ threads
 

@@ -22,7 +22,7 @@ from playground.runs.reports.headline import broken_checks, headline, lasting_ha
 from playground.runs.reports.layout import assumption_lines, headed_table, remarks_of, timeline_lines, wrapped
 from playground.runs.reports.on_screen.ending import Cell, Ending, as_sentence
 from playground.runs.reports.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
-from playground.runs.reports.timeline import timeline_of
+from playground.runs.reports.timeline import timeline_of_run
 from playground.runs.steps.line import Claim
 from playground.runs.steps.show import GAP, ReportBlock, WalkBlock
 from playground.session.plugin.followed import Tone
@@ -61,14 +61,16 @@ class Conclusion:
             yield from _paragraphs([note.text], width, STYLES[note.tone])
         yield from _paragraphs(list(assumption_lines(result.assumptions, width)), width, "dim")
         if result.overview is not None:
-            yield from headed_table(run_rows(result.overview), width)
+            if result.overview.has_load:
+                yield from headed_table(run_rows(result.overview), width)
             yield Text()
-            yield from timeline_lines(timeline_of(result.overview, verbose=True), width)
+            yield from timeline_lines(timeline_of_run(result, verbose=True), width)
             yield from remarks_of(result, width, verbose=True)
         # The sections describe the servers after the final healing, which the picture does not show.
         yield from _paragraphs(brief_lines(replace(result, sections=()), with_faults=False), width)
         for block in result.shown:
-            yield from _shown(block, width)
+            if block.columns or result.account is None:  # The timeline has single values.
+                yield from _shown(block, width)
 
 
 def conclude(ending: Ending) -> Conclusion:

@@ -1,0 +1,174 @@
+"""What a scenario did and saw, in order: its commands with their answers, and what its steps confirmed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from enum import Enum, auto
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from algorithms.machine import Failed, Unknown
+from playground.io.wording import listed
+from playground.runs.commands.fault_spans import FaultSpan, has_span, span_of
+from playground.runs.commands.given_commands import Given
+from playground.runs.conditions.evaluation import UNITS, calls_in
+from playground.runs.conditions.inquiry import Nodes, Value, tell
+from playground.runs.narration.captions.answers import answer_words
+from playground.runs.narration.captions.conditions import condition_clause
+from playground.runs.narration.captions.naming import Naming
+from playground.runs.scenarios.scenario import Scenario
+from playground.runs.steps.readings import Reading, parts_of
+from playground.runs.steps.script import Script
+from playground.runs.steps.show import GAP
+from playground.session.language import Ask, parse, write
+from playground.session.language.conditions import Condition, ValueComparison, Word
+from playground.session.language.names import IT
+from playground.session.language.requests import request_of, verb_of
+from playground.session.language.steps import Expect, ExpectFor, Let, WaitUntil
+from playground.session.language.values import InRole, PlaceSelector, names_in
+from playground.session.session import Session
+from playground.status.words import lasting
+
+OF_REQUESTS = ("answer", "reason", "refused", "file", "produced")
+"""The questions whose answers stand beside the typed requests already."""
+
+
+class Kind(Enum):
+    FAULT = auto()
+    REPAIR = auto()
+    REQUEST = auto()
+    CONFIRMED = auto()
+    SHOWN = auto()
+
+
+class Reply(NamedTuple):
+    """How a request has ended, in a few words, and how long that `took` (us)."""
+
+    words: str
+    is_success: bool = True
+    error: str = ""
+    took: int = 0
+    is_late: bool = False
+    """Whether it came only after the last step, when all faults were healed."""
+
+
+class Moment(NamedTuple):
+    """One command or observation, at the true time `at` (us)."""
+
+    at: int
+    kind: Kind
+    text: str
+    span: FaultSpan | None = None
+    verb: str = ""
+    reply: Reply | None = None
+
+
+class Account(NamedTuple):
+    """`points` are the sentences of the `show` steps that state the scenario's result."""
+
+    story: str
+    points: Sequence[str]
+    names: Sequence[str]
+    """The nodes and services, which keep their spelling at the beginning of a sentence."""
+    moments: Sequence[Moment]
+
+
+def account_of(scenario: Scenario, script: Script, commands: Sequence[Given], end: int) -> Account:
+    """The account of a run whose last step was at the instant `end`."""
+    session = script.session
+    # The sort is stable, so a reading stays before the command that was recorded next.
+    placed = [*_readings(script), *_commands(script, commands, end, is_random=scenario.chaos is not None)]
+    return Account(
+        story="" if scenario.is_edited else scenario.story,
+        points=[line for block in script.shown if GAP in block.label for line in block.lines],
+        names=(*session.world.names, *session.timelines),
+        moments=[moment for _, moment in sorted(placed, key=lambda pair: pair[0])],
+    )
+
+
+# ---------------------------------------------------------------- commands
+
+
+def _commands(script: Script, commands: Sequence[Given], end: int, is_random: bool) -> Iterator[tuple[int, Moment]]:
+    """Each with its place in the recording. Random faults bring many repairs and requests, which are left out."""
+    session = script.session
+    session.answers.look(session.world)
+    ids = session.answers.ids_by_place()
+    typed = {each.request_id for each in script.asked}
+    asks = {each: parse(each.recorded.text) for each in commands if each.recorded.is_request}
+    has_one_client = len({ask.client for ask in asks.values() if isinstance(ask, Ask)}) == 1
+    for given in commands:
+        at = given.recorded.at
+        # `add node` is a request to each service, and any of them may refuse it.
+        places = range(given.place, given.place + 1 + len(given.further))
+        replies = (_reply(session, ids[place], at, end) for place in places if place in ids)
+        reply = min(replies, key=lambda each: each.is_success, default=None)
+        if has_span(given):
+            span = span_of(given, end)
+            is_own = not is_random or ids.get(given.place) in typed
+            yield given.place, Moment(at, Kind.FAULT, span.command, span, reply=reply if is_own else None)
+        elif is_random and ids.get(given.place) not in typed:
+            continue
+        elif isinstance(ask := asks.get(given), Ask):
+            service = ask.service if len(session.spec.services) > 1 else None
+            text = write(replace(ask, service=service, client=None if has_one_client else ask.client))
+            yield given.place, Moment(at, Kind.REQUEST, text, verb=verb_of(ask.request), reply=reply)
+        else:
+            yield given.place, Moment(at, Kind.REPAIR, given.recorded.text)
+
+
+def _reply(session: Session, request_id: int, at: int, end: int) -> Reply:
+    ask = session.answers.requests[request_id]
+    outcome = session.answers.outcome(request_id)
+    if outcome is None:
+        return Reply("no answer", is_success=False)
+    answered_at = session.world.answered_at.get(request_id, at)
+    words, _ = answer_words(ask, outcome, session.system(ask.service or ""))
+    reply = Reply(words, took=answered_at - at, is_late=answered_at > end)
+    if isinstance(outcome, Failed | Unknown):
+        return reply._replace(is_success=False, error=outcome.reason)
+    row = request_of(type(ask.request))
+    if row is not None and row.is_intact is not None:
+        is_whole = row.is_intact(ask.request, outcome, session)
+        return reply._replace(words=f"it comes back {'whole' if is_whole else 'damaged'}", is_success=is_whole)
+    return reply
+
+
+# ---------------------------------------------------------------- what the steps saw
+
+
+def _readings(script: Script) -> Iterator[tuple[int, Moment]]:
+    failed = {claim.line for claim in script.claims if not claim.held}  # Some fail only after the final healing.
+    naming = Naming([service.name for service in script.session.spec.services])
+    for reading in script.readings:
+        naming.meanings = {name: listed(names_in(nodes)) for name, nodes in reading.names.items()}
+        naming.it = naming.meanings.get(IT, "")
+        if reading.shown:
+            yield reading.place, Moment(reading.at, Kind.SHOWN, reading.shown)
+        elif reading.line.number not in failed:
+            yield from ((reading.place, Moment(reading.at, Kind.CONFIRMED, text)) for text in _clauses(reading, naming))
+
+
+def _clauses(reading: Reading, naming: Naming) -> Iterator[str]:
+    match step := reading.line.step:
+        case Let(name, InRole() | PlaceSelector() as who):
+            yield f"{naming.name(name)} is {naming.who(who)}"
+        case Expect(condition) | ExpectFor(condition) | WaitUntil(condition):
+            for part in parts_of(condition):
+                clause = _clause(part, reading.values.get(part), naming)
+                if isinstance(step, ExpectFor):
+                    yield f"for the last {lasting(step.duration)}, {clause}"
+                elif not all(call.function in OF_REQUESTS for call in calls_in(part)):
+                    yield clause
+
+
+def _clause(condition: Condition, value: Value, naming: Naming) -> str:
+    """A condition that has held, with the `value` that has made it true."""
+    if value is None or isinstance(value, bool):
+        return condition_clause(condition, naming)
+    call = next(calls_in(condition))
+    if isinstance(value, Nodes) and len(value.names) == 1:
+        return condition_clause(ValueComparison("==", Word(value.names[0]), call), naming)
+    amount = f"{value:,.0f} {UNITS[call.function]}" if isinstance(value, float) and call.function in UNITS else ""
+    return f"{condition_clause(condition, naming)} ({amount or tell(value)})"

@@ -1,0 +1,86 @@
+"""The lines of a timeline that stand between its faults: typed requests with their answers, and what steps saw."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from itertools import groupby
+from typing import NamedTuple
+
+from playground.figures.words.outages import instant
+from playground.io.escaping import brief, visible
+from playground.runs.playing.account import Kind, Moment, Reply
+from playground.status.patience import PATIENCE
+from playground.status.words import lasting
+
+MOST_ALIKE = 3
+"""More requests of one verb in a row are summed up, unless the report is verbose."""
+LONGEST_REQUEST, LONGEST_ERROR = 100, 200
+
+
+class Aside(NamedTuple):
+    """One line. `place` is the index of its first moment."""
+
+    at: int
+    place: int
+    text: str
+    outcome: str = ""
+
+
+def asides(moments: Sequence[Moment], told: Collection[int], verbose: bool) -> Iterator[Aside]:
+    """The lines for all moments but those at the places that the steps have `told`."""
+    observed = (place for place, each in enumerate(moments) if each.kind not in (Kind.FAULT, Kind.REPAIR))
+    last_observed = max(observed, default=0)
+    for _, group in groupby(range(len(moments)), lambda place: _likeness(moments[place])):
+        places = [place for place in group if place not in told]
+        alike = [moments[place] for place in places]
+        if not alike:
+            continue
+        first = alike[0]
+        if first.kind is Kind.CONFIRMED:
+            clauses = (text for text, _ in groupby(each.text for each in alike))
+            yield Aside(first.at, places[0], visible(f"✓ {'; '.join(clauses)}"))
+        elif first.kind is Kind.REPAIR:
+            if places[0] < last_observed:  # Otherwise the duration of its fault says enough.
+                yield Aside(first.at, places[0], visible("; ".join(each.text for each in alike)))
+        elif first.kind is Kind.REQUEST and len(alike) > MOST_ALIKE and not verbose:
+            yield _summed_up(alike, places[0])
+        else:
+            for place, each in zip(places, alike, strict=True):
+                if each.kind is not Kind.FAULT or refusal(each):
+                    text = brief(each.text, LONGEST_REQUEST) if each.kind is Kind.REQUEST else visible(each.text)
+                    yield Aside(each.at, place, text, _answer(each.reply) if each.reply else "")
+
+
+def refusal(change: Moment) -> str:
+    """The answer to a change of the cluster, unless it has succeeded."""
+    return _answer(change.reply) if change.reply and not change.reply.is_success else ""
+
+
+def _likeness(moment: Moment) -> tuple[Kind, str]:
+    return moment.kind, moment.verb or instant(moment.at)
+
+
+def _answer(reply: Reply) -> str:
+    wait = ""
+    if reply.took >= PATIENCE:
+        wait = ", after the final healing" if reply.is_late else f", after {lasting(reply.took)}"
+    return f"{visible(reply.words)}{wait}{_error(reply)}"
+
+
+def _error(reply: Reply) -> str:
+    return f' ("{brief(reply.error, LONGEST_ERROR)}")' if reply.error and reply.error not in reply.words else ""
+
+
+def _summed_up(requests: Sequence[Moment], place: int) -> Aside:
+    first = requests[0]
+    last = instant(requests[-1].at)
+    until = f" until {last}" if last != instant(first.at) else ""
+    text = f"{brief(first.text, LONGEST_REQUEST)}, and {len(requests) - 1:,} more like it{until}"
+    replies = [each.reply for each in requests if each.reply]
+    are_varied = len({each.words for each in replies}) > MOST_ALIKE
+    counts = Counter("ok" if each.is_success and are_varied else each.words for each in replies)
+    outcome = "; ".join(f"{visible(words)} ({count:,} of {len(requests):,})" for words, count in counts.items())
+    if error := next((each.error for each in replies if each.error), ""):
+        outcome += f'; the first error is "{brief(error, LONGEST_ERROR)}"'
+    return Aside(first.at, place, text, outcome)

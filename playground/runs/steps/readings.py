@@ -1,0 +1,42 @@
+"""What the steps that only look at the cluster have seen, for the timeline of a report."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from playground.runs.conditions.inquiry import Value
+from playground.runs.steps.line import Line
+from playground.session.language.conditions import Both, Call, Condition, ValueComparison
+from playground.session.language.table import FIGURES
+from playground.session.language.values import Group
+
+
+class Reading(NamedTuple):
+    """A `let`, a `show` or a condition that has held, at the true time `at` (us)."""
+
+    line: Line
+    at: int
+    place: int
+    """How many commands had been recorded by then."""
+    names: Mapping[str, Group]
+    """What the names of `let` denoted then."""
+    values: Mapping[Condition, Value]
+    """For each of the `open_questions` of a condition: its answer."""
+    shown: str = ""
+
+
+def parts_of(condition: Condition) -> tuple[Condition, ...]:
+    """The conditions that `and` joins."""
+    return condition.conditions if isinstance(condition, Both) else (condition,)
+
+
+def open_questions(condition: Condition) -> Iterator[tuple[Condition, Call]]:
+    """The parts that can hold with many answers, as `term(n1) > 2` does, each with its question.
+
+    Figures are left out, because they are costly and the report has them anyway.
+    """
+    for part in parts_of(condition):
+        asked = part.left if isinstance(part, ValueComparison) and part.operator != "==" else part
+        if isinstance(asked, Call) and asked.function not in FIGURES:
+            yield part, asked
