@@ -36,7 +36,7 @@ def scenario_of(text, *settings):
 def script(text, *settings, seed=1):
     """A chaos script's run and result."""
     run = Run(scenario_of(text, *settings), seed).play()
-    return run, run.result()
+    return run, run.with_overview(run.result())
 
 
 def toml_scenario(steps, rest):

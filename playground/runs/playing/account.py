@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from algorithms.machine import Failed, Unknown
+from algorithms.units import SECOND
 from playground.io.wording import listed
 from playground.runs.commands.fault_spans import FaultSpan, has_span, span_of
 from playground.runs.commands.given_commands import Given
@@ -22,10 +23,10 @@ from playground.runs.steps.readings import Reading, parts_of
 from playground.runs.steps.script import Script
 from playground.runs.steps.show import GAP
 from playground.session.language import Ask, parse, write
-from playground.session.language.conditions import Condition, ValueComparison, Word
+from playground.session.language.conditions import Condition, Term, ValueComparison, Word
 from playground.session.language.names import IT
 from playground.session.language.requests import request_of, verb_of
-from playground.session.language.steps import Expect, ExpectFor, Let, WaitUntil
+from playground.session.language.steps import Expect, ExpectFor, Let, Show, WaitUntil
 from playground.session.language.values import InRole, PlaceSelector, names_in
 from playground.session.session import Session
 from playground.status.words import lasting
@@ -52,6 +53,11 @@ class Reply(NamedTuple):
     is_late: bool = False
     """Whether it came only after the last step, when all faults were healed."""
 
+    @property
+    def gist(self) -> str:
+        """The words without a detail such as an offset."""
+        return self.words.partition(", ")[0]
+
 
 class Moment(NamedTuple):
     """One command or observation, at the true time `at` (us)."""
@@ -61,6 +67,8 @@ class Moment(NamedTuple):
     text: str
     span: FaultSpan | None = None
     verb: str = ""
+    sender: tuple[str | None, ...] = ()
+    """The client and the service of a request."""
     reply: Reply | None = None
 
 
@@ -113,7 +121,10 @@ def _commands(script: Script, commands: Sequence[Given], end: int, is_random: bo
         elif isinstance(ask := asks.get(given), Ask):
             service = ask.service if len(session.spec.services) > 1 else None
             text = write(replace(ask, service=service, client=None if has_one_client else ask.client))
-            yield given.place, Moment(at, Kind.REQUEST, text, verb=verb_of(ask.request), reply=reply)
+            if (row := request_of(type(ask.request))) and row.read_in:  # The recording adds the file's hash.
+                text = given.recorded.typed or text
+            sender = ask.client, ask.service
+            yield given.place, Moment(at, Kind.REQUEST, text, verb=verb_of(ask.request), sender=sender, reply=reply)
         else:
             yield given.place, Moment(at, Kind.REPAIR, given.recorded.text)
 
@@ -141,16 +152,23 @@ def _reply(session: Session, request_id: int, at: int, end: int) -> Reply:
 def _readings(script: Script) -> Iterator[tuple[int, Moment]]:
     failed = {claim.line for claim in script.claims if not claim.held}  # Some fail only after the final healing.
     naming = Naming([service.name for service in script.session.spec.services])
+    shown = {(it.at, it.line.step.what) for it in script.readings if isinstance(it.line.step, Show)}
+    said_at: dict[str, int] = {}
     for reading in script.readings:
         naming.meanings = {name: listed(names_in(nodes)) for name, nodes in reading.names.items()}
         naming.it = naming.meanings.get(IT, "")
         if reading.shown:
             yield reading.place, Moment(reading.at, Kind.SHOWN, reading.shown)
         elif reading.line.number not in failed:
-            yield from ((reading.place, Moment(reading.at, Kind.CONFIRMED, text)) for text in _clauses(reading, naming))
+            for clause in _clauses(reading, naming, shown):
+                is_known = clause in said_at and reading.at - said_at[clause] < SECOND
+                said_at[clause] = reading.at
+                if not (is_known and isinstance(reading.line.step, Let)):
+                    yield reading.place, Moment(reading.at, Kind.CONFIRMED, clause)
 
 
-def _clauses(reading: Reading, naming: Naming) -> Iterator[str]:
+def _clauses(reading: Reading, naming: Naming, shown: Collection[tuple[int, Term]]) -> Iterator[str]:
+    """What a step has confirmed, unless the answer to a request says so, or a term that is `shown` at that time."""
     match step := reading.line.step:
         case Let(name, InRole() | PlaceSelector() as who):
             yield f"{naming.name(name)} is {naming.who(who)}"
@@ -159,7 +177,7 @@ def _clauses(reading: Reading, naming: Naming) -> Iterator[str]:
                 clause = _clause(part, reading.values.get(part), naming)
                 if isinstance(step, ExpectFor):
                     yield f"for the last {lasting(step.duration)}, {clause}"
-                elif not all(call.function in OF_REQUESTS for call in calls_in(part)):
+                elif not all(call.function in OF_REQUESTS or (reading.at, call) in shown for call in calls_in(part)):
                     yield clause
 
 

@@ -62,8 +62,8 @@ def closing_words(result: RunResult) -> str:
         return f"The run {'is undecided' if result.is_undecided else 'fails'}: see {few_listed(names)} above."
     services = list(result.figures.values())
     if any(_losses(services)):
-        return "Data is lost."
-    return "Not all had recovered." if lasting_harm(result) else ""
+        return "The run passes, but data is lost."
+    return "The run passes, but had not recovered at its last step." if lasting_harm(result) else ""
 
 
 def broken_checks(result: RunResult) -> list[CheckResult]:

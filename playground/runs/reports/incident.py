@@ -105,12 +105,10 @@ def steps_of(
     _add_ends(boundaries, commands, overview)
     starts = [each.at for each in boundaries]
     times = list(map(range, starts, [*starts[1:], overview.until + 1]))
-    reactions = {
-        name: _reactions(own, times, (lost_at or {}).get(name, ())) for name, own in overview.experiences.items()
-    }
-    if commands and not boundaries[0].faults:
-        for own in reactions.values():
-            own[:2] = _apart_from_start(own[0], own[1], starts[1])
+    reactions = {}
+    for name, experience in overview.experiences.items():
+        own = _apart_from_start(experience, commands[0].since) if commands else experience
+        reactions[name] = _reactions(own, times, (lost_at or {}).get(name, ()))
     return [
         Step(
             time=time,
@@ -230,34 +228,18 @@ def _fit(period: Period, request: Request) -> tuple[bool, bool, int]:
     return overlap >= 0, has_shard and has_kind and period.client in ("", request.client), overlap
 
 
-def _apart_from_start(start: Reaction, first: Reaction, at: int) -> tuple[Reaction, Reaction]:
-    """Split an outage in two if the first fault, at the instant `at`, gives it a new cause before the cluster is up."""
-    known = [phase.cause for period in start.figures.periods for phase in period.phases]
-    later = (phase.cause for period in first.figures.periods if period.is_earlier for phase in period.phases)
-    if all(any(map(cause.is_like, known)) for cause in later):
-        return start, first
-    before = tuple(_until(each, at) if each.until > at else each for each in start.figures.periods)
-    rest = (each for each in first.figures.periods if not each.is_earlier or each.until - at >= PATIENCE)
-    after = tuple(_since(each, at) if each.is_earlier else each for each in rest)
-    failed = [*start.failed_in_outages, *first.failed_in_outages]
-    return (
-        start._replace(
-            figures=replace(start.figures, periods=before), failed_in_outages=[it for it in failed if it.ended <= at]
-        ),
-        first._replace(
-            figures=replace(first.figures, periods=after), failed_in_outages=[it for it in failed if it.ended > at]
-        ),
-    )
-
-
-def _until(period: Period, at: int) -> Period:
-    longest = at - period.since
-    return replace(
-        period, until=at, shortest=min(period.shortest, longest), longest=longest, is_open=False, lasts=False
-    )
-
-
-def _since(period: Period, at: int) -> Period:
-    longest = period.until - at
-    shortest = max(0, longest - (period.longest - period.shortest))
-    return replace(period, since=at, shortest=shortest, longest=longest, is_earlier=False)
+def _apart_from_start(experience: Experience, at: int) -> Experience:
+    """Split the outages that began before the first fault, at the instant `at`, if it gives them a new cause."""
+    periods = (each for each in experience.figures.periods if each.since + PATIENCE <= at < each.until)
+    phases = [phase for period in periods for phase in period.phases]
+    known = [phase.cause for phase in phases if phase.since < at]
+    if not known or all(any(map(phase.cause.is_like, known)) for phase in phases):
+        return experience
+    parts = []
+    for each in experience.outages:
+        if each.since < at < each.until:
+            halves = (replace(each, until=at, is_open=False), replace(each, since=at))
+            parts += [half for half in halves if half.length >= PATIENCE]
+        else:
+            parts.append(each)
+    return experience._replace(log=experience.log._replace(outages=sorted(parts, key=lambda each: each.since)))

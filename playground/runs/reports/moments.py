@@ -13,8 +13,8 @@ from playground.runs.playing.account import Kind, Moment, Reply
 from playground.status.patience import PATIENCE
 from playground.status.words import lasting
 
-MOST_ALIKE = 3
-"""More requests of one verb in a row are summed up, unless the report is verbose."""
+MOST_ALIKE, MOST_UNLIKE = 3, 8
+"""More requests of one verb in a row are summed up: of one client and with one kind of answer, and otherwise."""
 LONGEST_REQUEST, LONGEST_ERROR = 100, 200
 
 
@@ -43,7 +43,7 @@ def asides(moments: Sequence[Moment], told: Collection[int], verbose: bool) -> I
         elif first.kind is Kind.REPAIR:
             if places[0] < last_observed:  # Otherwise the duration of its fault says enough.
                 yield Aside(first.at, places[0], visible("; ".join(each.text for each in alike)))
-        elif first.kind is Kind.REQUEST and len(alike) > MOST_ALIKE and not verbose:
+        elif first.kind is Kind.REQUEST and _are_too_many(alike) and not verbose:
             yield _summed_up(alike, places[0])
         else:
             for place, each in zip(places, alike, strict=True):
@@ -59,6 +59,11 @@ def refusal(change: Moment) -> str:
 
 def _likeness(moment: Moment) -> tuple[Kind, str]:
     return moment.kind, moment.verb or instant(moment.at)
+
+
+def _are_too_many(requests: Sequence[Moment]) -> bool:
+    kinds = {(each.sender, each.reply and each.reply.gist) for each in requests}
+    return len(requests) > (MOST_ALIKE if len(kinds) == 1 else MOST_UNLIKE)
 
 
 def _answer(reply: Reply) -> str:
@@ -78,8 +83,8 @@ def _summed_up(requests: Sequence[Moment], place: int) -> Aside:
     until = f" until {last}" if last != instant(first.at) else ""
     text = f"{brief(first.text, LONGEST_REQUEST)}, and {len(requests) - 1:,} more like it{until}"
     replies = [each.reply for each in requests if each.reply]
-    are_varied = len({each.words for each in replies}) > MOST_ALIKE
-    counts = Counter("ok" if each.is_success and are_varied else each.words for each in replies)
+    are_varied = len({each.gist for each in replies}) > MOST_ALIKE
+    counts = Counter("ok" if each.is_success and are_varied else each.gist for each in replies)
     outcome = "; ".join(f"{visible(words)} ({count:,} of {len(requests):,})" for words, count in counts.items())
     if error := next((each.error for each in replies if each.error), ""):
         outcome += f'; the first error is "{brief(error, LONGEST_ERROR)}"'

@@ -182,7 +182,7 @@ class _Wording:
         yield from (_capital(behind_words(each)) for each in reaction.behind)
         yield from (_capital(held_back_words(each)) for each in reaction.held_back)
         counts = list(_elections(reaction))
-        if service not in self._overview.unloaded:  # A typed request has its own line.
+        if self._overview.has_load or service not in self._overview.unloaded:  # Typed requests have own lines.
             counts += _requests(reaction, has_outage=bool(reaction.figures.periods))
         if stale := reaction.figures.stale_reads:
             counts.append(f"{counted(stale, 'read')} {'is' if stale == 1 else 'are'} stale.")

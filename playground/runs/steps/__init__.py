@@ -10,6 +10,7 @@
     show                 the step "show"
     follow               the word "follow" before a command
     claims               records each step's result, and words those that have failed
+    readings             what the steps have seen, for the report
     request_outcomes     whether the requests of the steps have ended as they should
 
 Start with `script`. A step's grammar is in playground/session/language.
