@@ -3,6 +3,7 @@
     situation         the cluster as the user sees it, and which lines it would accept now
     for_the_console   advice on a typed line
     for_scripts       advice on a line of a chaos script
+    for_load          the lines that give an idle service a workload
     intents           what people want when they type words that the language lacks
     meaning           keeps advice to what the refused line means
     help_command      the console's command "help"

@@ -1,0 +1,28 @@
+"""The lines with which a chaos script gives load to a service that has none."""
+
+from __future__ import annotations
+
+from playground.io.errors import BadInput
+from playground.session.plugin.faults import write_list
+from playground.session.plugin.registry import system_of
+from playground.session.spec import Spec
+from playground.session.variation import varied
+
+SENDERS = 2
+"""A rate is that of each client. By default all would send, and a script's cluster has nine."""
+
+
+def load_lines(spec: Spec, service: str) -> tuple[str, ...]:
+    """Lines that this cluster accepts; none if the service can have no workload."""
+    kind = next(each.kind for each in spec.services if each.name == service)
+    settings = [f"workload.{service}.rate=10"]
+    if len(spec.clients) > SENDERS:
+        settings.append(f"workload.{service}.clients={write_list(spec.clients[:SENDERS])}")
+    if prerequisite := system_of(kind).workloads.prerequisite:
+        settings.append(f"{service}.{prerequisite}")
+    try:
+        varied(spec, settings)
+    except BadInput:
+        return ()
+    rate, *others = (f"set {setting}" for setting in settings)
+    return (f"{rate}  # a second, from each client", *others)
