@@ -61,6 +61,10 @@ Your own model is a Python file with init() and step(state, op)."""
 def check(**options: Any) -> int:
     """Check a real system's history for consistency anomalies.
 
+    \b
+    Example:  playground run raft-leader-crash --history history.jsonl
+    and then: playground check history.jsonl
+
     Reads the EDN, JSON and logs of Jepsen, Knossos, Elle, Porcupine and Maelstrom, and the files of `run --history`.
     FILE may be a test's folder in Jepsen's store, or - for standard input. Exit code 0 if all are valid, 1 if one is
     not, 2 for bad input, 3 if one could not be decided or has nothing to check.

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import wraps
 from typing import Any
 
 import click
@@ -9,7 +11,7 @@ import click
 from playground.cli.sections import Sectioned
 from playground.io.errors import BadInput, nearest
 from playground.io.notices import warn
-from playground.io.ranges import MOST_JOBS, WHOLE
+from playground.io.ranges import MOST_JOBS, NODES, WHOLE
 
 
 class Seed(click.types.IntParamType):
@@ -112,3 +114,17 @@ settings_option = click.option(
     metavar="KEY=VALUE",
     help="Change a setting of the cluster, as in nodes=3, ring.w=1 or broker.client.acks=1.",
 )
+
+
+def cluster_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add `--use`, `--nodes` and `--set` to a command, which gets all three as its `settings`."""
+
+    @use_option
+    @click.option("--nodes", type=click.IntRange(1, int(NODES.most)), metavar="N", help="Short for --set nodes=N.")
+    @settings_option
+    @wraps(command)
+    def with_settings(use: str | None, nodes: int | None, settings: tuple[str, ...], **others: Any) -> Any:
+        short = [f"{key}={value}" for key, value in (("use", use), ("nodes", nodes)) if value is not None]
+        return command(settings=(*short, *settings), **others)
+
+    return with_settings

@@ -40,9 +40,9 @@ class NameOrFile(click.types.StringParamType):
 
 
 def _scenarios() -> Sequence[str]:
-    from playground.runs.scenarios.built_in import built_in
+    from playground.runs.scenarios.built_in import all_names
 
-    return built_in()
+    return all_names()
 
 
 def _lessons() -> Sequence[str]:

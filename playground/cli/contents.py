@@ -11,7 +11,7 @@ import click
 
 from playground.cli.commands import Commands
 from playground.io.errors import BadInput
-from playground.session.plugin.catalogue import OWN_CODE, system_called
+from playground.session.plugin.catalogue import OWN_CODE
 
 GROUPS = {
     "Watch": ("play", "list", "web"),
@@ -99,12 +99,30 @@ class MainCommands(Commands):
                     formatter.write_dl(rows)
         click.Command.format_options(self, ctx, formatter)
 
+    def parse_args(self, context: click.Context, arguments: list[str]) -> list[str]:
+        """`help`, `help COMMAND` and `version` do what the options of those names do."""
+        match arguments:
+            case _ if context.resilient_parsing:
+                pass
+            case ["help", "all" | "--all" | "commands"]:
+                arguments = ["--help-all"]
+            case ["help", "help" | "version"]:
+                arguments = ["--help"]
+            case ["help", *command]:
+                arguments = [*command, "--help"]
+            case ["--help" | "-h", name] if name in self.commands:
+                arguments = [name, "--help"]
+            case ["version"]:
+                arguments = ["--version"]
+        return super().parse_args(context, arguments)
+
     def resolve_command(
         self, context: click.Context, arguments: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """Raises BadInput for an unknown command. For a name such as `kafka` it says which commands take that."""
+        """Raises BadInput for an unknown command, with what was probably meant."""
         name = arguments[0]
-        if name not in self.commands and system_called(name) and not context.resilient_parsing:
-            ways = f'"playground play {name}", "playground learn {name}" or "playground list {name}"'
-            raise BadInput(f'"{name}" is a system, not a command; try {ways}')
+        if name not in self.commands and not name.startswith("-") and not context.resilient_parsing:
+            from playground.cli.guesses import on_unknown_command
+
+            raise BadInput(on_unknown_command(arguments, [each for names in GROUPS.values() for each in names]))
         return super().resolve_command(context, arguments)

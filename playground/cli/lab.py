@@ -11,6 +11,8 @@ import click
 def lab(name: str | None, folder: str | None) -> None:
     """List the labs, or do one. In a lab, you write a server.
 
+    Example: playground lab echo-lab my-echo
+
     With a NAME, it prints the lab's handout. With a FOLDER too, it puts the handout and starter code there.
     """
     from playground.cli.handlers.lab import show_or_start

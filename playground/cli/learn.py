@@ -35,6 +35,8 @@ import click
 def learn(lessons: tuple[str, ...], **options: Any) -> int:
     """Take an interactive lesson, or list the lessons.
 
+    Example: playground learn first-look
+
     LESSON is a name or a number from the list, a file, or a system such as kafka for the first lesson about it.
     """
     from playground.cli.handlers.learn import learn_lessons

@@ -12,7 +12,7 @@ import gc
 import os
 import sys
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -23,13 +23,12 @@ from playground.cli.commands import (
     PROFILE,
     RUN,
     a_seed,
+    cluster_options,
     dask_option,
     jobs_option,
     plantable,
     profile_of,
-    settings_option,
     unfair_option,
-    use_option,
 )
 from playground.cli.completion import VARIABLE, offer_names
 from playground.cli.contents import SHOWS_ALL, MainCommands
@@ -138,9 +137,9 @@ def app(context: click.Context) -> int:
 
 RUN_SECTIONS = {
     "Common options": "--seed --use --set --verbose --html",
-    "What if": "--each-fault --show-settings --compare --seeds --jobs --dask",
+    "What if": "--nodes --each-fault --show-settings --compare --seeds --jobs --dask",
     "Harder tests": "--profile --unfair --plant --verify-determinism",
-    "Files": "--json --junit --save --history --input --force",
+    "Files": "--show-script --json --junit --save --history --input --force",
     "The event log": "--events --events-to --only --around --routine --ids",
     "For your own servers": "--node --with --real-time --lockstep",
 }
@@ -153,13 +152,13 @@ RUN_EXIT_CODES = (
 @app.command(cls=Sectioned, sections=RUN_SECTIONS, epilog=RUN_EXIT_CODES)
 @scenarios_argument
 @one_seed
-@use_option
-@settings_option
+@cluster_options
 @click.option(
     "--each-fault",
     is_flag=True,
     help="Shut down, kill, pause and isolate each server and zone. Exit code 1 if something stays down or is lost.",
 )
+@click.option("--show-script", is_flag=True, help="Print a built-in scenario, to begin your own file, and do not run.")
 @click.option("--show-settings", is_flag=True, help="Print all settings in force as `set` lines, and do not run.")
 @click.option(
     "--compare",
@@ -210,25 +209,29 @@ def run(
     seeds: str | None = None,
     jobs: int | None = None,
     dask: str | None = None,
-    use: str | None = None,
     show_settings: bool = False,
     each_fault: bool = False,
+    show_script: bool = False,
 ) -> int:
     """Run a chaos script or a scenario, and report outages and checks.
 
-    NAME is a scenario from `playground list`, or a system such as kafka for its first scenario. FILE is a TOML scenario
-    or a chaos script, and - reads one from standard input. A chaos script has a step on each line:
+    Example: playground run one-crash
+
+    NAME is from `playground list`, or a system such as kafka. FILE is a TOML scenario or a chaos script like this, and
+    - is standard input:
 
     \b
-      wait 1s
       kill leader for 2s
       partition n1 n2 | n3 n4 n5 for 2s
       expect lost-writes() == 0
     """
     from playground.cli.event_options import EventOptions
-    from playground.cli.handlers.run import Options, print_settings, run_all
+    from playground.cli.handlers.run import Options, print_script, print_settings, run_all
 
-    settings = _starting_from(use, settings)
+    if show_script:
+        if settings or compare or profile or unfair or seed is not None:
+            raise BadInput("--show-script prints a scenario as it is; make your changes in the copy")
+        return print_script(scenarios)
     if show_settings:
         return print_settings(scenarios, settings)
     if given == "":
@@ -243,22 +246,26 @@ def run(
     return run_all(list(scenarios), options, profile_of(profile, unfair), settings, comparing)
 
 
-def _starting_from(use: str | None, settings: tuple[str, ...]) -> tuple[str, ...]:
-    """`--use` as a setting, in which form every command takes it that a report may suggest."""
-    return settings if use is None else (f"use={use}", *settings)
-
-
 @app.command("list")
 @click.argument("words", nargs=-1, metavar="[WORD...]")
+@click.option("--all", "-a", "shows_all", is_flag=True, help="List every scenario, also on a terminal.")
 @as_json
-def list_scenarios(json: bool, words: tuple[str, ...] = ()) -> None:
-    """List the built-in scenarios by system.
+def list_scenarios(json: bool, words: tuple[str, ...] = (), shows_all: bool = False) -> None:
+    """List the examples and the other built-in scenarios.
+
+    Example: playground list kafka
 
     Each WORD narrows the list. It is a system (raft, kafka, zookeeper, etcd, ...), or a part of a name or a title.
+    Without one, a terminal gets only the examples.
     """
-    from playground.runs.scenarios.listing import scenario_list
+    from playground.runs.scenarios.listing import example_list, scenario_list
 
-    (say_json if json else say)(scenario_list(json, words))
+    if json:
+        say_json(scenario_list(True, words))
+    elif words or shows_all or not sys.stdout.isatty():
+        say(scenario_list(False, words))
+    else:
+        say(example_list())
 
 
 @app.command()
@@ -329,24 +336,31 @@ def diff(
 @app.command(epilog=RUN)
 @click.argument("run")
 @click.option("--at", metavar="TIME", help='Only up to this moment, such as "2.5s".')
+@one_seed
+@cluster_options
 @plantable
-def share(run: str, at: str | None) -> int:
+def share(run: str, at: str | None, seed: int | None, settings: tuple[str, ...]) -> int:
     """Encode a run as one line of text that others can replay."""
     from playground.cli.handlers.travel import share
 
-    return share(run, at)
+    return share(run, at, seed, settings)
 
 
 @app.command("open", epilog=RUN)
 @click.argument("run")
 @click.option("--why", is_flag=True, help="Open at the first violation instead, with its causes.")
 @click.option("--check", default="", metavar="NAME", help="Open at the violation of this check, with its causes.")
+@one_seed
+@cluster_options
 @plantable
-def open_run(run: str, why: bool, check: str) -> int:
-    """Replay a found bug step by step, or any other run at its end."""
+def open_run(run: str, why: bool, check: str, seed: int | None, settings: tuple[str, ...]) -> int:
+    """Replay a found bug step by step, or any other run at its end.
+
+    Example: playground open primary-backup-lost-write --why
+    """
     from playground.cli.handlers.screen import open_recording
 
-    return open_recording(run, why, check)
+    return open_recording(run, why, check, seed, settings)
 
 
 @app.command()
@@ -355,8 +369,7 @@ def open_run(run: str, why: bool, check: str) -> int:
 @click.option("--write", "writes", multiple=True, metavar="TEMPLATE", help="For programs: send writes, as in test.")
 @click.option("--variables", default="", metavar="NAME", help="For programs: what has a server's state, as in test.")
 @one_seed
-@use_option
-@settings_option
+@cluster_options
 @click.option("--profile", metavar="NAME", help="Add random faults to a script or a scenario, as in run.")
 @click.option("--speed", type=float, help="Simulated seconds per real second; 0.005 is slow enough to watch messages.")
 @click.option("--glyphs", metavar="unicode|ascii", help="The characters that the screen uses.")
@@ -374,15 +387,15 @@ def play(
     writes: tuple[str, ...] = (),
     variables: str = "",
     profile: str | None = None,
-    use: str | None = None,
 ) -> int:
     """Watch a cluster in a terminal UI, and inject faults by hand.
+
+    Example: playground play one-crash
 
     NAME is a scenario from `playground list`, or a system such as kafka for its first scenario. Without one, five
     systems run side by side, and the screen opens when each has answered a client. To watch a cluster of your own,
     give the start line of each server: playground play "raft.py 0" "raft.py 1" "raft.py 2".
     """
-    settings = _starting_from(use, settings)
     if profile is not None and (programs or not scenario):
         raise click.UsageError('--profile needs a script or a scenario, as in "play outage.chaos --profile leaders"')
     if scenario and programs:
@@ -449,10 +462,8 @@ def _run(arguments: list[str]) -> int:
         except Recoverable as error:
             with error.second_attempt():
                 return _dispatch(arguments)
-    except BadInput as error:
-        return _complain(*mistakes_in(error))
-    except click.ClickException as error:
-        return _complain(brief(" ".join(error.format_message().split()), LONGEST))
+    except (BadInput, click.ClickException) as error:
+        return _complain(*_reasons(error, arguments))
     except (KeyboardInterrupt, click.Abort):
         return STOPPED
     except OSError as error:
@@ -464,6 +475,16 @@ def _run(arguments: list[str]) -> int:
 
 def _dispatch(arguments: list[str]) -> int:
     return int(app.main(arguments, prog_name="playground", standalone_mode=False) or 0)
+
+
+def _reasons(error: BadInput | click.ClickException, arguments: list[str]) -> Sequence[str]:
+    from playground.cli.guesses import on_refusal
+
+    if advice := on_refusal(app, arguments, error):
+        return [brief(" ".join(advice.split()), LONGEST)]
+    if isinstance(error, BadInput):
+        return mistakes_in(error)
+    return [brief(" ".join(error.format_message().split()), LONGEST)]
 
 
 def _complain(*sentences: str) -> int:

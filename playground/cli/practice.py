@@ -25,6 +25,8 @@ MOST_CASES = 100
 def practice(topics: tuple[str, ...], **options: Any) -> int:
     """Apply the algorithms' rules to fresh cases, as in an exam.
 
+    Example: playground practice raft
+
     TOPIC is ring, raft, broker or paxos, or one kind of question from --list. By default, all are asked.
     """
     from playground.cli.handlers.practice import practise

@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from playground.cli.commands import PROFILE, settings_option, unfair_option
+from playground.cli.commands import PROFILE, cluster_options, unfair_option
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, command_words
 
@@ -51,7 +51,7 @@ def run_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """The options of `playground run` that such a line may have besides a seed, a bug and a user's code."""
     profile = click.option("--profile", metavar="NAME", help=PROFILE)
     given = click.option("--input", "given", metavar="PATH", help="For scenarios that store a file: use this one.")
-    return profile(unfair_option(given(settings_option(command))))
+    return profile(unfair_option(given(cluster_options(command))))
 
 
 class Seconds(click.ParamType):  # type: ignore[type-arg]  # Only the newest releases of Click have one.

@@ -49,6 +49,8 @@ class WithProgram(click.Command):
 def serve(what: tuple[str, ...], time: str | None = None, **options: Any) -> int:
     """Run a cluster for real Kafka, ZooKeeper and Redis clients.
 
+    Example: playground serve kafka --nodes 3
+
     Every simulated server gets a port. SYSTEM is kafka (or broker), zookeeper (or keeper), redis, or a system that
     speaks the Redis protocol: raft, paxos, ring or primary_backup. With a scenario instead, its steps happen in real
     time. When you leave the screen or press Ctrl-C, the run is checked. Exit code 0 if all checks pass, 1 if one fails

@@ -11,10 +11,10 @@ from playground.cli.commands import (
     PROFILE,
     Commands,
     a_seed,
+    cluster_options,
     dask_option,
     jobs_option,
     profile_of,
-    settings_option,
     unfair_option,
 )
 from playground.cli.habits import json_option, scenarios_argument
@@ -34,7 +34,7 @@ a_count = click.IntRange(1, 10**9)
 @scenarios_argument
 @click.option("--seeds", metavar="N|A..B", help="A number of seeds, or a range such as 0..9999.")
 @click.option("--from", "--seed", "first", type=a_seed, metavar="NUMBER", help="The first of N seeds; 1 by default.")
-@settings_option
+@cluster_options
 @click.option("--profile", metavar="NAME", help=PROFILE)
 @unfair_option
 @jobs_option
@@ -52,6 +52,8 @@ a_count = click.IntRange(1, 10**9)
 @node_options
 def sweep(scenarios: tuple[str, ...], store: str | None, no_store: bool, force: bool, **options: Any) -> int:
     """Run scenarios under many seeds to find rare failures.
+
+    Example: playground sweep random-faults --seeds 10
 
     Without --profile, the seeds of a scenario with random faults are shared among several profiles, and those that
     reach new behaviour get more of them.

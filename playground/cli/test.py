@@ -15,7 +15,7 @@ from playground.io.ranges import MOST_JOBS, NODES
 
 PATTERN = "PATTERN"
 EPILOG = """\b
-Examples:
+More examples:
   playground test my_raft.py
   playground test consumer.py
   playground test "raft.py 0" "raft.py 1" "raft.py 2" --client client.py
@@ -146,6 +146,8 @@ SECTIONS = {
 @click.option("--patience", metavar="TIME", help="How long recovery may take; by default the clients' timeouts decide.")
 def test(**options: Any) -> int:
     """Find the bug in your own code, as it is.
+
+    Example: playground test examples/programs/producer.py
 
     PROGRAM is a file or a command, in quotes if it has arguments. It may be a node: a Python class, or a Maelstrom
     program in any language. Or it is a plain Python program, which gets a machine of its own, and reaches the other

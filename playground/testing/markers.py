@@ -15,9 +15,9 @@ from playground.extras.hosts.maelstrom import hosting
 from playground.io.errors import BadInput, mistakes_in
 from playground.io.input_file import read_text
 from playground.io.tables import merged, read_toml
-from playground.runs.scenarios.built_in import source_of
+from playground.runs.scenarios.built_in import is_built_in, source_of
 from playground.runs.scenarios.chaos_script import is_script
-from playground.runs.scenarios.scenario import Scenario, built_in, load, read_scenario
+from playground.runs.scenarios.scenario import Scenario, load, read_scenario
 from playground.session.default_cluster import CLUSTERS
 from playground.session.language import read_duration
 from playground.session.recording import cluster_table, workload_table
@@ -72,7 +72,7 @@ def _base(file: Path, scenario: object) -> tuple[str, dict[str, Any]]:
         return str(file), {"use": scenario}
     path = beside(file, scenario)
     found = load(path)  # Its errors have their lines.
-    source = source_of(path) if path in built_in() else read_text(path)
+    source = source_of(path) if is_built_in(path) else read_text(path)
     if is_script(source, path):
         return path, {"seed": found.seed, "cluster": cluster_table(found.spec), "workload": workload_table(found.spec)}
     root = read_toml(source, path)

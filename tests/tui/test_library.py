@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from helpers.screen.piloting import opened, press, shown, texts
 
-from playground.runs.scenarios.built_in import built_in
+from playground.runs.scenarios.built_in import EXAMPLES, all_names
 from playground.teaching.first_steps import MERGED, SHORT_PATH
 from playground.teaching.lessons import names
 from tui.screens.lesson import LessonScreen
@@ -28,7 +28,7 @@ async def replaced(app, pilot, *keys):
 def test_every_lesson_and_scenario_is_listed_once_and_has_a_system():
     items = [item for shelf in shelves().values() for item in shelf]
     assert sorted(item.name for item in items if item.number) == sorted(names() - MERGED.keys())
-    assert sorted(item.name for item in items if item.sort == "scenario") == sorted(built_in())
+    assert sorted(item.name for item in items if item.sort == "scenario") == sorted(all_names())
     assert [item.name for item in items if not item.systems] == []
 
 
@@ -51,6 +51,10 @@ def test_the_short_list_is_the_short_path_and_then_a_few_entries_in_the_order_of
     items = [item for shelf in short_list().values() for item in shelf]
     path, others = items[: len(SHORT_PATH)], items[len(SHORT_PATH) :]
     assert [item.name for item in path] == list(SHORT_PATH)
+    scenarios = [item for item in others if item.sort == "scenario"]
+    examples = scenarios[: len(EXAMPLES)]
+    assert tuple(item.name for item in examples) == EXAMPLES
+    others = [item for item in others if item not in examples]
     lessons = [item.number for item in others if item.number]
     assert (len(others) <= 16, lessons) == (True, sorted(lessons))
     assert [item.name for item in items if not 0 < len(item.line) <= 50] == []

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from nodes.world import World
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.landmarks import UNITS
-from playground.runs.scenarios.built_in import built_in
+from playground.runs.scenarios.built_in import all_names
 from playground.session.language import COMMANDS, Form, complete
 from playground.session.language.table import language
 from playground.session.plugin.registry import system_of
@@ -86,7 +86,7 @@ def instrument_completions(text: str, spec: Spec, world: World | None = None) ->
             lines += [f"{head}{name}(" for name in (*roles, *(question.name for question in language().questions))]
     else:
         verbs = [form.verb for form in console_forms()]
-        arguments = {"break": ["when", "on violation"], "unbreak": ["all"], "load": built_in(), "help": verbs}
+        arguments = {"break": ["when", "on violation"], "unbreak": ["all"], "load": all_names(), "help": verbs}
         verb, space, _ = text.partition(" ")
         lines = [f"{verb} {word}" for word in arguments.get(verb, ())] if space else [each.verb for each in INSTRUMENTS]
     return [line for line in dict.fromkeys(lines) if line.startswith(text) and line != text]

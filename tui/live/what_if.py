@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from playground.figures.record import Cost
 from playground.io.errors import BadInput
+from playground.runs.scenarios.compared_designs import designs_of, heading_of
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.what_if import edited
 from playground.session.spec import Spec
@@ -22,7 +23,9 @@ WHAT_IF = "what if"
 """How a heading with changes begins, and all that a narrow header keeps of it."""
 
 OFFERED = 3
-"""How many questions are offered."""
+"""How many questions are offered, unless a script compares more designs."""
+MOST_OFFERED = 9
+"""Each has a digit as its key."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,11 +63,15 @@ def spec_of(what: Spec | Scenario) -> Spec:
 
 
 def suggestions(run: LiveRun, present: WhatIf, fault: LastFault, services: Sequence[str]) -> list[Question]:
-    """The best question of each of the services, then their second best, and so on. No two lead to the same cluster."""
+    """The other designs that a script compares, the best question of each service, their second best, and so on.
+
+    No two lead to the same cluster.
+    """
+    compared = list(_compared_designs(present))
     in_turn = chain.from_iterable(zip_longest(*(_questions(run, fault, name) for name in services)))
     offered: list[Question] = []
     clusters = [run.session.spec]
-    for question in sorted(filter(None, in_turn), key=lambda each: not each.is_about_stale_reads):
+    for question in (*compared, *sorted(filter(None, in_turn), key=lambda each: not each.is_about_stale_reads)):
         try:
             cluster = spec_of(present.with_further(question.settings).applied())
         except BadInput:
@@ -72,7 +79,16 @@ def suggestions(run: LiveRun, present: WhatIf, fault: LastFault, services: Seque
         if cluster not in clusters and all(question.words != each.words for each in offered):
             clusters.append(cluster)
             offered.append(question)
-    return offered[:OFFERED]
+    designs = sum(each in compared for each in offered)
+    return offered[: min(max(OFFERED, designs), MOST_OFFERED)]
+
+
+def _compared_designs(present: WhatIf) -> Iterator[Question]:
+    """A question for each design of a script's `compare` lines, including the one on the screen."""
+    if not isinstance(present.base, Scenario) or not present.base.source or not present.base.source.alternatives:
+        return
+    for design in designs_of(present.base.source.alternatives, present.base.where):
+        yield Question(f"the cluster had {heading_of(design)}", design)
 
 
 def _questions(run: LiveRun, fault: LastFault, service: str) -> Iterator[Question]:

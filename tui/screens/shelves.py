@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import re
-import tomllib
 from collections.abc import Mapping
 from functools import cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from playground.io.browser import IN_BROWSER
-from playground.runs.scenarios.built_in import SUFFIX, built_in, source_of
+from playground.runs.scenarios.built_in import EXAMPLES, SUFFIX, all_names
+from playground.runs.scenarios.listing import entry_of
 from playground.runs.scenarios.scenario import load
 from playground.session.plugin.catalogue import BUILT_IN, PRACTICE
 from playground.teaching.first_steps import FIRST_STEPS, SECOND_HOUR
@@ -23,6 +23,7 @@ COURSE = Path("/course")
 
 OWN = Heading("This course", "from your teacher")
 FIRST = Heading("First lessons", "what a distributed system is")
+QUESTIONS = Heading("Examples", "short chaos scripts, one question each")
 EXAM = Heading("Testing yourself", "as in an exam")
 TOGETHER = Heading("Side by side", "several systems, one fault")
 GOES_WRONG = Heading("The second hour", "what goes wrong")
@@ -81,7 +82,8 @@ Shelves = Mapping[Heading, tuple[Item, ...]]
 @cache
 def shelves() -> Shelves:
     """Everything, with the lessons first on each shelf."""
-    found: dict[Heading, list[Item]] = {each: [] for each in (OWN, FIRST, GOES_WRONG, TOGETHER, *HEADINGS.values())}
+    order = (OWN, FIRST, GOES_WRONG, QUESTIONS, TOGETHER, *HEADINGS.values())
+    found: dict[Heading, list[Item]] = {each: [] for each in order}
     if IN_BROWSER:
         found[OWN] = own_items(COURSE)
     course = Course()
@@ -96,22 +98,23 @@ def shelves() -> Shelves:
     for name, topic in PRACTICE.items():
         system = HEADINGS[topic.systems[0]]
         found[system].append(Item(name, topic.summary, ABOUT_PRACTICE, (system,), topics=(name,)))
-    for name in built_in():
-        table = tomllib.loads(source_of(name))
-        item = Item(name, table["title"], " ".join(table.get("story", "").split()), _systems(table))
-        found[_shelf(item)].append(item)
+    for entry in map(entry_of, all_names()):
+        systems = tuple(dict.fromkeys(SYSTEMS[kind] for kind in entry.systems if kind in SYSTEMS))
+        item = Item(entry.name, entry.title, " ".join(entry.story.split()), systems)
+        found[QUESTIONS if entry.name in EXAMPLES else _shelf(item)].append(item)
     return {heading: tuple(items) for heading, items in found.items() if items}
 
 
 @cache
 def short_list() -> Shelves:
-    """What the library opens on: a teacher's own items, the first steps, and practice."""
+    """What the library opens on: a teacher's own items, the first steps with the examples, and practice."""
     built = (item for each in shelves().values() for item in each if not item.folder and not item.topics)
     items = {(item.number > 0, item.name): item for item in built}
-    steps = {
-        Heading(*heading): tuple(items[each.is_lesson, each.name]._replace(line=each.line) for each in some)
-        for heading, some in FIRST_STEPS.items()
-    }
+    steps: dict[Heading, tuple[Item, ...]] = {}
+    for heading, some in FIRST_STEPS.items():
+        if not some[0].is_lesson:  # The examples are the first scenarios.
+            steps.setdefault(QUESTIONS, tuple(item._replace(line=item.title) for item in shelves()[QUESTIONS]))
+        steps[Heading(*heading)] = tuple(items[each.is_lesson, each.name]._replace(line=each.line) for each in some)
     steps[EXAM] = (ALL_PRACTICE,)
     return {OWN: shelves()[OWN], **steps} if OWN in shelves() else steps
 

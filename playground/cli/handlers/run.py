@@ -6,6 +6,7 @@ import contextlib
 import os
 import time
 from collections.abc import Callable, Sequence
+from textwrap import wrap
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -24,15 +25,16 @@ from playground.io.escaping import as_argument, visible
 from playground.io.garbage import freeze_loaded_code, with_lazy_collector
 from playground.io.output_file import Output, outputs
 from playground.io.signals import interrupts_noted
-from playground.io.terminal import say, say_json, tell
+from playground.io.terminal import say, say_file, say_json, tell
 from playground.runs.playing.evidence import ProgramWatcher, decided, evidence_of, must_show_work, refuse_gap
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.playing.suspects import with_suspects_tested
 from playground.runs.reports.json_report import as_json
-from playground.runs.reports.terminal import print_report
+from playground.runs.reports.terminal import print_report, width_of_tables
+from playground.runs.scenarios.built_in import is_built_in, source_of
 from playground.runs.scenarios.compared_designs import designs_of, first_design, read_alternatives, undecided
-from playground.runs.scenarios.scenario import Scenario, load
+from playground.runs.scenarios.scenario import Scenario, load, name_for_ci
 from playground.runs.scenarios.single_fault import FAULT, KILL, NO_FAULT, SingleFault
 from playground.runs.scenarios.what_if import edited
 from playground.session.debugging import before_each_stop, debugging_on_a_terminal
@@ -118,6 +120,8 @@ def run_all(
                 as_typed = msgspec.structs.replace(plan, typed=plan.typed + planting())
                 codes.append(_run_one(as_typed, options, outputs, joint))
             else:
+                if options.json != "-":
+                    _say_question(plan.scenarios[0])
                 is_exact = bool(options.json or options.junit)
                 is_complete = plan.run(options.json == "-", options.verbose, is_exact)
                 code = plan.report(outputs, options.json == "-", options.verbose)
@@ -125,6 +129,24 @@ def run_all(
             if codes[-1] == INTERRUPTED:
                 break
     return max(codes, key=BY_GRAVITY.index)
+
+
+def _say_question(scenario: Scenario) -> None:
+    """Print what a script asks, if it does, so that it can be read while the runs of a comparison take their time."""
+    if scenario.question:
+        story = wrap(scenario.story, width_of_tables(), initial_indent="  ", subsequent_indent="  ")
+        say("\n".join((scenario.question, *story, "")))
+
+
+def print_script(names: Sequence[str]) -> int:
+    """Print the file of a built-in scenario. Returns the exit code."""
+    if len(names) != 1:
+        raise BadInput("--show-script works with one scenario only")
+    name = name_for_ci(load(names[0]))  # A system stands for its first scenario.
+    if not is_built_in(name):
+        raise BadInput(f'--show-script prints a scenario from "playground list", and {visible(names[0])} is none')
+    say_file(source_of(name).rstrip("\n"))
+    return 0
 
 
 def print_settings(names: Sequence[str], settings: Sequence[str]) -> int:

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.terminal import can_show_screen, tell
+from playground.runs.scenarios.built_in import is_built_in
 from playground.runs.scenarios.scenario import Scenario, built_in, load
 from playground.session.own_code import OPTIONS, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE
@@ -69,7 +70,7 @@ def show_programs(
     from playground.extras.own_code.preparation import prepare
     from playground.extras.own_code.sources import kind_of
 
-    if lines[0] in built_in() or lines[0].endswith((".toml", ".chaos")):
+    if is_built_in(lines[0]) or lines[0].endswith((".toml", ".chaos")):
         raise BadInput(f'a scenario is played alone; leave out "{brief(lines[1])}"')
     options = Options(programs=lines, writes=writes, variables=variables)
     kind = kind_of(options)
@@ -103,7 +104,7 @@ def _try(scenario: Scenario | None, settings: Sequence[str]) -> None:
     edited(scenario or Scenario.of_spec(showcase()), settings)
 
 
-def open_recording(run: str, why: bool, check: str) -> int:
+def open_recording(run: str, why: bool, check: str, seed: int | None = None, settings: Sequence[str] = ()) -> int:
     """Show a run at its last moment or at a violation, and a found one as a film. Returns the exit code."""
     from playground.cli.handlers.opening import opened
     from playground.debug.stored.saving import stored_run_of
@@ -112,7 +113,7 @@ def open_recording(run: str, why: bool, check: str) -> int:
     from playground.search.stored_story import story_of
     from playground.session.recording import Recording
 
-    found = opened(run)
+    found = opened(run, seed, settings=settings).varied(None, None, settings)
     told = None if why or check else story_of(found.stored)
     _needs_terminal("playground why" if why or check else "playground replay")
     announce()

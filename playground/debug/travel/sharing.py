@@ -20,7 +20,8 @@ from playground.io.input_file import RECORDING, encoding_of, read_bytes
 from playground.io.release import SIGNATURE, this_release
 from playground.io.unpacking import Damaged, room_for, unpack
 from playground.runs.playing.run import played
-from playground.runs.scenarios.scenario import Expectations, Scenario, built_in, load
+from playground.runs.scenarios.built_in import all_names, is_built_in
+from playground.runs.scenarios.scenario import Expectations, Scenario, load
 from playground.session import recording
 from playground.session.language import read_duration, write_duration
 from playground.session.origin import Origin
@@ -152,8 +153,8 @@ def _line_of(address: Address) -> str:
 def _linked_scenario(address: Address) -> Scenario:
     """A link comes from anyone, so its name is never taken for a file."""
     name = address.scenario
-    if name not in built_in():
-        advice = nearest(name, built_in()) or "; ask for its file"
+    if not is_built_in(name):
+        advice = nearest(name, all_names()) or "; ask for its file"
         raise BadInput(f'the scenario "{brief(name)}" of this link is not built in{advice}')
     return load(name) if address.seed is None else msgspec.structs.replace(load(name), seed=address.seed)
 
@@ -169,7 +170,7 @@ def stored_or_scenario(argument: str, ask: Asking | None = None, settings: Seque
         return _linked_scenario(address)
     if address or LINE.fullmatch(argument):
         return read_stored(argument, ask)
-    if argument not in built_in() and os.path.isfile(argument):
+    if not is_built_in(argument) and os.path.isfile(argument):
         content = _content(argument)
         if _line_in(content) or content.lstrip().startswith(b"{"):
             return _stored_in(content, visible(argument), ask)

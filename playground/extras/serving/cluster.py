@@ -14,7 +14,8 @@ from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
 from playground.runs.playing.result import EXERCISED
 from playground.runs.playing.run import check_names
-from playground.runs.scenarios.scenario import Scenario, built_in, load
+from playground.runs.scenarios.built_in import all_names, built_in, is_built_in
+from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.plugin.catalogue import names, other_names, system_called
 from playground.session.plugin.registry import system_of
 from playground.session.recording import changed
@@ -36,7 +37,7 @@ def served_scenario(
 ) -> Scenario:
     """The scenario with gateways; one without steps if `what` are systems, or nothing. Raises BadInput."""
     what = [_system_for(each, notice) for each in what]
-    if len(what) == 1 and what[0] not in names() and (what[0] in built_in() or os.path.exists(what[0])):
+    if len(what) == 1 and what[0] not in names() and (is_built_in(what[0]) or os.path.exists(what[0])):
         if nodes is not None:
             raise BadInput("--nodes is for systems; a scenario has its own cluster")
         scenario = load(what[0])
@@ -151,7 +152,7 @@ def _why_not(name: str) -> str:
     speaking = _speaking()
     if name in names():
         return f"{name} does not speak to real clients; {', '.join(speaking)} do"
-    if name in built_in() or os.path.exists(name):
+    if is_built_in(name) or os.path.exists(name):
         return f'"{brief(name)}" is a scenario, which has its own cluster; name it alone'
-    hint = nearest(name, (*speaking, *other_names(), *built_in())) or f"; the systems are {', '.join(speaking)}"
+    hint = nearest(name, (*speaking, *other_names(), *all_names())) or f"; the systems are {', '.join(speaking)}"
     return f'there is no system, no scenario and no file "{brief(name)}"{hint}'

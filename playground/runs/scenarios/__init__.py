@@ -4,7 +4,7 @@
     chaos_script       reads a file that has only steps
     what_if            a scenario with the settings of "--set"
     compared_designs   the settings that "--compare" varies
-    built_in           the names and titles of the built-in scenarios
+    built_in           the names and titles of the built-in scenarios and examples
     listing            those scenarios grouped by system, for "playground list"
 
 Start with `scenario`. The built-in scenarios themselves are data, in playground/scenarios.

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import os
 import re
 import tomllib
 from functools import cache
+from itertools import chain, takewhile
 from pathlib import Path
 
 from playground.io.input_file import read_text
@@ -13,19 +15,49 @@ FOLDER = Path(__file__).parents[2] / "scenarios"
 LABS = Path(__file__).parents[2] / "extras" / "labs"
 """It has a folder for each built-in lab, whose tests are scenarios too."""
 SUFFIX = ".toml"
+SCRIPT_SUFFIX = ".chaos"
 HANDOUT, RULES = "README.md", "rules.py"
 """Files in the folder of a lab."""
+
+TOPICS = {
+    "Ring, Raft and Kafka": ("one-crash", "network-partition", "add-node", "more-nodes", "random-faults"),
+    "The hash ring": ("hash-mod-n", "virtual-nodes", "hot-key", "stale-reads", "store-a-file"),
+    "Raft and Paxos": ("three-or-five", "election-timeout", "paused-leader", "raft-or-paxos"),
+    "Kafka": ("acks", "add-consumer", "rolling-restart", "zone-outage"),
+    "Locks and load balancing": ("paused-lock-holder", "slow-worker"),
+}
+EXAMPLES = tuple(chain.from_iterable(TOPICS.values()))
+"""The built-in chaos scripts, in the order of the list. Each asks one question, and is meant to be copied."""
 
 
 @cache
 def built_in() -> tuple[str, ...]:
-    """The names of the built-in scenarios, sorted."""
+    """The names of the built-in scenarios in TOML, sorted."""
     return tuple(sorted(each.stem for each in FOLDER.glob(f"*{SUFFIX}")))
 
 
+def all_names() -> tuple[str, ...]:
+    """The examples, and then the scenarios in TOML."""
+    return (*EXAMPLES, *built_in())
+
+
+def is_built_in(name: str) -> bool:
+    """Whether the name stands for one of ours. A user's file wins over an example, whose name it may have had first."""
+    return name in built_in() or (name in EXAMPLES and not os.path.isfile(name))
+
+
 def source_of(name: str) -> str:
-    """The text of a built-in scenario."""
-    return (FOLDER / f"{name}{SUFFIX}").read_text(encoding="utf-8")
+    """The text of a built-in scenario or an example."""
+    path = FOLDER / "examples" / f"{name}{SCRIPT_SUFFIX}" if name in EXAMPLES else FOLDER / f"{name}{SUFFIX}"
+    return path.read_text(encoding="utf-8")
+
+
+def question_of(script: str) -> tuple[str, str]:
+    """The question in a script's first line, and the comment right below it. Both are empty if it asks none."""
+    comments = [line.lstrip("#").strip() for line in takewhile(lambda line: line.startswith("#"), script.split("\n"))]
+    if not comments or not comments[0].endswith("?"):
+        return "", ""
+    return comments[0], " ".join(comments[1:])
 
 
 def lab_rules(part: str) -> list[Path]:

@@ -24,6 +24,7 @@ from playground.runs.conditions.evaluation import asks_for_figures
 from playground.runs.conditions.impossible import asks_nothing
 from playground.runs.conditions.unit_mistakes import misread
 from playground.runs.conditions.unknown_names import unknown_names, words_of_requests
+from playground.runs.scenarios.built_in import SCRIPT_SUFFIX as SCRIPT_SUFFIX
 from playground.runs.scenarios.compared_designs import Alternatives, first_design, read_alternatives, undecided
 from playground.runs.scenarios.single_fault import FAULT, with_fault, without_fault
 from playground.runs.steps.follow import followed_lines, with_time_to_follow, without_follow
@@ -63,7 +64,6 @@ from playground.session.variation import (
     varied,
 )
 
-SCRIPT_SUFFIX = ".chaos"
 MOST_MISTAKES = 5
 
 WARM_UP = 1 * SECOND

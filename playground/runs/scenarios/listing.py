@@ -1,15 +1,16 @@
-"""The list of built-in scenarios, grouped by system. It parses no steps and loads no system."""
+"""The list of examples and of the other built-in scenarios. It parses no steps and loads no system."""
 
 from __future__ import annotations
 
 import json
+import re
 import tomllib
 from collections.abc import Sequence
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
-from playground.runs.scenarios.built_in import built_in, source_of
+from playground.runs.scenarios.built_in import EXAMPLES, TOPICS, all_names, question_of, source_of
 from playground.session.plugin.catalogue import BUILT_IN, INTRODUCTIONS, SEVERAL, other_names, system_called
 
 
@@ -19,9 +20,12 @@ class Entry(NamedTuple):
     name: str
     title: str
     systems: tuple[str, ...]
+    story: str = ""
 
     def matches(self, word: str) -> bool:
         """Whether the word is in its name or title. A system must be one that it runs, or a word of its name."""
+        if word.casefold() in ("example", "examples"):
+            return self.name in EXAMPLES
         if system := system_called(word):
             return system in self.systems or word.casefold() in self.name.split("-")
         return word.casefold() in f"{self.name} {self.title}".casefold()
@@ -29,34 +33,65 @@ class Entry(NamedTuple):
 
 def entries(words: Sequence[str] = ()) -> list[Entry]:
     """The scenarios that match all the words, sorted by name. Raises BadInput if there is none."""
-    every = [_entry(name, tomllib.loads(source_of(name))) for name in built_in()]
+    every = [entry_of(name) for name in sorted(all_names())]
     found = [each for each in every if all(map(each.matches, words))]
     if not found:
         known = (*INTRODUCTIONS, *other_names(), *(part for each in every for part in each.name.split("-")))
         unknown = [word for word in words if not any(each.matches(word) for each in every)]
         hint = nearest(unknown[0].casefold(), known) if unknown else ""
-        advice = hint or '; "playground list" shows all of them'
+        advice = hint or '; "playground list --all" shows all of them'
         raise BadInput(f'no scenario matches "{visible(brief(" ".join(words)))}"{advice}')
     return found
 
 
-def _entry(name: str, scenario: dict[str, Any]) -> Entry:
+def entry_of(name: str) -> Entry:
+    """What the beginning of a built-in scenario or an example says."""
+    source = source_of(name)
+    if name in EXAMPLES:
+        question, story = question_of(source)
+        chosen = re.search(r"^set services=(\[.*\])", source, re.MULTILINE)
+        assert chosen, "An example names its services."
+        return Entry(name, question, tuple(json.loads(chosen[1])), story)
+    scenario = tomllib.loads(source)
     cluster = scenario.get("cluster", {})
     kinds = (cluster.get(each, {}).get("kind", each) for each in cluster.get("services", BUILT_IN[:1]))
-    return Entry(name, scenario["title"], tuple(dict.fromkeys(kinds)))
+    return Entry(name, scenario["title"], tuple(dict.fromkeys(kinds)), scenario.get("story", ""))
+
+
+def example_list() -> str:
+    """What a bare `playground list` prints on a terminal."""
+    width = max(map(len, EXAMPLES))
+    lines = []
+    for topic, names in TOPICS.items():
+        lines.append(topic)
+        lines += [f"  {name:<{width}}  {entry_of(name).title}" for name in names]
+    more = f"{len(all_names()) - len(EXAMPLES)} more:"
+    return "\n".join((*lines, "", *_uses(EXAMPLES[0]), f"{more:<16}playground list --all, playground list kafka"))
+
+
+def _uses(name: str) -> list[str]:
+    return [
+        f"Run one:        playground run {name}",
+        f"Watch one:      playground play {name}",
+        f"Copy one:       playground run {name} --show-script > mine.{'chaos' if name in EXAMPLES else 'toml'}",
+    ]
 
 
 def scenario_list(as_json: bool, words: Sequence[str] = ()) -> str:
     """What `playground list` prints. Raises BadInput if no scenario matches the words."""
-    found = entries(words)
+    found = entries(() if list(words) in (["all"], ["scenarios"]) else words)
     if as_json:
         listed = [{"name": each.name, "title": each.title} for each in found]
         return json.dumps(listed, ensure_ascii=False, separators=(",", ":"))
     width = max(len(each.name) for each in found)
     lines: list[str] = []
-    names: list[str] = []
+    titles = {each.name: each.title for each in found}
+    names = [name for name in EXAMPLES if name in titles]
+    if names:
+        lines += ["examples: chaos scripts to copy", *(f"  {name:<{width}}  {titles[name]}" for name in names), ""]
+    others = [each for each in found if each.name not in EXAMPLES]
     for system, about in (*INTRODUCTIONS.items(), ("", SEVERAL)):
-        own = [each for each in found if (each.systems == (system,) if system else len(each.systems) > 1)]
+        own = [each for each in others if (each.systems == (system,) if system else len(each.systems) > 1)]
         if own:
             lines.append(f"{system}: {about.summary}" if system else about.summary)
             for each in sorted(own, key=lambda each: each.name != about.scenario):
@@ -65,8 +100,7 @@ def scenario_list(as_json: bool, words: Sequence[str] = ()) -> str:
                 )
                 names.append(each.name)
             lines.append("")
-    lines.append(f"Watch one:      playground play {names[0]}")
-    lines.append(f"Check one:      playground run {names[0]}")
+    lines += _uses(names[0])
     if not words:
         lines.append("Shorter lists:  playground list kafka, playground list snapshot")
     return "\n".join(lines)

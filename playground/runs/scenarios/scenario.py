@@ -11,6 +11,7 @@ import re
 import tomllib
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
+from difflib import get_close_matches
 from pathlib import Path
 from typing import Any
 
@@ -20,8 +21,8 @@ from msgspec.structs import replace
 from algorithms.machine import Record
 from cluster_playground.compat.renamed_fields import AcceptsOldField
 from playground.checks.retired import successors
-from playground.io.errors import BadInput, nearest
-from playground.io.escaping import as_argument, visible, visible_lines
+from playground.io.errors import BadInput, did_you_mean
+from playground.io.escaping import as_argument, brief, visible, visible_lines
 from playground.io.folders import state_folder
 from playground.io.input_file import read_standard_input, read_text
 from playground.io.notices import inform
@@ -31,7 +32,17 @@ from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
 from playground.runs.chaos.fitting import TIMES, for_production, keeping
 from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos, profile_of, with_profile
 from playground.runs.chaos.subject import kinds_for, survived_kinds
-from playground.runs.scenarios.built_in import LABS, SUFFIX, built_in, lab_rules, source_of
+from playground.runs.scenarios.built_in import (
+    EXAMPLES,
+    LABS,
+    SUFFIX,
+    all_names,
+    built_in,
+    is_built_in,
+    lab_rules,
+    question_of,
+    source_of,
+)
 from playground.runs.scenarios.chaos_script import (
     SCRIPT_SUFFIX,
     after_real_start,
@@ -67,6 +78,9 @@ __all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
 
 SETTLE = 5_000_000
 """Microseconds that a healed cluster has to make progress, unless its scenario says otherwise."""
+
+SIMILAR = 0.65
+"""Among so many names, some have half the letters of any word."""
 
 NO_PROGRAMS = f'this profile aims at the programs of a service of kind "{PROGRAM}", and there are none'
 
@@ -158,6 +172,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """The fault of its last wait, if that wait may end once the outcome is steady."""
     is_edition_typed: bool = False
     """Whether the user has asked for the edition in `typed` with an option."""
+    question: str = ""
+    """What a script asks in its first line. Its title then begins with that, and not with its name."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
@@ -269,6 +285,8 @@ def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
     if name in built_in():
         found = read_scenario(source_of(name), name, name + SUFFIX)
         return replace(found, typed=name)
+    if is_built_in(name):
+        return replace(read_file(source_of(name), name, settings), typed=name)
     if (system := system_called(name)) and not os.path.isfile(name):
         first = INTRODUCTIONS[system].scenario
         inform(f'"{name}" stands for the scenario {first}; "playground list {name}" shows the others')
@@ -291,7 +309,7 @@ def _from_standard_input(settings: Sequence[str]) -> Scenario:
     if programs := programs_of(found.spec):
         inform(f"stdin starts {listed(programs)}")
     if is_script(source, path):
-        found = replace(found, title="A chaos script")
+        found = replace(found, title=found.question or "A chaos script")
         with suppress(BadInput):
             path = str(keep_new(state_folder() / "saved", "stdin", SCRIPT_SUFFIX, source.encode()))
     return replace(found, typed=as_argument(path))
@@ -311,7 +329,13 @@ def _in_lab(test: Scenario, part: str) -> Scenario:
 def _nearest_scenario(name: str) -> str:
     """A hint that knows the names of products: `kafka-leader-crash` is close to `broker-leader-crash`."""
     first, dash, rest = name.partition("-")
-    return nearest(f"{system_called(first) or first}{dash}{rest}", (*built_in(), *other_names()))
+    known = (*all_names(), *other_names())
+    meant = f"{system_called(first) or first}{dash}{rest}"
+    if rest in EXAMPLES and system_called(first) and meant not in known:
+        return did_you_mean(rest)
+    whole_words = [each for each in known if f"-{meant}-" in f"-{each}-"]
+    close = [meant] if meant in known else whole_words or get_close_matches(brief(meant), known, cutoff=SIMILAR)
+    return did_you_mean(close[0]) if close else '; "playground list" shows the scenarios'
 
 
 # ---------------------------------------------------------------- reading one
@@ -349,11 +373,15 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
     script = read_script(text, where, settings)
     settle = time_to_settle(script.spec, SETTLE) if script.settle is None else script.settle
     further = (*first_design(script.alternatives), *settings)
-    bare = Scenario.of_spec(script.spec, name, f"{name} (with {in_words(further)})" if further else name, settle)
+    question, story = map(visible, question_of(text))
+    title = question or name
+    bare = Scenario.of_spec(script.spec, name, f"{title} (with {in_words(further)})" if further else title, settle)
     source = ScriptSource(text, tuple(settings), script.alternatives) if script.alternatives else None
     return replace(
         bare,
         where=where,
+        question=question,
+        story=story,
         seed=script.seed,
         lines=script.lines,
         source=source,

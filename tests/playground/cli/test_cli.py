@@ -16,7 +16,7 @@ from playground.cli.event_options import EventOptions
 from playground.cli.main import _main
 from playground.io.errors import BUG, DEBUG
 from playground.runs.playing.run import check_names
-from playground.runs.scenarios.scenario import built_in
+from playground.runs.scenarios.built_in import all_names
 from playground.session.spec import Spec
 
 ROOT = Path(__file__).parents[3]
@@ -121,14 +121,14 @@ def test_a_saved_run_can_be_replayed_up_to_a_time(folder: Path, capsys: pytest.C
 def test_the_list_names_every_built_in_scenario(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["list"]) == 0
     rows = [line for line in capsys.readouterr().out.splitlines() if line.startswith("  ")]
-    assert sorted(row.split()[0] for row in rows) == list(built_in())
+    assert sorted(row.split()[0] for row in rows) == sorted(all_names())
 
 
 @pytest.mark.slow
 def test_the_list_can_be_json(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["list", "--json"]) == 0
     listed = json.loads(capsys.readouterr().out)
-    assert [each["name"] for each in listed] == list(built_in())
+    assert [each["name"] for each in listed] == sorted(all_names())
     assert all(each["title"] for each in listed)
 
 
@@ -155,7 +155,7 @@ def test_a_sweep_that_passes_exits_0(folder: Path, capsys: pytest.CaptureFixture
 MISTAKES = [
     (["rnu"], 'there is no command "rnu"', "run"),
     (["sweeep", "good.toml"], 'there is no command "sweeep"', "sweep"),
-    (["xyzzy"], 'there is no command "xyzzy"', "there are play, list, web, run"),
+    (["xyzzy"], 'there is no command "xyzzy"', "playground --help"),
     (["run"], "Missing argument", ""),
     (["replay"], "Missing argument", ""),
     (["run", "good.toml", "--sed", "5"], "No such option", "--seed"),

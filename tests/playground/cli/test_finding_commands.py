@@ -86,7 +86,7 @@ def test_each_system_has_a_first_scenario_and_a_first_lesson_that_run_it(system:
 @pytest.mark.slow
 def test_the_list_has_a_heading_for_each_system_and_marks_where_to_begin(capsys) -> None:
     assert _main(["list"]) == 0
-    *groups, _ = capsys.readouterr().out.split("\n\n")
+    _examples, *groups, _ = capsys.readouterr().out.split("\n\n")
     assert [each.partition(":")[0] for each in groups[:-1]] == list(INTRODUCTIONS)
     assert all(each.split("\n")[1].endswith("<- start here") and each.count("<-") == 1 for each in groups)
 
@@ -140,7 +140,7 @@ def test_a_file_wins_over_a_product_of_its_name_and_a_folder_does_not(tmp_path, 
         ("run kafka-leader-crash", 'did you mean "broker-leader-crash"?'),
         ("run zookeper", 'did you mean "zookeeper"?'),
         ("list kafak", 'did you mean "kafka"?'),
-        ("list kafka figure", '"playground list" shows all of them'),
+        ("list kafka figure", '"playground list --all" shows all of them'),
         ("run raft --seed 9223372036854775808", "not in the range of a seed"),
     ],
 )

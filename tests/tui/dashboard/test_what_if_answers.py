@@ -267,3 +267,11 @@ async def test_a_question_leads_to_its_answer_then_to_both_runs_and_then_into_th
         await press(pilot, "enter")
         assert app.main.run.session.spec.services[0].settings.election_timeout_shortest == 500 * MS
         assert len(app.main.run.branches.all) == 2
+
+
+@pytest.mark.parametrize(("chosen", "others"), [((), ["nodes=4", "nodes=5"]), (("nodes=5",), ["nodes=3", "nodes=4"])])
+def test_the_other_values_that_a_script_compares_are_offered_first(chosen, others):
+    present = WhatIf(load("three-or-five"), chosen)
+    with closing(staged(present.applied(), 1, AUTOMATIC)) as run:
+        offered = suggestions(run, present, last_fault([], run.session.spec), ["raft"])
+    assert [each.settings for each in offered[:2]] == [(setting,) for setting in others]

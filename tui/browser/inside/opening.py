@@ -8,7 +8,8 @@ from pathlib import Path
 from playground.debug.travel.links import Address
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
-from playground.runs.scenarios.scenario import Scenario, built_in, load
+from playground.runs.scenarios.built_in import all_names
+from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.recording import StoredRun
 from tui.app import PlaygroundApp, prepared
 from tui.control.refusals import refuse_files, refuse_programs
@@ -31,7 +32,7 @@ async def show(target: Target, make_app: MakeApp) -> None:
     elif target.lesson:
         await _show_lesson(target, make_app)
     elif target.scenario:
-        own = _own_file(target.scenario, ".toml", built_in(), "scenario")
+        own = _own_file(target.scenario, ".toml", all_names(), "scenario")
         await _show_scenario(load(str(own or target.scenario)), target.seed, make_app)
     else:
         with prepared(seed=1 if target.seed is None else target.seed, coach=True, make_app=make_app) as screen:

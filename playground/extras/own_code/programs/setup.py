@@ -30,9 +30,9 @@ from playground.io.python_sources import own_sources
 from playground.io.tables import read_toml
 from playground.runs.chaos.profiles import DEPLOYMENTS, PEERS, PROFILES, PROGRAMS
 from playground.runs.playing.run import check_names
-from playground.runs.scenarios.built_in import source_of
-from playground.runs.scenarios.scenario import Scenario, built_in, load, read_scenario
-from playground.session.language import read_duration, write_duration
+from playground.runs.scenarios.built_in import is_built_in, source_of
+from playground.runs.scenarios.scenario import Scenario, load, read_scenario
+from playground.session.language import read_duration, write_duration, write_step
 from playground.session.language.grammar import is_bare
 from playground.session.language.names import IT
 from playground.session.language.quoting import write_value
@@ -400,10 +400,17 @@ def _given_tables(setup: Setup) -> dict[str, Any]:
         if getattr(setup, option):
             raise BadInput(f"a scenario has its own cluster and steps, so it cannot be given {option} as well")
     path = setup.scenario
-    spec = load(path).spec
+    scenario = load(path)
+    spec = scenario.spec
     if any(PROGRAM in (service.name, service.kind) for service in spec.services):
         raise BadInput(f'{visible(path)} has programs of its own; "playground sweep {visible(path)}" tries it')
-    tables = read_toml(source_of(path) if path in built_in() else read_text(path), path).values
+    tables: dict[str, Any]
+    if scenario.is_script:
+        steps = "\n".join(write_step(line.step) for line in scenario.lines)
+        expect = {"settle": write_duration(scenario.expect.settle)}
+        tables = {"title": scenario.title, "seed": scenario.seed, "steps": steps, "expect": expect}
+    else:
+        tables = read_toml(source_of(path) if is_built_in(path) else read_text(path), path).values
     return tables | {"cluster": cluster_table(for_real_clients(spec, only_limits=True))}
 
 

@@ -1,0 +1,160 @@
+"""Recognises an argument that belongs to another command, such as a chaos script after `replay`, and names that one."""
+
+from __future__ import annotations
+
+import ast
+import os
+import re
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument, brief
+from playground.io.input_file import read_text
+from playground.runs.scenarios.built_in import LABS, SCRIPT_SUFFIX, SUFFIX, is_built_in
+from playground.session.default_cluster import CLUSTERS
+from playground.session.language import parse_step
+from playground.session.plugin.catalogue import system_called
+from playground.session.recording import FORMAT
+from playground.teaching.lessons import names as lesson_names
+
+WITH_SETTINGS = ("run", "play", "sweep", "open", "share", "blame", "shrink")
+FOR_SCENARIOS = (*WITH_SETTINGS, "why", "trace", "diff", "export", "coverage", "web")
+FOR_OTHER_THINGS = ("replay", "check", "test", "learn", "lab")
+ALL = (*FOR_SCENARIOS, *FOR_OTHER_THINGS)
+
+BEGINNING = 4096
+"""The bytes of a file that tell its kind."""
+
+
+class Meaning(NamedTuple):
+    """What an argument is, the line that uses it, and the commands that certainly cannot."""
+
+    noun: str
+    line: str
+    refused_by: Sequence[str]
+
+    def advice(self, word: str) -> str:
+        return f"{brief(word)} is {self.noun}; try: {self.line}"
+
+
+def misplaced(command: str, words: Sequence[str]) -> str:
+    """Advice on the first of the arguments that this command cannot take; empty if there is none."""
+    if command not in ALL or not words:
+        return ""
+    if command in FOR_SCENARIOS and (advice := on_step(words)):
+        return advice
+    if command in FOR_SCENARIOS and words[1:] and is_built_in(joined := "-".join(words)):
+        return f"a scenario's name is one word; try: playground {command} {joined}"
+    # After the first, other commands take folders, conditions and programs, which may have any name.
+    for word in words if command in ("run", "sweep", "play") else words[:1]:
+        meanings = meanings_of(word)
+        if meanings and all(command in each.refused_by for each in meanings):
+            return meanings[0].advice(word)
+        if not meanings and command in WITH_SETTINGS and (advice := _on_other_word(command, word)):
+            return advice
+    return ""
+
+
+def meanings_of(word: str) -> list[Meaning]:
+    """All that the word stands for. One name may be both a lesson and a scenario."""
+    of_file = _meaning_of_file(word) if os.path.isfile(word) else None
+    if of_file:
+        return [of_file]
+    return [] if os.path.exists(word) else list(_meanings_of_name(word))
+
+
+def _meanings_of_name(name: str) -> Iterator[Meaning]:
+    if is_built_in(name):
+        yield Meaning("a scenario", f"playground run {name}", FOR_OTHER_THINGS)
+    if system_called(name):
+        yield Meaning("a built-in system", f"playground run {name}", ("replay", "check", "test"))
+    if name in lesson_names():
+        yield Meaning("a lesson", f"playground learn {name}", _all_but("learn"))
+    if name.endswith("-lab") and name in os.listdir(LABS):
+        yield Meaning("a lab", f"playground lab {name}", _all_but("lab"))
+
+
+def _meaning_of_file(path: str) -> Meaning | None:
+    file = as_argument(path)
+    suffix = Path(path).suffix.lower()
+    beginning = _beginning(path)
+    if beginning.startswith("{") and f'"{FORMAT}"' in beginning:
+        return Meaning("a saved run", f"playground open {file}", ("play", "check", "learn", "lab"))
+    if suffix == SCRIPT_SUFFIX:
+        return Meaning("a chaos script", f"playground run {file}", FOR_OTHER_THINGS)
+    if suffix == SUFFIX:  # `test` takes one that it has saved.
+        return Meaning("not a recording or a history, but TOML", f"playground run {file}", ("replay", "check"))
+    if suffix == ".py" and has_only_tests(path):
+        return Meaning("a file of tests", f"pytest {file}", ALL)
+    if suffix == ".py":
+        return Meaning("a Python program", f"playground test {file}", ("replay", "check", "learn", "lab"))
+    if re.match(r'\s*[\[({].*(:type\s+:invoke|"type":\s*"invoke")', beginning):
+        return Meaning("a history", f"playground check {file}", _all_but("check"))
+    return None
+
+
+def _all_but(command: str) -> list[str]:
+    return [each for each in ALL if each != command]
+
+
+def _beginning(path: str) -> str:
+    try:
+        with open(path, "rb") as file:
+            return file.read(BEGINNING).decode(errors="replace")
+    except OSError:
+        return ""
+
+
+def has_only_tests(path: str) -> bool:
+    """Whether a Python file has tests for pytest, no server's class, and nothing to do when it runs as a program."""
+    if not (re.fullmatch(r"test_.*\.py|.*_test\.py", os.path.basename(path)) and os.path.isfile(path)):
+        return False
+    try:
+        module = ast.parse(read_text(path))
+    except (BadInput, SyntaxError, ValueError, RecursionError, MemoryError):
+        return False
+    has_test = False
+    for statement in module.body:
+        match statement:
+            case ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
+                has_test = has_test or name.startswith("test")
+            case ast.ClassDef(name=name) if name.startswith("Test"):
+                has_test = True
+            case ast.Import() | ast.ImportFrom() | ast.Assign() | ast.AnnAssign() | ast.Expr(value=ast.Constant()):
+                pass
+            case _:
+                return False
+    return has_test
+
+
+def on_step(words: Sequence[str]) -> str:
+    """Advice if the words are a step of a script, with quotes around it or without; otherwise empty."""
+    text = " ".join(words)
+    if os.path.exists(words[0]) or meanings_of(words[0]):
+        return ""
+    try:
+        parse_step(text.partition(";")[0])
+    except BadInput:
+        return ""
+    return f"steps belong in a file, such as mine.chaos, or in a pipe: echo {as_argument(text)} | playground run -"
+
+
+def _on_other_word(command: str, word: str) -> str:
+    if os.path.isdir(word) and not (is_built_in(word) or system_called(word)):
+        script = min(Path(word).glob(f"*{SCRIPT_SUFFIX}"), default=None)
+        return f"{word} is a folder; try: playground {command} {as_argument(str(script))}" if script else ""
+    if os.path.exists(word):
+        return ""
+    if word in CLUSTERS:
+        return f"{word} is a cluster, and needs an option: --use {word}"
+    if re.fullmatch(r"[\w.-]+=\S+", word):
+        key, _, value = word.partition("=")
+        option = "--seed " + as_argument(value) if key == "seed" else "--set " + as_argument(word)
+        return f"{brief(word)} needs an option: {option}"
+    stem = os.path.splitext(word)[0]
+    for meant in (stem + SCRIPT_SUFFIX, stem + SUFFIX, stem):
+        if "@" not in word and (os.path.isfile(meant) or is_built_in(meant)):
+            return f'there is no scenario and no file "{word}"; did you mean "{meant}"?'
+    return ""

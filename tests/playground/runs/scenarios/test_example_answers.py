@@ -1,0 +1,112 @@
+"""Each example gives the answer that its comment states, which is the textbook's."""
+
+import pytest
+from helpers.tiers import cases
+from msgspec.structs import replace
+
+from algorithms.units import SECOND
+from playground.runs.playing.run import played
+from playground.runs.scenarios.compared_designs import designs_of
+from playground.runs.scenarios.scenario import load
+from playground.runs.scenarios.what_if import edited
+
+pytestmark = pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 6)))
+
+
+def passing(scenario, seed):
+    result = played(replace(scenario, seed=seed)).result()
+    assert result.verdict == "pass"
+    return result
+
+
+def result_of(name, seed):
+    return passing(load(name), seed)
+
+
+def designs(name, seed):
+    """The result of each design that the example compares."""
+    example = load(name)
+    return [passing(edited(example, design), seed) for design in designs_of(example.source.alternatives, name)]
+
+
+def compared(name, service, seed):
+    return [result.figures[service] for result in designs(name, seed)]
+
+
+def stays_down(figures):
+    return any(period.lasts for period in figures.periods)
+
+
+def test_one_crash_stops_kafka_longer_than_raft_and_the_ring_not_at_all(seed):
+    figures = result_of("one-crash", seed).figures
+    assert 0 == figures["ring"].longest_outage < figures["raft"].longest_outage < figures["broker"].longest_outage
+
+
+def test_only_the_ring_serves_the_small_side(seed):
+    figures = result_of("network-partition", seed).figures
+    assert figures["ring"].client_outages["app1"] is None
+    assert figures["ring"].stale_reads > 0
+    for name in ("raft", "broker"):
+        assert figures[name].client_outages["app1"].length > 1.8 * SECOND
+
+
+def test_random_crashes_lose_no_write(seed):
+    result = result_of("random-faults", seed)
+    assert len(result.overview.faults) == 3
+    assert {each.lost_writes for each in result.figures.values()} == {0}
+
+
+def test_only_strict_quorums_that_overlap_read_nothing_stale(seed):
+    assert [each.stale_reads > 0 for each in compared("stale-reads", "ring", seed)] == [True, True, True, False]
+
+
+def test_a_file_survives_a_node_with_two_copies_and_not_with_one(seed):
+    assert not result_of("store-a-file", seed).failed_steps
+    single = edited(load("store-a-file"), ["ring.n=1", "ring.r=1", "ring.w=1"])
+    assert played(replace(single, seed=seed)).result().failed_steps
+
+
+def test_only_five_voters_survive_two_crashes(seed):
+    assert [*map(stays_down, compared("three-or-five", "raft", seed))] == [True, True, False]
+
+
+def test_the_middle_election_timeout_serves_best(seed):
+    short, middle, long = (each.served_in_time for each in compared("election-timeout", "raft", seed))
+    assert short < middle > long
+
+
+def test_a_paused_leader_harms_more_requests_than_a_dead_one(seed):
+    example = load("paused-leader")
+    both = passing(example, seed).figures["raft"]
+    dead = passing(replace(example, lines=example.lines[:-2]), seed).figures["raft"]
+    assert (dead.outage_count, both.outage_count) == (1, 2)
+    assert both.failed + both.slow > 2 * (dead.failed + dead.slow)
+
+
+def test_raft_and_paxos_each_stop_for_one_election(seed):
+    for figures in result_of("raft-or-paxos", seed).figures.values():
+        assert figures.outage_count == 1
+        assert figures.longest_outage < 0.6 * SECOND  # Twice the longest election timeout.
+
+
+def test_acks_1_loses_records_and_acks_all_waits(seed):
+    one, every = compared("acks", "broker", seed)
+    assert one.lost_writes > every.lost_writes == 0
+    assert every.longest_outage > one.longest_outage
+
+
+def test_only_replicas_in_several_zones_survive_one(seed):
+    assert [*map(stays_down, compared("zone-outage", "broker", seed))] == [False, True]
+
+
+def test_a_lock_survives_only_a_short_pause(seed):
+    assert [each.answers for each in result_of("paused-lock-holder", seed).shown] == [
+        ["app1"],
+        ["app2"],
+        ["app1, app2"],
+    ]
+
+
+def test_policies_that_look_at_queues_avoid_a_slow_worker(seed):
+    round_robin, *others = compared("slow-worker", "balancer", seed)
+    assert all(2 * each.latency_p99 < round_robin.latency_p99 for each in others)
