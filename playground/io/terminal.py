@@ -21,7 +21,7 @@ from playground.io.escaping import visible_json, visible_lines
 from playground.io.notices import listening
 
 IN_ASCII = {"✓": "v", "✗": "x", "│": "|", "├": "|", "┤": "|", "─": "-", "┄": "-", "█": "#", "●": "o", "…": "~"}
-IN_ASCII |= dict.fromkeys("┌┐└┘", "+") | {"▇": "#", "▄": "=", "░": ":", "·": ".", "≥": ">"}
+IN_ASCII |= dict.fromkeys("┌┐└┘", "+") | {"▇": "#", "▄": "=", "░": ":", "·": ".", "≥": ">", "→": ">"}
 """The symbols of reports, for a locale that has only ASCII; those of the screen are in `tui.drawing.glyphs`."""
 
 

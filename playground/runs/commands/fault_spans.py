@@ -14,14 +14,14 @@ from playground.runs.commands.given_commands import Given, given_commands
 from playground.runs.commands.given_commands import resized_service as resized_service
 from playground.runs.commands.halts import Halt
 from playground.session.language import Ask, Command, parse, write
-from playground.session.language.requests import request_of, verb_of
+from playground.session.language.requests import verb_of
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.values import Choice, OnLinks, OnNodes, Partition, Some, names_in
 from playground.session.recording import Intervention
 from playground.status.patience import SILENCE
 
 _USUAL_QUEUE = f" queue {Limit('', '', 0).queue}B"
-_CHANGES = ("add consumer", "remove consumer", "group remove", "elect", "topic alter", "topic delete")
+_CHANGES = ("consume stop", "group remove", "elect", "topic alter", "topic delete")
 """The requests that change a cluster although they name no server."""
 _SENT_TO_A_NODE = ("propose", "learn", "reconnect")
 """The requests that name a server only as their addressee."""
@@ -84,7 +84,11 @@ def has_span(given: Given) -> bool:
     if not recorded.is_request or is_socket_line(recorded.text):
         return given.is_fault
     ask = parse(recorded.text)
-    verb = verb_of(ask.request) if isinstance(ask, Ask) else ""
+    if not isinstance(ask, Ask):
+        return False
+    verb = verb_of(ask.request)
+    if verb == "consume":  # That is how `add consumer` is recorded.
+        return bool(getattr(ask.request, "group", ""))
     return verb in _CHANGES or (given.is_fault and verb not in _SENT_TO_A_NODE)
 
 
@@ -97,8 +101,11 @@ def _label(command: Intervention, nodes: Sequence[str]) -> str:
     """The command as a script would have it: without its client or defaults, and with `*` for all nodes."""
     done = parse(command.text)
     if isinstance(done, Ask):
-        row = request_of(type(done.request))
-        return write(done if row and row.picks_client else replace(done, client=None))
+        if not verb_of(done.request).startswith("consume"):
+            return write(replace(done, client=None))
+        original = _as_typed(command)
+        verb = verb_of(original.request) if isinstance(original, Ask) else ""
+        return f"{verb} {done.client}" if verb.endswith("consumer") else write(replace(done, service=None))
     everyone = (Some(Choice.EVERYONE),)
     match done, _as_typed(command):
         case Partition(sides), Partition(typed) if len(typed) == len(sides):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 
@@ -19,11 +19,11 @@ from playground.runs.narration.captions.answers import answer_words
 from playground.runs.narration.captions.conditions import condition_clause
 from playground.runs.narration.captions.naming import Naming
 from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.readings import Reading, parts_of
+from playground.runs.steps.readings import Reading, open_questions, parts_of
 from playground.runs.steps.script import Script
 from playground.runs.steps.show import GAP
 from playground.session.language import Ask, parse, write
-from playground.session.language.conditions import Condition, Term, ValueComparison, Word
+from playground.session.language.conditions import Call, Condition, Term, ValueComparison, Word
 from playground.session.language.names import IT
 from playground.session.language.requests import request_of, verb_of
 from playground.session.language.steps import Expect, ExpectFor, Let, Show, WaitUntil
@@ -31,7 +31,7 @@ from playground.session.language.values import InRole, PlaceSelector, names_in
 from playground.session.session import Session
 from playground.status.words import lasting
 
-OF_REQUESTS = ("answer", "reason", "refused", "file", "produced")
+OF_REQUESTS = ("answer", "reason", "refused", "file", "produced", "topics")
 """The questions whose answers stand beside the typed requests already."""
 
 
@@ -174,19 +174,22 @@ def _clauses(reading: Reading, naming: Naming, shown: Collection[tuple[int, Term
             yield f"{naming.name(name)} is {naming.who(who)}"
         case Expect(condition) | ExpectFor(condition) | WaitUntil(condition):
             for part in parts_of(condition):
-                clause = _clause(part, reading.values.get(part), naming)
+                clause = _clause(part, reading.values, naming)
                 if isinstance(step, ExpectFor):
                     yield f"for the last {lasting(step.duration)}, {clause}"
                 elif not all(call.function in OF_REQUESTS or (reading.at, call) in shown for call in calls_in(part)):
                     yield clause
 
 
-def _clause(condition: Condition, value: Value, naming: Naming) -> str:
-    """A condition that has held, with the `value` that has made it true."""
-    if value is None or isinstance(value, bool):
-        return condition_clause(condition, naming)
-    call = next(calls_in(condition))
-    if isinstance(value, Nodes) and len(value.names) == 1:
-        return condition_clause(ValueComparison("==", Word(value.names[0]), call), naming)
-    amount = f"{value:,.0f} {UNITS[call.function]}" if isinstance(value, float) and call.function in UNITS else ""
-    return f"{condition_clause(condition, naming)} ({amount or tell(value)})"
+def _clause(condition: Condition, values: Mapping[Call, Value], naming: Naming) -> str:
+    """A condition that has held, with the node or the numbers that have made it true."""
+    calls = list(open_questions(condition))
+    numbers = []
+    for call in calls:
+        value = values[call]
+        if isinstance(value, Nodes) and len(value.names) == len(calls) == 1:
+            return condition_clause(ValueComparison("==", Word(value.names[0]), call), naming)
+        if isinstance(value, int | float) and not isinstance(value, bool):
+            numbers.append(f"{round(value, 1):,g} {UNITS[call.function]}" if call.function in UNITS else tell(value))
+    clause = condition_clause(condition, naming)
+    return f"{clause} ({' against '.join(numbers)})" if numbers else clause

@@ -16,8 +16,10 @@ from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.weaknesses import HANGING, HARMS
 from playground.runs.reports.on_screen.ending import as_sentence
+from playground.runs.reports.sentences import tally, verdict_line
 from playground.status.backlog import LONG_UNREAD
 from playground.status.faults import together
+from playground.status.patience import PATIENCE
 from playground.status.words import lasting, they
 from playground.status.words import listed as few_listed
 
@@ -53,17 +55,17 @@ def own_words(result: RunResult) -> list[str]:
     return [as_sentence(visible(point), result.account.names) for point in result.account.points]
 
 
-def closing_words(result: RunResult) -> str:
-    """The verdict in a few words, for the end of a report; empty if the count of the checks says it all."""
+def closing_words(result: RunResult, verbose: bool) -> str:
+    """The verdict in a few words, for the end of a report."""
     if result.outcome != "pass":
         names = [check.name for check in result.checks if check.verdict != "pass" and check.name != STEPS]
         if any(check.name == STEPS and check.verdict != "pass" for check in result.checks):
             names += dict.fromkeys(f"line {step.line}" for step in result.failed_steps) or [STEPS]
         return f"The run {'is undecided' if result.is_undecided else 'fails'}: see {few_listed(names)} above."
-    services = list(result.figures.values())
-    if any(_losses(services)):
-        return "The run passes, but data is lost."
-    return "The run passes, but had not recovered at its last step." if lasting_harm(result) else ""
+    if not lasting_harm(result):
+        return verdict_line(result, verbose)
+    harm = "data is lost" if any(_losses(list(result.figures.values()))) else "harm lasts to the last step"
+    return f"{tally(result)}; {harm}."
 
 
 def broken_checks(result: RunResult) -> list[CheckResult]:
@@ -229,10 +231,14 @@ def _recovery(overview: Overview) -> str:
 def _longest_outage(overview: Overview, service: str) -> tuple[int, str]:
     """Its length, and its extent if it was partial. The time in which the cluster starts is no outage of a fault."""
     figures = overview.figures[service]
-    if not (overview.faults and overview.is_down_at_start(service)):
-        return figures.longest_outage or 0, extent_of(figures.peak, figures.shard_noun) if figures.peak else ""
-    later = (each.overlap(overview.faults[0].since, overview.until) for each in overview.experiences[service].outages)
-    return max(later, default=0), ""
+    if figures.outage and not figures.outage.is_open and overview.is_down_at_start(service):
+        started = min([figures.outage.until, *(fault.since for fault in overview.faults)])
+        later = max(each.overlap(started, overview.until) for each in overview.experiences[service].outages)
+        return later if later >= PATIENCE else 0, ""
+    peak = figures.peak
+    return figures.longest_outage or 0, extent_of(peak, figures.shard_noun) if peak and (
+        peak.shards or peak.only
+    ) else ""
 
 
 def _had_unasked_outage(figures: ServiceFigures) -> bool:

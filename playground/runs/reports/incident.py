@@ -37,8 +37,8 @@ class Reaction(NamedTuple):
     """Its counts lack the requests that an outage has delayed or failed."""
     failed_in_outages: list[Request]
     """The requests that have failed in the outages of this step, however late."""
-    lost: int
-    """How many of the writes that were acknowledged in this step are known to be lost."""
+    lost: Sequence[int]
+    """The instants in this step at which writes were acknowledged that are known to be lost."""
     elected: Sequence[Leadership]
     stoppages: Sequence[Stoppage]
     behind: Sequence[Unread]
@@ -108,7 +108,7 @@ def steps_of(
     reactions = {}
     for name, experience in overview.experiences.items():
         own = _apart_from_start(experience, commands[0].since) if commands else experience
-        reactions[name] = _reactions(own, times, (lost_at or {}).get(name, ()))
+        reactions[name] = _reactions(own, times, _windows(boundaries, times), (lost_at or {}).get(name, ()))
     return [
         Step(
             time=time,
@@ -179,7 +179,20 @@ def _waited_for(ended: FaultSpan, until: int, experience: Experience) -> bool:
 # ---------------------------------------------------------------- what belongs to each
 
 
-def _reactions(experience: Experience, times: Sequence[range], lost_at: Sequence[int]) -> list[Reaction]:
+def _windows(boundaries: Sequence[_Boundary], times: Sequence[range]) -> list[range]:
+    """The time whose outages each step gets. Faults that are over in a moment leave theirs to one that follows."""
+    windows = list(times)
+    for place, boundary in enumerate(boundaries[:-1]):
+        are_brief = all(0 < each.until - each.since < PATIENCE for each in boundary.faults)
+        if boundary.faults and are_brief and len(windows[place]) < PATIENCE:
+            start = windows[place].start
+            windows[place : place + 2] = range(start, start), range(start, windows[place + 1].stop)
+    return windows
+
+
+def _reactions(
+    experience: Experience, times: Sequence[range], windows: Sequence[range], lost_at: Sequence[int]
+) -> list[Reaction]:
     figures = experience.figures
     patience = experience.patience
     stoppages = figures.further_stoppages
@@ -187,6 +200,7 @@ def _reactions(experience: Experience, times: Sequence[range], lost_at: Sequence
     held_back = [group.held_back for group in figures.groups.values() if group.held_back]
     outages = joined(times_of(chain(experience.outages, *experience.client_outages.values())))
     harmed = [*outages, *(range(each.since, each.until) for each in stoppages)]
+    harmed += times_of(experience.log.unasked)
     harmed += (range(each.since, each.until) for each in (*behind, *held_back))
     inside: list[Request] = []
     outside: list[Request] = []
@@ -195,17 +209,18 @@ def _reactions(experience: Experience, times: Sequence[range], lost_at: Sequence
     otherwise = experience._replace(requests=outside)
     reactions = [
         Reaction(
-            figures=otherwise.summary(time.start, time.stop),
+            figures=otherwise.summary(window.start, window.stop),
             failed_in_outages=[],
-            lost=sum(time.start < at <= time.stop for at in lost_at),  # A command follows the turns of its instant.
+            # A command follows the turns of its instant.
+            lost=[at for at in lost_at if time.start < at <= time.stop],
             elected=[each for each in experience.elected if time.start < each.since <= time.stop],
             stoppages=[each for each in stoppages if each.since in time],
             behind=[each for each in behind if each.since + patience in time],
             held_back=[each for each in held_back if each.since in time],
             has_requests=time.start >= experience.forgotten_until,
-            is_harmed_already=any(time.start in each for each in harmed),
+            is_harmed_already=any(time.start + patience in each for each in harmed),
         )
-        for time in times
+        for time, window in zip(times, windows, strict=True)
     ]
     begun = [(period, each) for each in reactions for period in each.figures.periods if not period.is_earlier]
     for request in inside:

@@ -16,6 +16,8 @@ from playground.status.words import lasting
 MOST_ALIKE, MOST_UNLIKE = 3, 8
 """More requests of one verb in a row are summed up: of one client and with one kind of answer, and otherwise."""
 LONGEST_REQUEST, LONGEST_ERROR = 100, 200
+LONGEST_JOINED = 140
+"""Characters up to which the confirmations of one instant share an entry."""
 
 
 class Aside(NamedTuple):
@@ -38,8 +40,7 @@ def asides(moments: Sequence[Moment], told: Collection[int], verbose: bool) -> I
             continue
         first = alike[0]
         if first.kind is Kind.CONFIRMED:
-            clauses = (text for text, _ in groupby(each.text for each in alike))
-            yield Aside(first.at, places[0], visible(f"✓ {'; '.join(clauses)}"))
+            yield from (Aside(first.at, places[0], visible(f"✓ {text}")) for text in _confirmations(alike))
         elif first.kind is Kind.REPAIR:
             if places[0] < last_observed:  # Otherwise the duration of its fault says enough.
                 yield Aside(first.at, places[0], visible("; ".join(each.text for each in alike)))
@@ -57,6 +58,12 @@ def refusal(change: Moment) -> str:
     return _answer(change.reply) if change.reply and not change.reply.is_success else ""
 
 
+def _confirmations(moments: Sequence[Moment]) -> list[str]:
+    clauses = [text for text, _ in groupby(each.text for each in moments)]
+    joined = "; ".join(clauses)
+    return [joined] if len(joined) <= LONGEST_JOINED else clauses
+
+
 def _likeness(moment: Moment) -> tuple[Kind, str]:
     return moment.kind, moment.verb or instant(moment.at)
 
@@ -68,8 +75,10 @@ def _are_too_many(requests: Sequence[Moment]) -> bool:
 
 def _answer(reply: Reply) -> str:
     wait = ""
-    if reply.took >= PATIENCE:
-        wait = ", after the final healing" if reply.is_late else f", after {lasting(reply.took)}"
+    if reply.is_late:
+        wait = ", after the final healing"
+    elif reply.took >= PATIENCE:
+        wait = f", after {lasting(reply.took)}"
     return f"{visible(reply.words)}{wait}{_error(reply)}"
 
 
@@ -86,6 +95,8 @@ def _summed_up(requests: Sequence[Moment], place: int) -> Aside:
     are_varied = len({each.gist for each in replies}) > MOST_ALIKE
     counts = Counter("ok" if each.is_success and are_varied else each.gist for each in replies)
     outcome = "; ".join(f"{visible(words)} ({count:,} of {len(requests):,})" for words, count in counts.items())
+    if late := sum(each.is_late for each in replies):
+        outcome += f"; {late:,} only after the final healing"
     if error := next((each.error for each in replies if each.error), ""):
         outcome += f'; the first error is "{brief(error, LONGEST_ERROR)}"'
     return Aside(first.at, place, text, outcome)

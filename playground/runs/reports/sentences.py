@@ -60,6 +60,12 @@ def seconds(at: int) -> str:
 
 
 def verdict_line(result: RunResult, verbose: bool = False) -> str:
+    """The `tally` as a sentence, with the simulated time."""
+    more = "" if verbose else f" ({seconds(result.virtual_time)} simulated; -v shows details)"
+    return f"{tally(result)}{more}."
+
+
+def tally(result: RunResult) -> str:
     """How many checks fail, are undecided, fail as the scenario expects, pass, and saw nothing."""
     kinds = Counter(
         "expected" if check.verdict == "pass" and check.is_expected_failure else check.sign for check in result.checks
@@ -78,8 +84,7 @@ def verdict_line(result: RunResult, verbose: bool = False) -> str:
         if number := kinds[kind]:
             parts.append(f"{number if parts else counted(number, 'check')} {one if number == 1 else many}")
     every = "All " if kinds["pass"] == len(result.checks) > 1 else ""
-    more = "" if verbose else f" ({seconds(result.virtual_time)} simulated; -v shows details)"
-    return f"{every}{listed(parts)}{more}."
+    return f"{every}{listed(parts)}"
 
 
 def unserved_line(result: RunResult) -> str:
@@ -214,7 +219,7 @@ def blame_command(result: RunResult) -> str:
         return ""
     services = result.figures.values()
     periods = [period for each in services for period in each.periods]
-    faults_overlap = any(later.since < span.until or later.since == span.since for span, later in pairwise(faults))
+    faults_overlap = any(later.since < span.until for span, later in pairwise(faults))
     harm_overlaps = any(it.since + PATIENCE < fault.since < it.until for it in periods for fault in faults[1:])
     if not (faults_overlap or harm_overlaps or any(each.lost_writes for each in services)):
         return ""

@@ -19,7 +19,6 @@ from playground.io.escaping import visible
 from playground.runs.playing.background import without_background
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.scoreboard import COLUMNS
-from playground.runs.reports import timeline
 from playground.runs.reports.headline import closing_words, headline, lasting_harm, own_words
 from playground.runs.reports.layout import assumption_lines, middle_of, wrapped
 from playground.runs.reports.sentences import (
@@ -92,8 +91,7 @@ def print_report(
     if verbose:
         lines = [*summary_lines(result), size_line(result, wall_seconds)]
     else:
-        is_told = result.overview is not None and len(result.overview.faults) <= timeline.MOST_STEPS
-        lines = brief_lines(result, with_faults=not is_told)
+        lines = brief_lines(result, with_faults=result.overview is None or result.has_random_faults)
     for line in lines:
         if verbose:
             _print_line(visible(line), console)
@@ -140,8 +138,7 @@ def _print_story(story: str, verbose: bool, console: Console) -> None:
 def _print_closing(result: RunResult, verbose: bool, advice: str, console: Console) -> None:
     if result.overview is not None:  # The timeline may have scrolled the first lines away.
         mark, colour = MARKS[result.outcome]
-        count = verdict_line(result, verbose) if result.outcome == "pass" else ""
-        for line in wrapped(" ".join(filter(None, (mark, closing_words(result), count))), width_of_tables(console)):
+        for line in wrapped(f"{mark} {closing_words(result, verbose)}", width_of_tables(console)):
             _print_line(Text(line, colour), console)
     # Commands are never broken into lines, so that they can be copied.
     if blame := blame_command(result):

@@ -32,12 +32,12 @@ from playground.status.patience import PATIENCE, SILENCE
 from playground.status.words import lasting, listed
 
 MOST_STEPS = 8
-"""A run with more faults is told by its `WORST_STEPS`, unless the report is verbose."""
+"""A run under load with more faults is told by its `WORST_STEPS`, unless the report is verbose."""
 WORST_STEPS = 5
 MOST_PERIODS = 4
 """Of one service in one step. The shorter ones are summed up."""
 MOST_NAMED = 3
-MOST_ASIDES = 30
+MOST_ASIDES = 40
 """Of more lines between the faults, the first and the last are shown, unless the report is verbose."""
 
 
@@ -88,12 +88,13 @@ def timeline_of(
     if steps[0].is_start and not _is_eventful(steps[0]) and (overview.faults or not overview.has_load):
         del steps[0]
     shown = steps
-    left_out = []
-    if sum(bool(step.faults) for step in steps) > MOST_STEPS and not verbose:
+    left_out = ""
+    most = MOST_STEPS if overview.has_load else MOST_ASIDES
+    if sum(bool(step.faults) for step in steps) > most and not verbose:
         worst = sorted(steps, key=lambda step: step.harm, reverse=True)[:WORST_STEPS]
         shown = sorted(worst, key=lambda step: step.time.start)
         others = sum(len(step.faults) for step in steps) - sum(len(step.faults) for step in shown)
-        left_out.append(f"These are the {len(shown)} worst times; -v adds the other {counted(others, 'fault')}.")
+        left_out = f"These are the {len(shown)} worst times; -v adds the other {counted(others, 'fault')}."
         moments = [each for each in moments if each.kind is not Kind.REPAIR]
     placed = []
     told: set[int] = set()
@@ -101,13 +102,15 @@ def timeline_of(
         places = [place for place, moment in enumerate(moments) if _is_told_by(step, moment)]
         told.update(places)
         entry = wording.entry(step, [moments[place] for place in places])
-        placed.append((step.time.start, min(places, default=-1), entry))
+        if entry.lines or entry.outcome or not step.is_start:
+            placed.append((step.time.start, min(places, default=-1), entry))
     between = list(asides(moments, told, verbose))
     if len(between) > MOST_ASIDES and not verbose:
-        left_out.append(f"-v adds {counted(len(between) - MOST_ASIDES, 'more line')} of requests and observations.")
-        del between[MOST_ASIDES // 2 : -MOST_ASIDES // 2]
+        middle = slice(MOST_ASIDES // 2, -MOST_ASIDES // 2)
+        text = f"(-v adds {counted(len(between[middle]), 'line')} of requests and observations from here on)"
+        between[middle] = [between[middle.start]._replace(text=text, outcome="")]
     placed += ((it.at, it.place, Entry(instant(it.at), it.text, (), it.outcome, is_aside=True)) for it in between)
-    return Timeline([entry for *_, entry in sorted(placed, key=lambda each: each[:2])], " ".join(left_out))
+    return Timeline([entry for *_, entry in sorted(placed, key=lambda each: each[:2])], left_out)
 
 
 def _after_requests(moments: Sequence[Moment]) -> Iterator[FaultSpan]:
@@ -141,7 +144,7 @@ class _Wording:
     def __init__(self, overview: Overview, steps: Sequence[Step], verbose: bool) -> None:
         self._overview = overview
         self._verbose = verbose
-        self._lost = {name: sum(step.reactions[name].lost for step in steps) for name in overview.experiences}
+        self._lost = {name: sum(len(step.reactions[name].lost) for step in steps) for name in overview.experiences}
         self._causes: dict[str, list[Cause]] = {name: [] for name in overview.experiences}
         """By service: the causes of the outages in the entry before."""
         self._told_until = 0
@@ -166,10 +169,12 @@ class _Wording:
     def _sentences(self, service: str, reaction: Reaction, time: range) -> Iterator[str]:
         whole = self._overview.figures[service]
         known = self._causes[service]
-        if lost := reaction.lost:
-            bound = "At least " if self._lost[service] < (whole.lost_writes or 0) else ""
-            yield f"{bound}{counted(lost, 'write')} {'is' if lost == 1 else 'are'} acknowledged now, and lost later."
+        if reaction.lost:
+            yield _loss(reaction.lost, are_all=self._lost[service] >= (whole.lost_writes or 0))
+        # Without a workload, each request has its own line, which says how long it took.
+        is_typed = not self._overview.has_load and service in self._overview.unloaded
         periods = [each for each in reaction.figures.periods if self._is_news(each, time, known)]
+        periods = [each for each in periods if each.phases or each.lasts or not is_typed]
         lesser = [] if self._verbose else _lesser(periods)
         just_told: list[Cause] = []
         for period in (each for each in periods if each not in lesser):
@@ -182,7 +187,7 @@ class _Wording:
         yield from (_capital(behind_words(each)) for each in reaction.behind)
         yield from (_capital(held_back_words(each)) for each in reaction.held_back)
         counts = list(_elections(reaction))
-        if self._overview.has_load or service not in self._overview.unloaded:  # Typed requests have own lines.
+        if not is_typed:
             counts += _requests(reaction, has_outage=bool(reaction.figures.periods))
         if stale := reaction.figures.stale_reads:
             counts.append(f"{counted(stale, 'read')} {'is' if stale == 1 else 'are'} stale.")
@@ -200,9 +205,19 @@ class _Wording:
         )
 
 
+def _loss(acknowledged_at: Sequence[int], are_all: bool) -> str:
+    first = instant(min(acknowledged_at))
+    last = instant(max(acknowledged_at))
+    when = f"at {first}" if first == last else f"from {first} to {last}"
+    writes = f"{counted(len(acknowledged_at), 'write')} {'is' if len(acknowledged_at) == 1 else 'are'}"
+    return f"{'' if are_all else 'At least '}{writes} acknowledged {when}, and lost later."
+
+
 def _without_news(step: Step) -> str:
     reactions = step.reactions.values()
-    if any(each.is_harmed_already or each.figures.periods for each in reactions):
+    if len(step.time) < PATIENCE:
+        return ""
+    if any(each.is_harmed_already for each in reactions):
         return "no new outage"
     if any(each.figures.requests for each in reactions):
         return "requests are served promptly"

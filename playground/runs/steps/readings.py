@@ -21,7 +21,7 @@ class Reading(NamedTuple):
     """How many commands had been recorded by then."""
     names: Mapping[str, Group]
     """What the names of `let` denoted then."""
-    values: Mapping[Condition, Value]
+    values: Mapping[Call, Value]
     """For each of the `open_questions` of a condition: its answer."""
     shown: str = ""
 
@@ -31,12 +31,11 @@ def parts_of(condition: Condition) -> tuple[Condition, ...]:
     return condition.conditions if isinstance(condition, Both) else (condition,)
 
 
-def open_questions(condition: Condition) -> Iterator[tuple[Condition, Call]]:
-    """The parts that can hold with many answers, as `term(n1) > 2` does, each with its question.
+def open_questions(condition: Condition) -> Iterator[Call]:
+    """The questions whose answers do not follow from the condition, as in `term(n1) > 2`.
 
     Figures are left out, because they are costly and the report has them anyway.
     """
     for part in parts_of(condition):
-        asked = part.left if isinstance(part, ValueComparison) and part.operator != "==" else part
-        if isinstance(asked, Call) and asked.function not in FIGURES:
-            yield part, asked
+        sides = (part.left, part.right) if isinstance(part, ValueComparison) and part.operator != "==" else (part,)
+        yield from (side for side in sides if isinstance(side, Call) and side.function not in FIGURES)

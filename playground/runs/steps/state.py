@@ -108,7 +108,7 @@ class ScriptState:
     def note_reading(self, line: Line, held: Condition | None = None, shown: str = "") -> None:
         """Keep what this step sees now: a condition that has `held`, a value that is `shown`, or a new name."""
         questions = () if held is None else open_questions(held)
-        values = {part: look_up(call, self.session, self.bound) for part, call in questions}
+        values = {call: look_up(call, self.session, self.bound) for call in questions}
         self.readings.append(Reading(line, self.now, len(self.session.interventions), dict(self.names), values, shown))
 
     # ------------------------------------------------------------ threads
