@@ -2,12 +2,12 @@
 
 import re
 
-from algorithms.units import SECOND
+from algorithms.units import MS, SECOND
 from nodes.observation import Turn, Watch
 from playground.figures.measure.diagnosis import DiagnosisCache, diagnose
 from playground.figures.measure.intervals import covered
 from playground.figures.measure.requests import Kind
-from playground.figures.words.outages import main_phases
+from playground.figures.words.outages import NOTICEABLE, main_phases
 from playground.runs.commands.fault_spans import span_of
 from playground.runs.playing.leaving_out import played_without
 from playground.runs.reports.strips import Strips, names_of_strips
@@ -62,8 +62,19 @@ def _times_told(entry, service, since, until, overview):
         if subject == service and SAYS_DOWN.search(sentence):
             start = re.search(r"(down|served|between) (from )?([\d.]+) s", sentence, re.IGNORECASE)
             yield min(since, float(start[3]) * SECOND) if start else since, until + SECOND / 10
-            if own := re.search(r"from ([\d.]+) s (for ([\d.]+) s|to the end)", sentence):
-                yield since, (float(own[1]) + float(own[3]) + 0.1) * SECOND if own[3] else overview.until
+            yield since, _end_told(sentence.partition(":")[0], since, overview.until)
+
+
+def _end_told(clause, step, end):
+    """An outage is told once, with its whole length. A beginning soon after its step goes without saying."""
+    if "to the end" in clause:
+        return end
+    if last := re.search(r"(?:until|s and) ([\d.]+) s", clause):
+        return (float(last[1]) + 0.1) * SECOND
+    start = re.search(r"from ([\d.]+) s", clause)
+    length = re.search(r"for (?:at least |[\d.]+ to )?([\d.]+) (m?s)", clause)
+    began = (float(start[1]) + 0.1) * SECOND if start else step + NOTICEABLE
+    return began + float(length[1]) * (SECOND if length[2] == "s" else MS)
 
 
 def wrongly_blamed(run):

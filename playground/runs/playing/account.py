@@ -152,7 +152,7 @@ def _reply(session: Session, request_id: int, at: int, end: int) -> Reply:
 def _readings(script: Script) -> Iterator[tuple[int, Moment]]:
     failed = {claim.line for claim in script.claims if not claim.held}  # Some fail only after the final healing.
     naming = Naming([service.name for service in script.session.spec.services])
-    shown = {(it.at, it.line.step.what) for it in script.readings if isinstance(it.line.step, Show)}
+    shown = {(it.at, it.place, it.line.step.what) for it in script.readings if isinstance(it.line.step, Show)}
     said_at: dict[str, int] = {}
     for reading in script.readings:
         naming.meanings = {name: listed(names_in(nodes)) for name, nodes in reading.names.items()}
@@ -167,8 +167,12 @@ def _readings(script: Script) -> Iterator[tuple[int, Moment]]:
                     yield reading.place, Moment(reading.at, Kind.CONFIRMED, clause)
 
 
-def _clauses(reading: Reading, naming: Naming, shown: Collection[tuple[int, Term]]) -> Iterator[str]:
+def _clauses(reading: Reading, naming: Naming, shown: Collection[tuple[int, int, Term]]) -> Iterator[str]:
     """What a step has confirmed, unless the answer to a request says so, or a term that is `shown` at that time."""
+
+    def is_news(call: Call) -> bool:
+        return call.function not in OF_REQUESTS and (reading.at, reading.place, call) not in shown
+
     match step := reading.line.step:
         case Let(name, InRole() | PlaceSelector() as who):
             yield f"{naming.name(name)} is {naming.who(who)}"
@@ -177,7 +181,7 @@ def _clauses(reading: Reading, naming: Naming, shown: Collection[tuple[int, Term
                 clause = _clause(part, reading.values, naming)
                 if isinstance(step, ExpectFor):
                     yield f"for the last {lasting(step.duration)}, {clause}"
-                elif not all(call.function in OF_REQUESTS or (reading.at, call) in shown for call in calls_in(part)):
+                elif any(map(is_news, calls_in(part))):
                     yield clause
 
 

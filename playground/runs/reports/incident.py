@@ -22,7 +22,7 @@ from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
 from playground.session.language.names import words_in
 from playground.status.backlog import Unread
-from playground.status.patience import PATIENCE
+from playground.status.patience import LONG, PATIENCE
 from playground.status.stoppage import Stoppage
 from playground.status.timeline import Leadership
 
@@ -215,7 +215,7 @@ def _reactions(
             lost=[at for at in lost_at if time.start < at <= time.stop],
             elected=[each for each in experience.elected if time.start < each.since <= time.stop],
             stoppages=[each for each in stoppages if each.since in time],
-            behind=[each for each in behind if each.since + patience in time],
+            behind=[each for each in behind if _onset(each, times, patience) in time],
             held_back=[each for each in held_back if each.since in time],
             has_requests=time.start >= experience.forgotten_until,
             is_harmed_already=any(time.start + patience in each for each in harmed),
@@ -228,6 +228,12 @@ def _reactions(
             _, reaction = max(begun, key=lambda pair: _fit(pair[0], request))
             reaction.failed_in_outages.append(request)
     return reactions
+
+
+def _onset(behind: Unread, times: Sequence[range], patience: int) -> int:
+    """When a group fell behind. Its oldest record may have waited for the next poll already when a fault struck."""
+    near = (time.start for time in times[1:] if abs(time.start - behind.since) <= LONG * patience)
+    return min(near, key=lambda start: abs(start - behind.since), default=behind.since)
 
 
 def _meets(request: Request, outages: Sequence[range]) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import zip_longest
 from textwrap import wrap
 
 from rich.text import Text
@@ -20,6 +21,7 @@ from playground.runs.reports.timeline import Timeline, timeline_of_run
 from playground.status.words import fitted
 
 INDENT = "  "
+GUTTER = 4
 NARROWEST = 20
 """The columns that a sentence gets, however narrow the terminal is."""
 
@@ -33,8 +35,25 @@ def middle_of(result: RunResult, overview: Overview, width: int, verbose: bool) 
     if timeline := list(timeline_lines(timeline_of_run(result, verbose), width)):
         yield from (*timeline, Text())
     if overview.has_load or traffic_rows(result.shown):
-        yield from (*headed_table([*run_rows(overview), *traffic_rows(result.shown)], width), Text())
+        rows = [*run_rows(overview), *traffic_rows(result.shown)]
+        yield from (*_figure_lines(rows, width), Text())
     yield from remarks_of(result, width, verbose)
+
+
+def _figure_lines(rows: Sequence[Row], width: int) -> list[Text]:
+    """The table without its empty rows. A single service needs no heading, and has room for two rows abreast."""
+    heading, *figures = (row for row in rows if any(cell not in ("-", ("-",)) for cell in row[1:]))
+    if len(heading) > 2:
+        return headed_table([heading, *figures], width)
+    half = len(figures) // 2
+    while not figures[half][0]:  # A row without a label continues the one above.
+        half -= 1
+    right = table_lines(figures[half:], width)
+    room = width - GUTTER - max(map(len, right))
+    left = table_lines(figures[:half], room)
+    if (longest := max(map(len, left))) <= room:
+        return [Text(one.ljust(longest + GUTTER) + other) for one, other in zip_longest(left, right, fillvalue="")]
+    return list(map(Text, table_lines(figures, width)))
 
 
 def headed_table(rows: Sequence[Row], width: int) -> list[Text]:

@@ -218,13 +218,15 @@ def blame_command(result: RunResult) -> str:
     if not 1 < len(faults) <= MOST_BLAMED:
         return ""
     services = result.figures.values()
-    periods = [period for each in services for period in each.periods]
+    times = [range(period.since, period.until) for each in services for period in each.periods]
+    times += (range(it.since, it.until) for each in result.overview.experiences.values() for it in each.times_behind())
+    times = [time for time in times if time.start + PATIENCE > faults[0].since]
     faults_overlap = any(later.since < span.until for span, later in pairwise(faults))
-    harm_overlaps = any(it.since + PATIENCE < fault.since < it.until for it in periods for fault in faults[1:])
+    harm_overlaps = any(time.start + PATIENCE < fault.since < time.stop for time in times for fault in faults[1:])
     if not (faults_overlap or harm_overlaps or any(each.lost_writes for each in services)):
         return ""
     harms = ((it.periods, it.slow, it.failed, it.stale_reads, it.lost_writes) for it in services)
-    return f"playground blame {result.arguments}" if any(map(any, harms)) else ""
+    return f"playground blame {result.arguments}" if times or any(map(any, harms)) else ""
 
 
 def next_command(result: RunResult) -> str:

@@ -291,7 +291,7 @@ STEPS: tuple[Form, ...] = (
     Form(
         "show",
         'show QUESTION ["LABEL"]',
-        "add an answer to the report; with {} for the answer, the label instead goes into the result on the screen",
+        "add an answer to the report; with {} for the answer, the label is the first sentence of a run that passes",
         'show keys(n1) "keys of n1 before"',
     ),
 )

@@ -85,7 +85,9 @@ def test_a_saved_run_opens_and_replays_although_its_first_events_have_negative_t
 @pytest.mark.slow
 def test_observers_that_need_the_session_see_the_head_start(fail_over):
     assert Graph.of(fail_over.recording).points[0].at == -fail_over.scenario.spec.head_start
-    assert "kill n" in chapter(fail_over, fail_over.result()).html
+    html = chapter(fail_over, fail_over.result()).html
+    assert "kill n" in html
+    assert "left: -" not in html, "The boot before the time 0 is not drawn."
     assert second_run(fail_over.session).operations == fail_over.operations
 
 

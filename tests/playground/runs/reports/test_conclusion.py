@@ -68,7 +68,7 @@ def test_the_result_names_the_leaders_of_this_very_run():
     script = Script(Session(scenario.spec, scenario.seed), scenario.lines, scenario.where)
     script.play()
     old, new = script.names["old"][0].name, script.session.leader("raft")
-    assert re.search(rf"leaders: {old} \(.*\), {new} ", text_of(conclude(Ending.of(scenario, script))))
+    assert re.search(rf"{old} is the leader .* {new} is elected", text_of(conclude(Ending.of(scenario, script))))
 
 
 @pytest.mark.slow
@@ -188,7 +188,7 @@ def test_a_read_is_stale_only_if_its_value_was_certainly_replaced(others, is_sta
 def test_a_request_that_still_waits_is_not_among_all_that_were_answered():
     steps = 'title = "t"\nsteps = """\nput x 1\nwait 1s\nkill n1 n2 n3\nput x 2\nwait 300ms\n"""'
     conclusion = concluded(read_scenario(steps, "waiting", "waiting.toml"))
-    assert "1 request succeeded, 1 still waited" in text_of(conclusion)
+    assert "put x 2 → ok, after the final healing" in text_of(conclusion)
     assert conclusion.sentence == ("At the end, Raft is still down. No guarantee was broken.", "waiting")
 
 
@@ -221,12 +221,12 @@ def test_the_longest_wait_lasts_until_the_end_if_the_client_still_waits():
 
 def test_the_request_of_a_killed_client_is_not_among_all_that_were_answered():
     conclusion = of_steps("put x 1\nwait 600ms\nput x 2 on c1\nwait 1ms\nkill c1\nwait 10ms")
-    assert "clients: 1 request succeeded;" in text_of(conclusion)
+    assert "put x 2 → outcome unknown" in text_of(conclusion)
 
 
 def test_a_step_that_was_only_just_sent_is_not_among_all_that_were_answered():
     conclusion = of_steps("put x 1\nwait 600ms\nput x 2\nwait 1ms")
-    assert "clients: 1 request succeeded;" in text_of(conclusion)
+    assert "put x 2 → ok, after the final healing" in text_of(conclusion)
 
 
 def test_a_run_that_goes_otherwise_tells_only_where_it_first_did():

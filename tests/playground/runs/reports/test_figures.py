@@ -198,7 +198,7 @@ def test_a_report_fits_80_columns_and_has_a_form_in_ascii(text):
 @pytest.mark.slow
 def test_the_page_labels_faults_and_has_no_lanes_for_idle_clients():
     html = chapter(*script(SPLIT)).html
-    assert html.index("longest outage") < html.index(">partition n1 n2 | n3 n4 n5</text>") < html.index("Timeline")
+    assert html.index(">partition n1 n2 | n3 n4 n5</text>") < html.index("longest outage") < html.index("Timeline")
     assert "<b>app1</b>" in html
     assert "<b>c1</b>" not in html
 

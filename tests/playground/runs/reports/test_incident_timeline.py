@@ -10,16 +10,18 @@ from helpers.tiers import cases
 from helpers.true_reports import served_while_down, untold_outages, watch_for_stale_diagnoses, wrongly_blamed
 from msgspec.structs import replace
 
+from playground.checks.verdict import MOST
 from playground.debug.reports.page import chapter
 from playground.figures.measure.diagnosis import Diagnosis
 from playground.figures.measure.shard_outages import ShardOutages
 from playground.figures.words.outages import of_period
 from playground.figures.words.sentences import stoppage_words
+from playground.runs.playing.leaving_out import played_without
 from playground.runs.playing.run import Run
 from playground.runs.reports import timeline
 from playground.runs.reports.headline import headline
 from playground.runs.reports.json_report import as_json
-from playground.runs.reports.timeline import timeline_of
+from playground.runs.reports.timeline import timeline_of, timeline_of_run
 from playground.status.cause_words import in_words
 from playground.status.causes import Cause, Missing, Reason
 from playground.status.elections import ElectionState
@@ -202,6 +204,61 @@ def test_a_client_that_misses_the_last_server_is_said_to_be_cut_off_from_that_on
 def test_blame_is_offered_only_if_faults_overlap():
     assert "playground blame" in report(script(TWO_FAULTS)[1])
     assert "playground blame" not in report(script("kill n1 for 1s\nkill leader\nwait 1s", RAFT)[1])
+
+
+def test_failed_requests_stand_with_their_outage_and_a_harmless_fault_takes_one_line():
+    _, result = script("at 1s kill n1 n2 n3 for 3s\nat 1.5s skew n5 +1ms\nwait 1s", RAFT)
+    kill, skew, end = entries(result)
+    figures = result.figures["raft"]
+    assert kill.lines[-1][1] == f'{figures.failed} requests fail ("{figures.error}").'
+    assert (skew.first_line, skew.lines) == ("skew n5 +1ms → no new outage", [])
+    assert end.heading == "the end of kill n1 n2 n3"
+    assert "is elected" in end.lines[-1][1]
+
+
+def test_without_pre_vote_the_outage_stands_under_the_return_of_a_follower():
+    _, result = script("wait 1s\nisolate follower for 1s\nwait 1s", RAFT, "raft.pre_vote=false")
+    cut, end = entries(result)
+    assert (cut.outcome, end.time) == ("requests are served promptly", "2.0 s")
+    assert dict(end.lines)["raft"].startswith("Down ")
+
+
+def test_all_lost_writes_stand_under_the_step_in_which_they_were_acknowledged():
+    _, result = script("at 1s isolate n1 n2 for 1.5s\nat 3.5s skew n3 +1ms\nwait 1s", BROKER, "acks=1")
+    lost = result.figures["broker"].lost_writes
+    told = [(it.time, text) for it in timeline_of_run(result, False).entries for _, text in it.lines if "lost" in text]
+    assert lost > MOST
+    assert [(time, text.split()[0]) for time, text in told] == [("1.0 s", str(lost))]
+
+
+def test_a_change_of_a_group_is_a_step_that_blame_can_leave_out():
+    run, result = script("wait 1s\nadd consumer\nwait 1s\nremove consumer c1\nwait 200ms", BROKER)
+    assert [entry.heading for entry in entries(result)] == ["add consumer c3", "remove consumer c1"]
+    added, removed = run.fault_spans()
+    assert played_without(run, [added]).fault_spans() == (removed,)
+
+
+def test_the_headline_has_unread_records_and_the_extent_of_an_outage():
+    assert "records lay unread for" in headline(script("wait 1s\npause c1 c2 for 2s\nwait 3s", BROKER)[1])
+    assert " of 6 partitions)" in headline(script("wait 1s\nkill n1\nwait 2s", BROKER)[1])
+
+
+def test_one_wiped_disk_loses_nothing():
+    _, result = script("wait 1s\nkill n2\ndisk n2 wipe\nrestart n2\nwait 500ms", RAFT)
+    assert result.excused
+    assert "No write was lost." in headline(result)
+    assert "violation" not in headline(result)
+
+
+def test_harm_that_two_weaknesses_explain_is_counted_once():
+    _, result = script(TWO_FAULTS)
+    assert headline(replace(result, by_design=result.by_design * 2)) == headline(result)
+
+
+def test_an_overload_comes_before_what_is_down():
+    _, result = script(TWO_FAULTS)
+    figures = result.figures | {"ring": replace(result.figures["ring"], hindrance="n1 is overloaded", failed=7)}
+    assert headline(replace(result, figures=figures)).startswith("The ring was overloaded, and 7 of its")
 
 
 def test_lost_data_comes_first():

@@ -30,15 +30,6 @@ def lines(result, verbose=False) -> list[str]:
     return capture.get().splitlines()
 
 
-@pytest.mark.parametrize("system", ["raft", "paxos", "broker", "keeper"])
-def test_a_passing_run_takes_ten_lines_at_most_and_names_its_faults(story, system: str) -> None:
-    report = lines(story(f"{system}-leader-crash"))
-    assert len(report) <= 10
-    assert report[1].startswith("  All ")
-    assert any(line.startswith("  faults: ") and "kill n" in line for line in report)
-    assert [line.split()[0] for line in report[-2:]] == ["digest", "repeat:"]
-
-
 @pytest.mark.parametrize(
     ("command", "said"),
     [
@@ -53,12 +44,6 @@ def test_a_plain_fault_of_the_network_is_reported_in_words(story, command: str, 
     assert brief_lines(result)[0] == f"faults: {said} at 1.500 s"
 
 
-def test_a_run_without_faults_says_what_was_done_instead(story) -> None:
-    commands, moved = brief_lines(story("ring-join"))[1:3]
-    assert commands.startswith("commands: client c1 sends `add node n5` to the ring service at")
-    assert moved == "ring: 199 B of data moved between nodes; the ring has 5 members at the end"
-
-
 def test_lost_records_are_counted_in_plain_words(story) -> None:
     assert "  in total, 3 acknowledged records had been lost by 2.889 s" in lines(story("broker-acks-1-loss"))
 
@@ -67,14 +52,10 @@ def test_lost_records_are_counted_in_plain_words(story) -> None:
 def test_a_comparison_shows_its_table_and_its_expected_failure(story) -> None:
     result = story("one-cut-five-reactions")
     assert next(line for line in lines(result) if "p99" in line).count("ms/") == 5
-    reason, check, violation, cause, notation = list(
-        dropwhile(lambda line: "This scenario" not in line, lines(result))
-    )[:5]
+    check, violation, cause, notation, *_ = dropwhile(lambda line: "fresh-reads" not in line, lines(result))
     assert cause.endswith("The read counted answers from n4 and n5, standing in for the key's replicas")
-    assert reason.startswith(
-        "  This scenario expects a check to fail. Such a failure is shown with a ✓. The reason: the Dynamo"
-    )
-    assert check.startswith("  ✓ fresh-reads (in the ring service): this check fails, as the scenario expects.")
+    assert any(line.startswith("  The reason: the Dynamo") for line in lines(result))
+    assert check.startswith("  ! fresh-reads (in the ring service): this check fails.")
     assert '"c4.22"' in violation
     assert cause.startswith("    cause: ")
     assert notation.startswith("    notation: c4.22 is")

@@ -1,0 +1,81 @@
+"""The report of a scenario has its result, its story, and what its steps asked and saw."""
+
+import re
+from functools import cache
+
+import pytest
+from helpers.measured import flowing, report, toml_scenario
+from helpers.tiers import cases
+
+from playground.runs.playing.run import Run
+from playground.runs.reports.timeline import timeline_of_run
+from playground.runs.scenarios.scenario import load
+
+
+def result_of(scenario):
+    run = Run(scenario).play()
+    return run.with_overview(run.result())
+
+
+@cache
+def built_in(name):
+    return result_of(load(name))
+
+
+def first_lines(result, verbose=False):
+    return [entry.first_line for entry in timeline_of_run(result, verbose).entries]
+
+
+@pytest.mark.parametrize("system", cases(quick=["raft", "paxos"], slow=["broker", "keeper"]))
+def test_a_report_opens_with_the_result_and_closes_with_the_verdict(system):
+    result = built_in(f"{system}-leader-crash")
+    lines = report(result).splitlines()
+    assert re.match(r"  n\d took over", lines[1])
+    assert " ".join(load(result.scenario).story.split()[:10]) in flowing(result)
+    assert any(line.startswith("kill n") for line in first_lines(result))
+    assert [line.split()[0] for line in lines[-3:]] == ["✓", "digest", "repeat:"]
+    assert ("latency" in flowing(result)) == (system == "broker"), "Only that one has enough load for a table."
+
+
+def test_the_first_election_is_told_apart_from_the_one_after_the_kill():
+    start, kill = (entry for entry in timeline_of_run(built_in("raft-leader-crash"), False).entries if entry.lines)
+    assert start.heading == "the start"
+    assert re.match(r"Down for \d+ ms: no leader is elected yet", start.lines[0][1])
+    assert re.match(r"Down for \d+ ms: the leader n\d is down", kill.lines[0][1])
+
+
+def test_a_proposal_is_a_request_with_its_answer_and_no_fault():
+    result = built_in("paxos-happy-path")
+    assert 'propose "blue" at n4 → red is chosen' in first_lines(result)
+    assert result.overview.faults == ()
+
+
+def test_the_steps_of_one_instant_keep_their_order():
+    steps = 'wait 1s\nexpect up(n1)\nkill n1\nshow up(n1) "alive"\nrestart n1\nexpect up(n1)\nkill n2\n'
+    lines = first_lines(result_of(toml_scenario(steps, "")))
+    assert lines == ["✓ n1 is up", "kill n1", "alive: false", "restart n1", "✓ n1 is up", "kill n2"]
+
+
+def test_a_run_that_fails_confirms_nothing_false_and_closes_with_the_line():
+    result = result_of(toml_scenario('expect not up(n1)\nshow up(n1) "all went well: {}"\n', ""))
+    assert "✓" not in report(result)
+    assert "went well" not in report(result)
+    assert f"✗ The run fails: see line {result.failed_steps[0].line} above." in report(result)
+
+
+def test_many_requests_are_summed_up_unless_the_report_is_verbose():
+    result = result_of(toml_scenario("wait 500ms\n" + "put x 1\n" * 5 + "wait 300ms\n", ""))
+    assert first_lines(result) == ["put x 1, and 4 more like it → ok (5 of 5)"]
+    assert len(first_lines(result, verbose=True)) == 5
+
+
+def test_an_expected_failure_is_called_so_once_above_the_closing_verdict():
+    *lines, verdict, _, _ = report(built_in("primary-backup-lost-write")).splitlines()
+    assert " ".join(lines).count("expect") == 1
+    assert verdict.endswith("data is lost.")
+
+
+@pytest.mark.slow
+def test_a_refused_request_has_its_error():
+    lines = first_lines(built_in("broker-zombie-producer"))
+    assert any(line.startswith("transaction commit on c1 → ") and "PRODUCER_FENCED" in line for line in lines)
