@@ -55,14 +55,18 @@ class Experience(NamedTuple):
 
     def summary(self, since: int, until: int) -> ServiceFigures:
         """The figures of a window, with their causes."""
-        from playground.figures.explain.periods import periods_in  # The screen starts without it.
+        # The screen starts without these modules.
+        from playground.figures.explain.lateness import with_slow_shards
+        from playground.figures.explain.periods import periods_in
 
         requests = self._requests_in(since, until)
         slow = sum(each.is_served and each.is_troubled(self.patience) for each in requests)
         errors = Counter(each.error for each in requests if each.error and not each.is_served)
         return replace(
             summary(self.log, since, until, Counter(each.end for each in requests), slow),
-            periods=tuple(periods_in(self.log, since, until)),
+            periods=tuple(
+                with_slow_shards(each, self.requests, self.log) for each in periods_in(self.log, since, until)
+            ),
             longest_wait=max((each.took for each in requests if each.kind is Kind.PLAIN), default=None),
             error=max(errors, key=errors.__getitem__, default=""),
             stale_reads=bisect_left(self.stale_at, until) - bisect_left(self.stale_at, since)

@@ -18,6 +18,7 @@ from nodes.faults import Kill, LinkFault, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Observer, Turn, Watch
 from playground.checks.stale_reads import READS, WRITES, StaleReads
 from playground.figures.measure.diagnosis import Diagnosis, diagnose
+from playground.figures.measure.history import Spans
 from playground.figures.measure.intervals import within
 from playground.figures.measure.latencies import Latencies, Percentile
 from playground.figures.measure.outages import Outages
@@ -105,6 +106,8 @@ class ServiceMeter:
         self._longest_wait = 0
         self._latencies = Latencies()
         self._errors: Counter[str] = Counter()
+        self._failures = Spans(self.patience)
+        self._last_failed = 0
         self._served_at: deque[int] = deque()
         """The ends of the served requests, for the last second."""
 
@@ -314,6 +317,9 @@ class ServiceMeter:
         self._too_late += is_in_time is False
         if request.has_latency(self.patience):
             self._latencies.add(request.took, request.is_served)
+        if request.end in (End.FAILED, End.UNKNOWN):
+            self._failures.add(request.began, request.ended)
+            self._last_failed = max(self._last_failed, request.began)
         if request.is_served:
             self._slow += request.is_troubled(self.patience)
             self._served_at.append(request.ended)
@@ -326,7 +332,10 @@ class ServiceMeter:
 
     def overdue(self, now: int) -> list[Request]:
         """The open requests that count as waiting."""
-        waiting = (Request(request.client, request.began, now, End.WAITING) for request in self.open.values())
+        waiting = (
+            Request(each.client, each.began, now, End.WAITING, shards=each.shards, is_read=each.is_read)
+            for each in self.open.values()
+        )
         return list(filter(self.counts, waiting))
 
     def longest_plain_wait(self, now: int) -> int:
@@ -376,6 +385,8 @@ class ServiceMeter:
             shard_noun=self.shard_noun,
             ready_at=self._ready_at,
             forgotten=self.outages.forgotten,
+            failures=tuple(self._failures.all),
+            last_failed=self._last_failed,
         )
 
     def final_log(self, now: int) -> OutageLog:

@@ -28,7 +28,9 @@ class Unread(Record, frozen=True):
     first_cause: str = ""
     """What kept it from reading at first. A backlog can outlast its trigger."""
     phases: tuple[Phase, ...] = ()
-    """The causes in order since the group has last kept up, each with its own time, if there were several."""
+    """The causes in order since the group has last kept up, each with its own time, if there were several.
+
+    Records that are held back have only the phase of their `cause`."""
 
     @property
     def length(self) -> int:

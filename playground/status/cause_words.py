@@ -35,6 +35,9 @@ CLAUSES = {
     Reason.CLIENT_TIMEOUT: "clients still wait for the old leader {awaited}",
     Reason.NOT_RECONNECTED: "{missing}",
     Reason.TCP_BACKOFF: "the links work again, but TCP has yet to retransmit (it doubles its wait after each loss)",
+    Reason.NO_TOPIC: "the topic does not exist yet",
+    Reason.LEADER_UNKNOWN: "clients have yet to learn of the new leader",
+    Reason.BEHIND_STUCK_WRITE: "writes queue behind a stuck one to the same broker",
 }
 
 

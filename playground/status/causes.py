@@ -52,6 +52,11 @@ class Reason(StrEnum):
     """The servers have replaced a leader that is silent, and the clients' timeout has not run out."""
     NOT_RECONNECTED = "not-reconnected"
     TCP_BACKOFF = "tcp-backoff"
+    NO_TOPIC = "no-topic"
+    LEADER_UNKNOWN = "leader-unknown"
+    """A client's metadata do not name the shard's present leader."""
+    BEHIND_STUCK_WRITE = "behind-stuck-write"
+    """Head-of-line blocking: the leader also leads a shard that is down, and a client waits for a write to that."""
 
 
 NO_SPACE = "out of disk space"
@@ -90,8 +95,12 @@ class Cause(Record, frozen=True):
 
     def is_like(self, other: Cause) -> bool:
         """Whether both have one reason, and miss the same nodes in the same way."""
+        return self.includes(other) and other.includes(self)
+
+    def includes(self, other: Cause) -> bool:
+        """Whether both have one reason, and this one misses at least the other's nodes."""
         own, others = ({(each.node, each.state) for each in cause.missing} for cause in (self, other))
-        return (self.reason, self.subject) == (other.reason, other.subject) and own == others
+        return (self.reason, self.subject) == (other.reason, other.subject) and own >= others
 
 
 def missing_among(servers: Servers, names: Iterable[str], peers: Sequence[str] = ()) -> tuple[Missing, ...]:

@@ -220,6 +220,18 @@ class ServiceState:
             return {}
         return {WHOLE: Cause(Reason.NO_SERVER, missing_among(servers, servers.names), subject="server")}
 
+    def out_of_reach(self, client: str, is_read: bool) -> Mapping[str, Cause]:
+        """If this client reaches a quorum for only some of the shards that work: the others, each with its cause."""
+        return {}
+
+    @classmethod
+    def held_up(cls, timeline: Past, contacts: Mapping[str, str], down: Collection[str]) -> Mapping[str, Cause]:
+        """The shards that are not `down`, and whose writes wait for a reason that only the clients' state shows.
+
+        It is asked at every look, so it must be cheap.
+        """
+        return {}
+
     def down_shards(self, is_read: bool) -> Mapping[str, str]:
         """`why_down` in words. A plug-in may override this instead, with clauses that stay the same while they hold."""
         return {shard: in_words(cause) for shard, cause in self.why_down(is_read).items()}

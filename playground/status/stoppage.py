@@ -58,6 +58,8 @@ class Stoppage(Record, frozen=True):
     """Whether a leader that cannot be replaced still serves the clients that know it."""
     cause_since: int = 0
     """When it was first seen to have this `cause`. It may have stopped earlier, for another."""
+    cause_until: int = 0
+    """When it last had this `cause`, if it is over."""
 
     @property
     def length(self) -> int:

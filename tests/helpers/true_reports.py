@@ -18,7 +18,7 @@ from playground.status.state import WHOLE
 OUTAGE, PARTLY_DOWN = "_░"
 WIDTH = 78
 SAYS_DOWN = re.compile(
-    r"\b[Dd]own (for|from)|[Ss]till down|not served|more outages|cannot commit|^No (reads|writes|trans)"
+    r"\b[Dd]own (for|from)|[Ss]till down|not served|come late|more outages|cannot commit|^No (reads|writes|trans)"
 )
 
 
@@ -60,7 +60,7 @@ def _times_told(entry, service, since, until, overview):
     for name, sentence in entry.lines:
         subject = name or subject
         if subject == service and SAYS_DOWN.search(sentence):
-            start = re.search(r"(down|served|between) (from )?([\d.]+) s", sentence, re.IGNORECASE)
+            start = re.search(r"(down|served|late|between) (from )?([\d.]+) s", sentence, re.IGNORECASE)
             yield min(since, float(start[3]) * SECOND) if start else since, until + SECOND / 10
             yield since, _end_told(sentence.partition(":")[0], since, overview.until)
 

@@ -77,6 +77,8 @@ class RunFigures(NamedTuple):
     shortfalls: tuple[Shortfall, ...] = ()
     starting: tuple[str, ...] = ()
     """The services whose longest outage is their start, and no reaction to a fault."""
+    idle_checks: tuple[str, ...] = ()
+    """Those that pass only because they had nothing to check."""
 
     @classmethod
     def of(cls, result: RunResult) -> RunFigures:
@@ -92,6 +94,7 @@ class RunFigures(NamedTuple):
             result.by_design,
             result.shortfalls,
             _down_at_start(result),
+            idle_checks=tuple(check.name for check in result.checks if check.saw_nothing),
         )
 
 
@@ -259,6 +262,8 @@ def _rank(reading: Reading) -> float:
 
 
 def _failures(check: str, runs: Sequence[RunFigures]) -> Cell:
+    if runs and all(check in run.idle_checks for run in runs):
+        return Cell("does not apply", (), worst=None)
     failing = [place for place, run in enumerate(runs) if check in run.broken]
     text = "fails" if len(runs) == 1 else f"fails in {len(failing)} of {len(runs)}"
     return Cell(text if failing else "passes", (), worst=min(failing, default=None))

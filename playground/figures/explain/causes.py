@@ -1,6 +1,6 @@
 """Gives measured intervals their causes, from what the servers lacked at the time. It changes no interval.
 
-Where the servers lacked nothing, an outage has no cause. Times are microseconds of true time.
+Where neither servers nor clients lacked anything, an outage has no cause. Times are microseconds of true time.
 """
 
 from __future__ import annotations
@@ -45,12 +45,22 @@ def phases_of(interval: Interval, witness: Witness, clients: Collection[str]) ->
             until = min(time.stop, interval.since + timeout.length + SILENCE)
             if time.start < interval.since + timeout.length and (old := _silent_leader(interval, first, diagnosis)):
                 _extend(phases, CausePhase(replace(old, timeout=timeout.words), time.start, until))
-    return phases
+    return phases or _hold_ups(interval, witness)
+
+
+def _hold_ups(interval: Interval, witness: Witness) -> list[CausePhase]:
+    """What the clients show. After any fail-over they need a moment, so it is told only if nothing else was lacking."""
+    phases: list[CausePhase] = []
+    for time, diagnosis in witness.diagnoses.between(interval.since, interval.until):
+        cause = diagnosis.held_up.get(interval.shard) or diagnosis.held_up.get(WHOLE)
+        if cause is not None and not interval.is_read:
+            _extend(phases, CausePhase(cause, time.start, time.stop))
+    return phases if main_cause(phases, interval.length) else []
 
 
 def _cause_in(diagnosis: Diagnosis, interval: Interval, clients: Collection[str]) -> Cause | None:
     """To clients that cannot reach the cluster, it does not matter what the servers lack."""
-    cut_off = diagnosis.of_clients(clients, interval.shard)
+    cut_off = diagnosis.of_clients(clients, *interval.part)
     if cut_off and cut_off.reason is Reason.CLIENT_CUT_OFF and (len(clients) == 1 or diagnosis.isolated):
         return cut_off
     if cause := diagnosis.of_servers(*interval.part) or cut_off:

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from playground.figures.explain.causes import common_phases, main_cause, phases_of
+from playground.figures.explain.lateness import series_in, with_pauses
 from playground.figures.measure.intervals import NEARLY_ALL, Interval, Part, by_part
 from playground.figures.measure.summary import OutageLog, kind_of, named
 from playground.figures.measure.witness import Witness
@@ -21,6 +22,8 @@ MOST_PERIODS = 20
 def periods_in(log: OutageLog, since: int, until: int) -> list[Period]:
     """What was down in this window, in order. A period has its own times, and the causes that held in the window.
 
+    The last of those causes keeps its own end, which may lie beyond the window.
+
     Requests are under way when a fault strikes, so an outage may begin just before the window to which it belongs.
     """
     found = list(_periods(log.outages, log, since, until, log.clients))
@@ -34,10 +37,16 @@ def periods_in(log: OutageLog, since: int, until: int) -> list[Period]:
 def _periods(
     intervals: Sequence[Interval], log: OutageLog, since: int, until: int, clients: Collection[str]
 ) -> Iterator[Period]:
-    near = (each for each in intervals if each.meets(since, until))
+    late: set[Interval] = set()
+    for series in series_in(intervals, log, range(since, until), clients):
+        late.update(series)
+        onset = _onset(series[0], log.witness, clients)
+        if onset < until:
+            yield with_pauses(replace(_period_of(series), is_earlier=onset < since), series)
+    near = (each for each in intervals if each.meets(since, until) and each not in late)
     onsets = {each: _onset(each, log.witness, clients) for each in near}
     inside = [each for each, onset in onsets.items() if onset < until]
-    phases = {each: _within(phases_of(each, log.witness, clients), since, until) for each in inside}
+    phases = {each: _within(phases_of(each, log.witness, clients), since, log.until) for each in inside}
     parts = by_part(inside)
     alike: dict[tuple[str, bool, bool, Reason | None], list[Interval]] = {}
     for each in inside:
@@ -45,26 +54,46 @@ def _periods(
         only = kind_of(each.is_read) if log.kinds > 1 and twin is None else ""
         model = twin if twin and each.is_read else each  # The reads of a shard are told with its writes.
         is_earlier = onsets[model] < since
-        main = None if is_earlier else main_cause(phases[model], length=0)
-        lasts = each.is_open and log.until - each.until <= SILENCE
+        main = None if is_earlier else main_cause(_within(phases[model], since, until), length=0)
+        lasts = _lasts(each, log, clients)
         alike.setdefault((only, is_earlier, lasts, main.reason if main else None), []).append(each)
     for (only, is_earlier, lasts, _), own in alike.items():
         groups = [own] if is_earlier else [part for group in _simultaneous(own) for part in _by_length(group)]
         for group in groups:
-            shard_count = max(each.shard_count for each in group)
-            yield Period(
-                since=min(each.since for each in group),
-                until=max(each.until for each in group),
-                shortest=min(each.length for each in group),
-                longest=max(each.length for each in group),
-                shards=named(sorted({each.shard for each in group}), shard_count),
-                shard_count=shard_count,
-                only=only,
-                is_open=any(each.is_open for each in group),
-                lasts=lasts,
-                is_earlier=is_earlier,
-                phases=common_phases([phases[each] for each in group]),
-            )
+            begun = _begun_before(common_phases([phases[each] for each in group]), until)
+            yield replace(_period_of(group), only=only, lasts=lasts, is_earlier=is_earlier, phases=begun)
+
+
+def _begun_before(phases: Sequence[CausePhase], until: int) -> tuple[CausePhase, ...]:
+    """The last of these does not end just because a later fault takes further nodes away."""
+    begun = [phase for phase in phases if phase.since < until]
+    for later in phases[len(begun) :]:
+        if begun and later.since == begun[-1].until and later.cause.includes(begun[-1].cause):
+            begun[-1] = replace(begun[-1], until=later.until)
+    return tuple(begun)
+
+
+def _period_of(group: Sequence[Interval]) -> Period:
+    shard_count = max(each.shard_count for each in group)
+    return Period(
+        since=min(each.since for each in group),
+        until=max(each.until for each in group),
+        shortest=min(each.length for each in group),
+        longest=max(each.length for each in group),
+        shards=named(sorted({each.shard for each in group}), shard_count),
+        shard_count=shard_count,
+        is_open=any(each.is_open for each in group),
+    )
+
+
+def _lasts(interval: Interval, log: OutageLog, clients: Collection[str]) -> bool:
+    """Whether it goes on at the last step. Once its cause is gone, that takes a request that waits or fails anew."""
+    if not interval.is_open or log.until - interval.until > SILENCE:
+        return False
+    phases = phases_of(replace(interval, until=log.until), log.witness, clients)
+    if not phases or log.until in (interval.until, phases[-1].until):
+        return True
+    return log.last_failed >= phases[-1].until
 
 
 def _onset(interval: Interval, witness: Witness, clients: Collection[str]) -> int:

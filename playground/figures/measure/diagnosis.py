@@ -9,6 +9,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import product
 from typing import NamedTuple
 
 from nodes.node import Node
@@ -54,6 +55,10 @@ class Diagnosis(NamedTuple):
     """The clients that have given up their connections to all the `present` servers."""
     is_backing_off: bool = False
     """Whether a TCP connection waits for its timer, although its links work."""
+    out_of_reach: Mapping[tuple[str, bool], Mapping[str, Cause]] = {}
+    """By client, for reads (True) and writes: the shards whose quorum is on another side of a partition."""
+    held_up: Mapping[str, Cause] = {}
+    """The shards that work, and whose writes wait in the clients. This explains outages, and confirms none."""
 
     def down(self, is_read: bool) -> Mapping[str, Cause]:
         """The shards whose reads, or whose writes, no client can get served. `WHOLE` stands for all."""
@@ -64,7 +69,14 @@ class Diagnosis(NamedTuple):
         down = self.down(is_read)
         return down.get(WHOLE) or down.get(shard)
 
-    def of_clients(self, clients: Collection[str], shard: str) -> Cause | None:
+    def beyond(self, clients: Collection[str], is_read: bool) -> dict[str, Cause]:
+        """The shards that are `out_of_reach` for all of these clients."""
+        if not clients:
+            return {}
+        first, *others = (self.out_of_reach.get((client, is_read), {}) for client in clients)
+        return {shard: cause for shard, cause in first.items() if all(shard in own for own in others)}
+
+    def of_clients(self, clients: Collection[str], shard: str, is_read: bool = False) -> Cause | None:
         """Why none of these clients reaches the servers that the shard needs; None if one does."""
         if not clients or not all(client in self.unreached for client in clients):
             return None
@@ -72,6 +84,9 @@ class Diagnosis(NamedTuple):
             # If few servers run, one broken link isolates a client, and the sentence must say which.
             peers = self.present if len(self.present) < len(self.missing) else ()
             return Cause(Reason.CLIENT_CUT_OFF, tuple(Missing(client, CUT_OFF, peers) for client in clients))
+        if all((client, is_read) in self.out_of_reach for client in clients):  # Even a small side serves some shards.
+            causes = [self.out_of_reach[client, is_read].get(shard) for client in clients]
+            return causes[0] if all(causes) else None
         needs = ((Reason.CLIENT_CUT_OFF, self.present), (Reason.LEADER_OUT_OF_REACH, (self.contacts.get(shard, ""),)))
         for reason, needed in needs:
             if all({*needed} <= {*self.unreached[client]} for client in clients):
@@ -95,12 +110,14 @@ def diagnose(state: ServiceState) -> Diagnosis:
         if present and {*present} <= {*_disconnected(state.world, client, servers.service)}:
             disconnected.append(client)
     transport = state.world.transport
+    contacts = state.contacts
+    out_of_reach = {key: state.out_of_reach(*key) for key in product(unreached, (False, True))}
     return Diagnosis(
         shards=tuple(state.shards),
         down_for_writes=state.causes[False],
         down_for_reads=state.causes[True],
         overloaded=_overloaded_shards(state, running),
-        contacts=state.contacts,
+        contacts=contacts,
         stoppages=tuple(state.stoppages()),
         present=tuple(present),
         missing=missing_among(servers, missing),
@@ -109,6 +126,8 @@ def diagnose(state: ServiceState) -> Diagnosis:
         isolated=tuple(client for client, beyond in unreached.items() if len(beyond) == len(running)),
         disconnected=tuple(disconnected),
         is_backing_off=transport is not None and transport.is_backing_off(servers.service),
+        out_of_reach={key: shards for key, shards in out_of_reach.items() if shards},
+        held_up=state.held_up(state.timeline, contacts, state.causes[False]),
     )
 
 
@@ -201,6 +220,10 @@ class DiagnosisCache:
         if inputs is None or inputs != self._inputs:
             self._kept = diagnose(self._timeline.state())
             self._inputs = inputs
+            return self._kept
+        held_up = self._timeline.kind.held_up(self._timeline, self._kept.contacts, self._kept.down_for_writes)
+        if held_up != self._kept.held_up:
+            self._kept = self._kept._replace(held_up=held_up)
         return self._kept
 
     def _read_inputs(self) -> list[object] | None:

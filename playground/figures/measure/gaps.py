@@ -56,18 +56,27 @@ class Gaps:
         """When the latest answer came that was late although the servers were up."""
         self.ended: list[Interval] = []
 
-    def gap(self, time: range, asked: int, clients: Collection[str], waits: dict[Part, int]) -> Gap:
-        """`waits` has the parts that were asked in this time, each with the beginning of its own wait."""
+    def gap(
+        self, time: range, asked: int, clients: Collection[str], waits: dict[Part, int], served: Collection[Part] = ()
+    ) -> Gap:
+        """`waits` has the parts that were asked in this time, each with the beginning of its own wait.
+
+        The success that has ended the gap came from the parts `served`.
+        """
         witness = self._witness
         everything = [(WHOLE, False), (WHOLE, True)]
         is_down = witness.time_down(everything, time, lambda: clients) > 0
         is_certain = is_down or witness.were_cut_off(clients, time) or witness.were_disconnected(clients, time)
         # While some shards are down, all requests may happen to need those. That says nothing about the others.
         others = [part for part, since in waits.items() if not witness.was_down(part, time.stop, since)]
+        others = [part for part in others if not any(witness.was_out_of_reach(part, each, time) for each in clients)]
+        waited = [part for part in others if time.stop - waits[part] >= self._patience]
         if is_certain or not witness.is_sharded:
             parts = everything
         elif len(others) < min(SEVERAL, len(waits)):
             parts = []
+        elif any(part in others and part not in waited for part in served):  # It has answered as soon as it was asked.
+            parts = waited
         else:
             parts = everything if asked >= MANY else others
         was_slow = self._late_at is not None and time.start - self._late_at < SILENCE

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from enum import IntEnum
+from itertools import pairwise
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -42,11 +43,15 @@ class RequestHistory(Struct, frozen=True):
     unread: tuple[Span, ...] = ()
 
     def with_outages(self, intervals: Sequence[Interval], log: OutageLog) -> RequestHistory:
-        """Shards, and reads and writes, fail and return a few requests apart. That makes no partial outage."""
+        """Shards, and reads and writes, fail and return a few requests apart. That makes no partial outage.
+
+        But if only some return between two full outages, the others have stayed down.
+        """
         found = list(extents(intervals, log.kinds))
         whole = joined((range(each.since, each.until) for each in found if each.is_whole), pause=1)
         partial = joined((range(each.since, each.until) for each in found if not each.is_whole), pause=1)
-        lasting = (time for time in partial if len(time) >= log.witness.patience)
+        between = {range(earlier.stop, later.start) for earlier, later in pairwise(whole)}
+        lasting = (time for time in partial if len(time) >= log.witness.patience or time in between)
         return replace(self, outages=self.outages + _spans(whole), partly_down=self.partly_down + _spans(lasting))
 
     def slices(self, count: int, since: int, until: int) -> list[Quality]:

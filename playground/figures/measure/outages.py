@@ -48,6 +48,9 @@ class Outages:
         self.full = FullOutages(witness.patience, regulars)
         self._shards = ShardOutages(witness, self.full.users, down)
         self._gaps = Gaps(witness)
+        self._beyond = DownShards(witness.patience)
+        """The shards whose quorum none of the clients could reach."""
+        self._beyond_for: Collection[str] = ()
         self._asked: dict[Part, None] = {}
         """The parts that were asked since the last success of any."""
         self._asking: dict[str, None] = {}
@@ -68,13 +71,15 @@ class Outages:
         self._asking[request.client] = None
         self._sent[request.is_read] = None
         self._shards.begin(request)
+        if self._witness.diagnoses.latest.out_of_reach and self.full.users(request.began) != self._beyond_for:
+            self._follow_reach(request.began)
         self._confirm()
 
     def end(self, request: OpenRequest, at: int, end: End) -> int:
         """Returns the length of the full outage that ends with this request, which is usually 0."""
         is_served = end is End.OK or end is End.REFUSED
         if gap := self.full.end(request.client, request.began, at, is_served):
-            self._gaps.add(self._gap(gap, self.full.asked))
+            self._gaps.add(self._gap(gap, self.full.asked, request.parts))
         if is_served:
             self._serve(request, at)
         else:
@@ -85,8 +90,9 @@ class Outages:
         return len(gap)
 
     def _serve(self, request: OpenRequest, at: int) -> None:
-        if self._down is not None:
-            for part in request.parts:
+        for part in request.parts:
+            self._beyond.serve(part, request.began, at)
+            if self._down is not None:
                 self._down.serve(part, request.began, at)
         self._shards.serve(request, at)
         self._gaps.serve(request, at)
@@ -94,16 +100,25 @@ class Outages:
     def follow(self, before: Diagnosis, now: int) -> None:
         """The witness has a new diagnosis."""
         self._shards.recover(lambda part: bool(before.of_servers(*part)) and not self._witness.is_down(part), now)
+        if before.out_of_reach != self._witness.diagnoses.latest.out_of_reach:
+            self._follow_reach(now)
         self._confirm()
+
+    def _follow_reach(self, now: int) -> None:
+        latest = self._witness.diagnoses.latest
+        self._beyond_for = self.full.users(now)
+        writes = latest.beyond(self._beyond_for, is_read=False)
+        reads = latest.beyond(self._beyond_for, is_read=True)
+        self._beyond.follow(Diagnosis(latest.shards, down_for_writes=writes, down_for_reads=reads), now)
 
     def _confirm(self) -> None:
         latest = self._witness.diagnoses.latest
         if WHOLE in latest.down_for_reads and WHOLE in latest.down_for_writes:
             self.full.confirm()
 
-    def _gap(self, time: range, asked: int) -> Gap:
+    def _gap(self, time: range, asked: int, served: Collection[Part] = ()) -> Gap:
         waits = {part: self._shards.waits_since(part, time.start) for part in self._asked}
-        return self._gaps.gap(time, asked, sorted(self._asking), waits)
+        return self._gaps.gap(time, asked, sorted(self._asking), waits, served)
 
     def _forget_shorter(self, ended: list[Interval]) -> None:
         ended.sort(key=lambda each: -each.length)
@@ -138,9 +153,14 @@ class Outages:
 
     def _met(self, now: int, since: int) -> list[Interval]:
         """What requests have met. `WHOLE` stands for all shards here, and intervals of one part may overlap."""
-        found = [*self._shards.ended, *self._gaps.ended, *self._shards.unfinished(now), *self._gaps.undecided()]
+        gaps = [*self._gaps.ended, *self._gaps.undecided()]
         if time := self.full.unfinished(now):
-            found += self._gaps.outages_in(self._gap(time, self.full.asked), is_open=True)
+            gaps += self._gaps.outages_in(self._gap(time, self.full.asked), is_open=True)
+        found = [*self._shards.ended, *self._shards.unfinished(now), *gaps]
+        if gaps:  # A shard's own wait may begin before the gap, and outlast it.
+            waits = (each for each in self._shards.unconfirmed(now) if each.until > since)
+            found += (each for each in waits if any(_confirms(gap, each) for gap in gaps))
+        found += _while_met(self._beyond.intervals(now, since), found)
         return [each for each in found if each.until > since and each.is_read in self._sent]
 
     def _for_each_shard(self, met: Iterable[Interval]) -> list[Interval]:
@@ -206,6 +226,26 @@ class Outages:
             return alone >= very_long
         # A client's retries may outlast the service's outage, but hardly by more than the outage itself.
         return alone >= very_long or (alone >= LONG * self._patience and alone > shared)
+
+
+def _confirms(gap: Interval, wait: Interval) -> bool:
+    return gap.meets(wait.since, wait.until) and gap.shard in (WHOLE, wait.shard) and gap.is_read == wait.is_read
+
+
+def _while_met(beyond: Sequence[Interval], met: Sequence[Interval]) -> list[Interval]:
+    """The times in which shards were out of reach, from the first to the last outage that requests met in them."""
+    by_time: dict[tuple[int, int], list[Interval]] = {}
+    for each in beyond:
+        by_time.setdefault((each.since, each.until), []).append(each)
+    found: list[Interval] = []
+    for (since, until), alike in by_time.items():
+        parts = {each.part for each in alike}
+        if own := within((each for each in met if each.part in parts), since, until):
+            first = min(each.since for each in own)
+            last = max(own, key=lambda each: each.until)
+            is_open = last.is_open and alike[0].is_open
+            found += (replace(each, since=first, until=last.until, is_open=is_open) for each in alike)
+    return found
 
 
 def _wholly_covered(own: Interval, service: Sequence[Interval]) -> int:

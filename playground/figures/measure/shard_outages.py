@@ -6,14 +6,16 @@ success. While no request is open, that time ends with the last failure.
 A shard gets few requests, so they alone prove little. One may be slow by chance, and one client may be cut off. Their
 time is therefore an outage only if it lasts as long as a slow request, and has a second witness:
 
-- the servers could not serve the shard, or
-- several requests have failed or waited very long, and these came from all clients.
+- the servers could not serve the shard, or no client reached its quorum, or
+- several requests have failed or waited very long, and these came from all clients, or
+- all clients have waited for it, and it was down in a gap without any success. `outages` checks that.
 
 An outage ends with its last request if no client asks for more than a second, unless the shard stays down.
 """
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Callable, Collection, Iterator
 
 from playground.figures.measure.down_shards import DownShards
@@ -22,6 +24,8 @@ from playground.figures.measure.requests import End, OpenRequest
 from playground.figures.measure.witness import MANY, SEVERAL, Witness
 from playground.status.patience import LONG, SILENCE, VERY_LONG
 from playground.status.state import WHOLE
+
+MOST_UNCONFIRMED = 500
 
 
 class _Unserved:
@@ -64,6 +68,7 @@ class ShardOutages:
         self._down = down
         self._unserved: dict[Part, _Unserved] = {}
         self.ended: list[Interval] = []
+        self._unconfirmed: deque[Interval] = deque(maxlen=MOST_UNCONFIRMED)
 
     # ------------------------------------------------------------ observing
 
@@ -83,8 +88,7 @@ class ShardOutages:
         latest = self._witness.diagnoses.latest
         if client not in latest.unreached or latest.of_servers(*part):
             return False
-        shard, _ = part
-        return bool(latest.of_clients([client], shard)) and not latest.of_clients(self._users(now), shard)
+        return bool(latest.of_clients([client], *part)) and not latest.of_clients(self._users(now), *part)
 
     def _down_since(self, part: Part, now: int) -> int:
         """Without shards, the first request of either kind has met the outage, so only that one looks back."""
@@ -103,7 +107,15 @@ class ShardOutages:
                 continue
             if at - request.began < self._patience:  # A prompt answer does not say when the shard came back.
                 own.open.pop((request.client, request.number), None)
+            elif request.began == own.since and self._was_on_its_way((shard, is_read), request.began, at):
+                del self._unserved[shard, is_read]
+                continue
             self._close((shard, is_read), at)
+
+    def _was_on_its_way(self, part: Part, began: int, now: int) -> bool:
+        """Whether a slightly late answer has left before the shard went down. That outage has not delayed it."""
+        witness = self._witness
+        return now - began < LONG * self._patience and witness.is_down(part) and not witness.was_down(part, began + 1)
 
     def fail(self, request: OpenRequest, at: int, end: End) -> None:
         for part in request.parts:
@@ -137,7 +149,10 @@ class ShardOutages:
     def _close(self, part: Part, now: int) -> None:
         own = self._unserved.pop(part)
         if now - own.down_since >= self._patience:  # Nearly all are too short for an outage.
-            self.ended += self._outage_of(part, own, now, is_open=False)
+            if outage := list(self._outage_of(part, own, now, is_open=False)):
+                self.ended += outage
+            elif self._holds_up_all_clients(own, now):
+                self._unconfirmed.append(Interval(*part, own.since, now))
 
     # ------------------------------------------------------------ reading
 
@@ -149,6 +164,19 @@ class ShardOutages:
         for part, own in self._unserved.items():
             yield from self._outage_of(part, own, now, is_open=not self._is_over(part, now))
 
+    def unconfirmed(self, now: int) -> Iterator[Interval]:
+        """The times in which all clients have waited for a shard, but which may lack a second witness."""
+        yield from self._unconfirmed
+        for part, own in self._unserved.items():
+            if self._holds_up_all_clients(own, now):
+                yield Interval(*part, own.since, now, is_open=True)
+
+    def _holds_up_all_clients(self, own: _Unserved, now: int) -> bool:
+        if not self._witness.is_sharded:
+            return False
+        slow = [client for (client, _), began in own.open.items() if now - began >= self._patience]
+        return len(slow) >= SEVERAL and {*self._users(now)} <= {*slow}
+
     def _outage_of(self, part: Part, own: _Unserved, now: int, is_open: bool) -> Iterator[Interval]:
         if not own.open and own.last_end == own.since and not own.bad:  # Its only request was served at once.
             return
@@ -158,9 +186,9 @@ class ShardOutages:
             return
         if self._witness.time_down([part], time, own.clients) < self._patience // 2:
             time = waited
-            if len(time) < self._patience or not self._fails_all_clients(own, time):
+            if len(time) < self._patience or not (self._fails_all_clients(own, time) or self._is_beyond(part, time)):
                 return
-        if self._witness.is_sharded or len(time) > len(waited) or self._is_one_kind(own, time):
+        if self._witness.is_sharded or len(time) > len(waited) or self._is_one_kind(part, own, time):
             yield Interval(*part, time.start, time.stop, is_open)
 
     def _with_unasked_time(self, part: Part, own: _Unserved, waited: range, is_open: bool) -> range:
@@ -172,12 +200,20 @@ class ShardOutages:
         until = down_until if down_until - waited.stop >= self._patience else waited.stop
         return range(since, until)
 
-    def _is_one_kind(self, own: _Unserved, time: range) -> bool:
+    def _is_one_kind(self, part: Part, own: _Unserved, time: range) -> bool:
         """Whether the other kind was served meanwhile. If it only came back a little sooner, this is a full outage."""
+        shard, is_read = part
         others = own.others_served
+        is_confirmed = others is not None and self._witness.was_down(part, others.start)
+        if is_confirmed and not self._witness.was_down((shard, not is_read), time.stop, time.start):
+            return True  # The servers confirm it, so one such answer is enough.
         if others is None or len(others) < min(len(time) // 2, LONG * self._patience):
             return False
         return others.start < (time.start + time.stop) // 2 < others.stop or len(others) >= VERY_LONG * self._patience
+
+    def _is_beyond(self, part: Part, time: range) -> bool:
+        users = self._users(time.stop)
+        return bool(users) and all(self._witness.was_out_of_reach(part, client, time) for client in users)
 
     def _fails_all_clients(self, own: _Unserved, time: range) -> bool:
         very_long = VERY_LONG * self._patience

@@ -35,6 +35,7 @@ class Stoppages:
         """For each of those: how long it has had each of its causes."""
         self._first_seen: dict[Hashable, int] = {}
         """For each of these causes, and for all the present ones."""
+        self._last_seen: dict[Stoppage, int] = {}
         self.ended: deque[Stoppage] = deque(maxlen=MOST_KEPT)
         """The latest of those that are over, unless they were passing states."""
 
@@ -43,15 +44,18 @@ class Stoppages:
         for key, stoppage in self._lacking.items():
             lengths = self._lengths[key]
             lengths[stoppage] += now - (self._followed_at or 0)
+            self._last_seen[stoppage] = now
             if key not in lacking and lengths.total() >= SHORTEST:
-                self.ended.append(self._dated(max(lengths, key=lengths.__getitem__), now))
+                main = max(lengths, key=lengths.__getitem__)
+                self.ended.append(replace(self._dated(main, now), cause_until=self._last_seen[main]))
         self._down_since = {part: self._since(part, now) for each in seen for part in _parts(each)}
         for each in seen:
             if each.shards and len(each.shards) >= each.shard_count:  # Once no server runs, shards have no names.
                 self._down_since[each.work, each.group, WHOLE] = max(self._down_since[part] for part in _parts(each))
         self._lacking = lacking
         self._lengths = {key: self._lengths.get(key, Counter()) for key in lacking}
-        earlier = (each for lengths in self._lengths.values() for each in lengths)
+        earlier = [each for lengths in self._lengths.values() for each in lengths]
+        self._last_seen = {each: self._last_seen[each] for each in earlier}
         self._first_seen = {cause: self._first_seen.get(cause, now) for cause in map(_cause, (*earlier, *seen))}
         self._followed_at = now
 

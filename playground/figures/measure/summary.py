@@ -36,6 +36,10 @@ class OutageLog(NamedTuple):
     """When an undisturbed start has ended."""
     forgotten: Sequence[range] = ()
     """The times of short outages for which there was no room."""
+    failures: Sequence[tuple[int, int]] = ()
+    """From when to when requests were under way that have failed."""
+    last_failed: int = 0
+    """When the newest of those began."""
 
     @property
     def kinds(self) -> int:

@@ -45,7 +45,7 @@ class Witness(NamedTuple):
         for own, diagnosis in self.diagnoses.between(time.start, time.stop):
             if all(diagnosis.of_servers(*part) for part in parts):
                 balance += len(own)
-            elif diagnosis.unreached and diagnosis.of_clients(clients(), parts[0][0]):
+            elif diagnosis.unreached and diagnosis.of_clients(clients(), *parts[0]):
                 balance -= len(own)
         return balance
 
@@ -53,6 +53,13 @@ class Witness(NamedTuple):
         """Whether none of these clients reached the service, or this shard, for a good part of the time."""
         seen = self.diagnoses.between(time.start, time.stop)
         return SEVERAL * sum(len(own) for own, diagnosis in seen if diagnosis.of_clients(clients, shard)) > len(time)
+
+    def was_out_of_reach(self, part: Part, client: str, time: range) -> bool:
+        """Whether the part's quorum was on another side than the client for most of this time."""
+        shard, is_read = part
+        seen = self.diagnoses.between(time.start, time.stop)
+        beyond = (own for own, diagnosis in seen if shard in diagnosis.out_of_reach.get((client, is_read), ()))
+        return 2 * sum(map(len, beyond)) > len(time)
 
     def were_disconnected(self, clients: Collection[str], time: range) -> bool:
         """Whether at some time none of these clients had a connection to a server that could serve it."""

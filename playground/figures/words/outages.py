@@ -8,6 +8,7 @@ from itertools import islice
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.figures.explain.causes import LEAST_SHARE
+from playground.figures.explain.lateness import LatePeriod
 from playground.figures.record import CausePhase, Outage, Period
 from playground.io.escaping import visible
 from playground.status.cause_words import in_words
@@ -55,12 +56,27 @@ def of_period(period: Period, noun: str, window: range | None = None, known: Seq
 
     In the `window` of a step, a beginning with that step goes without saying, and so do the causes that are `known`.
     """
+    if isinstance(period, LatePeriod) and period.pauses:
+        return _of_series(period, noun)
     what = _subject(period, noun)
     with_start = window is None or not -PATIENCE < period.since - window.start < NOTICEABLE
-    unasked = "" if period.is_asked else ", though no client asks"
+    remark = "" if period.is_asked else ", though no client asks"
+    if isinstance(period, LatePeriod) and period.slow_shards:
+        remark = f", and are slow on {period.slow_shards:,} more"
     window = window or range(period.since, period.until)
     time = range(window.start if period.is_earlier else period.since, min(window.stop, period.until))
-    return f"{what}{_time(period, with_start)}{unasked}{_why(period, time, known)}"
+    return f"{what}{_time(period, with_start)}{remark}{_why(period, time, known)}"
+
+
+def _of_series(period: LatePeriod, noun: str) -> str:
+    answers = f"{period.client}'s answers" if period.client else "answers"
+    if period.shards:
+        answers += f" from {len(period.shards):,} of {counted(period.shard_count, noun)}"
+    end = "the end" if period.is_open else instant(period.until)
+    if period.is_earlier:
+        return f"{answers} still come late, until {end}."
+    pauses = f"{period.pauses:,} pauses of up to {lasting(period.longest)}"
+    return f"{answers} come late from {instant(period.since)} to {end}, with {pauses}; {NO_CAUSE}."
 
 
 def _subject(period: Period, noun: str) -> str:
@@ -120,10 +136,8 @@ def _why(period: Period, time: range, known: Sequence[Cause]) -> str:
         when = ["then"] if clauses else []
         if phase.since - reached >= NOTICEABLE:
             when = [f"from {instant(phase.since)}"]
-        if phase != phases[-1] or time.stop - phase.until >= NOTICEABLE:
+        if phase != phases[-1] or period.until - phase.until >= NOTICEABLE:
             when.append(f"until {instant(phase.until)}")
-        elif not when and phase.cause.timeout and not period.is_earlier and period.until - time.stop >= SECOND:
-            when = ["at first"]  # A later step has what keeps it down after that timeout.
         clause = visible(in_words(phase.cause))
         clauses.append(f"{' '.join(when)}, {clause}" if when else clause)
         reached = phase.until

@@ -14,6 +14,7 @@ from playground.figures.words.outages import NOTICEABLE, instant, of_period
 from playground.io.escaping import brief, visible
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
 from playground.status.causes import Cause
+from playground.status.phases import Phase
 from playground.status.stoppage import Stoppage, Work
 from playground.status.words import lasting, listed
 
@@ -73,7 +74,7 @@ def request_words(figures: ServiceFigures) -> str:
     wait = f" (up to {lasting(figures.longest_wait or 0)})" if is_longest_slow else ""
     counts = (
         (figures.failed, f"fails{error}", f"fail{error}"),
-        (figures.waiting, "gets no answer", "get no answer"),
+        (figures.waiting, "still waits", "still wait"),
         (figures.slow, f"is slow{wait}", f"are slow{wait}"),
     )
     parts: list[str] = []
@@ -81,7 +82,7 @@ def request_words(figures: ServiceFigures) -> str:
         if count:
             subject = f"{count:,}" if parts else f"{count:,} of {counted(figures.requests, 'request')}"
             parts.append(f"{subject} {one if count == 1 else several}")
-    return f"{listed(parts)}." if parts else "all requests are served promptly."
+    return f"{listed(parts)}." if parts else "new requests are served promptly."
 
 
 def of_stoppage(service: str, stoppage: Stoppage, figures: ServiceFigures) -> str:
@@ -99,10 +100,19 @@ def stoppage_words(stoppage: Stoppage, figures: ServiceFigures, known: Sequence[
         what += " by new clients"
     until = "to the end" if stoppage in figures.stayed_down else f"for {lasting(stoppage.length)}"
     is_known = stoppage.why is not None and any(map(stoppage.why.is_like, known))
-    why = ", for the same reason" if is_known else f": {visible(stoppage.cause)}"
-    if not is_known and stoppage.cause_since - stoppage.since >= NOTICEABLE:
-        why = f": from {instant(stoppage.cause_since)}, {visible(stoppage.cause)}"
+    phase = Phase(stoppage.cause, stoppage.cause_since, stoppage.cause_until or stoppage.until)
+    why = ", for the same reason" if is_known else f": {_timed(phase, stoppage.since, stoppage.until)}"
     return f"{what} from {instant(stoppage.since)} {until}{why}."
+
+
+def _timed(phase: Phase, since: int, until: int) -> str:
+    """The cause of a trouble between these instants, with its own beginning and end where they differ."""
+    when = []
+    if phase.since - since >= NOTICEABLE:
+        when.append(f"from {instant(phase.since)}")
+    if until - phase.until >= NOTICEABLE:
+        when.append(f"until {instant(phase.until)}")
+    return visible(f"{' '.join(when)}, {phase.cause}" if when else phase.cause)
 
 
 def of_stayed_down(service: str, figures: ServiceFigures) -> Iterator[str]:
@@ -161,6 +171,8 @@ def _why(wait: Unread) -> str:
     if not wait.phases:
         return f": {visible(wait.cause)}." if wait.cause else "."
     *earlier, last = wait.phases
+    if not earlier:
+        return f": {_timed(last, wait.since, wait.until)}."
     clauses = [*(f"until {instant(phase.until)}, {phase.cause}" for phase in earlier), f"then {last.cause}"]
     return f": {visible('; '.join(clauses))}."
 

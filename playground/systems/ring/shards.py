@@ -64,6 +64,18 @@ def down_ranges(
     return found
 
 
+def unreached_ranges(
+    servers: Servers, ring: Ring, sides: Sequence[Sequence[str]], settings: RingSettings, client: str, is_read: bool
+) -> dict[str, Cause]:
+    """The ranges that have their quorum only on sides which the client does not reach, if its own can serve at all."""
+    own = [side for side in sides if servers.reached(client, side)]
+    if not own or len(own) == len(sides):
+        return {}
+    down = down_ranges(servers, ring, sides, settings, is_read)
+    lacking = down_ranges(servers, ring, own, settings, is_read)
+    return {name: cause for name, cause in lacking.items() if name != WHOLE and name not in down}
+
+
 def _outside(servers: Servers, members: Iterable[str], side: Sequence[str], full: Sequence[str]) -> tuple[Missing, ...]:
     """Why the other members are of no use to this side."""
     found: list[Missing] = []

@@ -34,7 +34,7 @@ from playground.systems.ring.lookup import Store, alive, live_keys, newest, serv
 from playground.systems.ring.movement import Change, copies_of, movement
 from playground.systems.ring.narration.blocked_move import BlockedMove, blocked_move, unfinished_gainers
 from playground.systems.ring.narration.eviction import Countdown, HeldBack, eviction_of
-from playground.systems.ring.shards import down_for_coordinators, down_ranges, range_names, range_of
+from playground.systems.ring.shards import down_for_coordinators, down_ranges, range_names, range_of, unreached_ranges
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
@@ -156,6 +156,9 @@ class RingState(ServiceState):
         if self.world.transport is not None:
             return down_for_coordinators(self.servers, self.ring, self.states, self.settings, is_read)
         return down_ranges(self.servers, self.ring, self.sides, self.settings, is_read)
+
+    def out_of_reach(self, client: str, is_read: bool) -> Mapping[str, Cause]:
+        return unreached_ranges(self.servers, self.ring, self.sides, self.settings, client, is_read)
 
     @classmethod
     def inputs(cls, machine: Any) -> object:

@@ -144,7 +144,7 @@ def test_a_client_that_stops_has_waited_until_then_and_only_its_slow_requests_co
     asked(meter, UNRECORDED, began=3)
     assert meter.observe(stop) == [Request("c1", 0, 100 * MS, End.WAITING, is_read=True)]
     assert meter.uncounted == 3
-    assert meter.overdue(SECOND) == [Request("c2", 2 * MS, SECOND, End.WAITING)]
+    assert meter.overdue(SECOND) == [Request("c2", 2 * MS, SECOND, End.WAITING, is_read=True)]
     assert meter.observe(turn(1_000, "c1", Answer(0, OK))) == []
     assert meter.figures(SECOND).waiting == 2
 
@@ -320,7 +320,7 @@ def test_an_experience_has_the_requests_that_count_by_their_beginnings_and_ends_
     measurement.hold(500 * MS)
     measurement.observe(turn(600, "c1", Answer(0, OK)))
     found = measurement.experience(SECOND)
-    assert found.requests[0] == Request("c1", 0, 500 * MS, End.WAITING)
+    assert found.requests[0] == Request("c1", 0, 500 * MS, End.WAITING, is_read=True)
     assert [each.began // MS for each in found.requests[1:]] == [5, *range(10, 500, 50)]
     assert (found.outages, found.client_outages) == ([], {"c1": [Interval(WHOLE, True, 0, 500 * MS, is_open=True)]})
 

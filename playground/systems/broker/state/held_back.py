@@ -11,9 +11,12 @@ from __future__ import annotations
 from collections import Counter, deque
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from playground.status.backlog import LONG_UNREAD, Unread
+from playground.status.phases import Phase
 from playground.status.state import Past
 from playground.status.stoppage import Stoppage
 from playground.systems.broker.language.verbs import write_partition
@@ -24,8 +27,8 @@ if TYPE_CHECKING:
     from playground.systems.broker.state.lag_causes import LagCause
 
 SAMPLE = 100_000
-LOOK = LONG_UNREAD // 2
-"""The time between two searches for the cause in one partition."""
+LOOK = 2 * SAMPLE
+"""The time between two searches for the cause in one partition. Sentences give its times, so it is short."""
 MOST_MARKS = 2_000
 
 
@@ -40,7 +43,14 @@ class _Held:
         self.marks: deque[tuple[int, int]] = deque()
         """Offsets of such records, each with the sample that found it."""
         self.causes: Counter[Stoppage | LagCause] = Counter()
+        self.times: dict[Stoppage | LagCause, tuple[int, int]] = {}
+        """The first and the last look at which each of the `causes` was seen."""
         self.next_look = now + LOOK
+
+    def add_cause(self, cause: Stoppage | LagCause, now: int) -> None:
+        self.causes[cause] += 1
+        first, _ = self.times.get(cause, (now, now))
+        self.times[cause] = first, now
 
     def follow_log(self, replica: Replica, readable: int, acknowledged: int, now: int) -> None:
         log = replica.log
@@ -53,12 +63,15 @@ class _Held:
         self.seen = acknowledged
 
     def wait(self, now: int, is_open: bool) -> Unread:
-        cause = ""
-        if self.causes:
-            from playground.systems.broker.narration.lag import lag_in_words
+        wait = Unread(self._group, self._shard, self.marks[0][1], now, is_open)
+        if not self.causes:
+            return wait
+        from playground.systems.broker.narration.lag import lag_in_words
 
-            cause = lag_in_words(max(self.causes, key=self.causes.__getitem__))
-        return Unread(self._group, self._shard, self.marks[0][1], now, is_open, cause)
+        main = max(self.causes, key=self.causes.__getitem__)
+        cause = lag_in_words(main)
+        phases = (Phase(cause, *self.times[main]),) if len(self.causes) > 1 else ()
+        return replace(wait, cause=cause, phases=phases)
 
 
 class HeldBack:
@@ -101,11 +114,16 @@ class HeldBack:
                 wanted |= {(client.consumer.group, record.partition): reads_committed for record in records}
         for key in [key for key in self._held if key not in wanted]:
             self._end_wait(self._held.pop(key), now)
+        if not wanted:
+            return
+        state = AllPartitions(self._timeline)  # It keeps what it works out, so the partitions share that cost.
         for key, reads_committed in wanted.items():
             if replica := leading_replica(self._servers.world, self._servers.service, key[1], image):
-                self._follow(key, replica, reads_committed, now)
+                self._follow(key, replica, reads_committed, state, now)
 
-    def _follow(self, key: tuple[str, TopicPartition], replica: Replica, reads_committed: bool, now: int) -> None:
+    def _follow(
+        self, key: tuple[str, TopicPartition], replica: Replica, reads_committed: bool, state: AllPartitions, now: int
+    ) -> None:
         group, partition = key
         readable = replica.last_stable_offset if reads_committed else replica.high_watermark
         acknowledged = replica.high_watermark if self._awaits_replicas else replica.log.end_offset
@@ -120,8 +138,8 @@ class HeldBack:
             from playground.systems.broker.state.lag_causes import why_held_back
 
             held.next_look = now + LOOK
-            cause = why_held_back(AllPartitions(self._timeline), partition, replica, readable, self._producers)
-            held.causes[cause] += 1
+            cause = why_held_back(state, partition, replica, readable, self._producers)
+            held.add_cause(cause, now)
 
     def _release(self, held: _Held, readable: int, log_end: int, now: int) -> None:
         while held.marks and held.marks[-1][0] >= log_end:  # A new leader lacks these records, so they are lost.

@@ -17,6 +17,7 @@ from playground.status.words import listed, they
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.causes import down_partitions
+from playground.systems.broker.state.hold_ups import held_up_partitions
 from playground.systems.broker.state.partitions import PartitionState
 from playground.systems.broker.state.shards import partitions_of
 from playground.systems.broker.state.stoppages import AllPartitions
@@ -37,6 +38,10 @@ class BrokerState(PartitionState):
 
     def why_down(self, is_read: bool) -> Mapping[str, Cause]:
         return down_partitions(self, is_read)
+
+    @classmethod
+    def held_up(cls, timeline: Past, contacts: Mapping[str, str], down: Collection[str]) -> Mapping[str, Cause]:
+        return held_up_partitions(timeline, contacts, down)
 
     @classmethod
     def inputs(cls, machine: Any) -> object:

@@ -11,6 +11,7 @@ from __future__ import annotations
 from algorithms.machine import counted
 from algorithms.ring.commands import FILES, file_name, manifest_key
 from algorithms.ring.messages import RingResponse
+from algorithms.ring.preload import LOADER
 from algorithms.ring.versions import Version, Versions
 from playground.checks.findings import Findings
 from playground.checks.harm import StaleRead
@@ -37,6 +38,8 @@ class Reads:
         self.evidence, self.revivals = evidence, revivals
         self.found = Findings(evidence.world)
         self.count = 0
+        self._is_promised = False
+        """Whether any read had to see a client's write, because their quorums overlap."""
         self.stale = 0
         """The reads that missed an acknowledged write, whether or not their quorum promised it."""
 
@@ -48,6 +51,7 @@ class Reads:
         versions, missed, is_stale = response.versions, [], False
         for written in asking.frontier:
             guaranteed = asking.is_guaranteed(written)
+            self._is_promised |= guaranteed and written.client != LOADER
             written.guaranteed = written.guaranteed or guaranteed
             if self.evidence.covered(written, versions.siblings):
                 written.read = True
@@ -177,6 +181,10 @@ class Reads:
 
     def fresh_reads(self) -> CheckResult:
         """The result with its sentence."""
+        settings = self.evidence.settings
+        applies = self._is_promised or overlap(settings.r, settings.w, settings.n)
+        if not applies and not self.found.count(FRESH_READS):
+            return CheckResult(FRESH_READS, "pass", "it does not apply, since no read had R+W>N", saw_nothing=True)
         size = f"{counted(self.count, 'read')}, none missed an acknowledged write that R+W>N promised it"
         return self.found.result(FRESH_READS, size)
 

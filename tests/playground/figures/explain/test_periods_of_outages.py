@@ -92,10 +92,10 @@ def test_an_outage_belongs_to_the_window_of_its_early_cause_or_else_to_that_in_w
 
 
 @pytest.mark.parametrize("window", [(200, 600), (300, 500)])
-def test_a_period_has_only_the_causes_of_its_window(window):
+def test_a_period_has_only_the_causes_of_its_window_and_the_last_keeps_its_end(window):
     looks = {0: servers("a"), 200: servers("a", NO_MAJORITY), 600: servers("a")}
     (period,) = periods(interval("a", 0, 900), looks=looks, window=window)
-    assert period.phases == (CausePhase(NO_MAJORITY, window[0] * MS, window[1] * MS),)
+    assert period.phases == (CausePhase(NO_MAJORITY, window[0] * MS, 600 * MS),)
 
 
 def test_a_cause_that_comes_after_the_window_does_not_part_its_shards():
@@ -111,4 +111,5 @@ def test_unasked_shards_and_single_clients_have_periods_of_their_own():
 def test_a_run_keeps_its_longest_periods_and_the_one_that_lasts():
     ended = [interval("a", 400 * number, 400 * number + 200 + number) for number in range(MOST_PERIODS)]
     last = interval("a", 9_900, 10_000, is_open=True)
-    assert [each.since for each in gravest_periods(log_of(*ended, last))] == [each.since for each in (*ended[1:], last)]
+    log = log_of(*ended, last, looks={0: servers("a")})
+    assert [each.since for each in gravest_periods(log)] == [each.since for each in (*ended[1:], last)]

@@ -3,7 +3,6 @@
 import pytest
 from helpers.measured import MS
 from helpers.outage_histories import (
-    ELECTION,
     N1_DOWN,
     Ask,
     during,
@@ -194,7 +193,7 @@ def test_where_a_missing_server_fails_its_share_it_takes_ten_failures_in_a_row(c
 )
 def test_writes_are_down_alone_if_newer_reads_are_served_around_the_middle_or_for_a_second(length, reads, is_outage):
     asks = [Ask(0, length), *(Ask(at, at + 1, is_read=True) for at in reads)]
-    outages = played(asks, {0: servers(down_for_writes={WHOLE: ELECTION})}, is_sharded=False)
+    outages = played(asks, {0: servers([WHOLE])}, is_sharded=False)  # Only the requests tell the two kinds apart.
     assert ((0, length) in spans(outages, length)) == is_outage
 
 

@@ -172,7 +172,7 @@ def test_an_outage_that_goes_on_repeats_no_cause():
         ({"slow": 2, "longest_wait": SECOND}, "2 of 10 requests are slow (up to 1 s)."),
         ({"failed": 1, "error": "no\nleader"}, '1 of 10 requests fails ("no\\x0aleader").'),
         ({"failed": 1, "error": "x" * 101}, f'1 of 10 requests fails ("{"x" * 97}...").'),
-        ({"waiting": 1, "slow": 2, "failed": 4}, "4 of 10 requests fail, 1 gets no answer and 2 are slow."),
+        ({"waiting": 1, "slow": 2, "failed": 4}, "4 of 10 requests fail, 1 still waits and 2 are slow."),
     ],
 )
 def test_requests_without_an_outage_are_counted_unless_a_few_were_a_little_slow(figures, told):

@@ -1,0 +1,64 @@
+"""Tells late answers from missing ones, where the servers show no cause. Times are microseconds of true time.
+
+Behind a slow link, answers come in bursts, and each pause between two bursts is measured as an outage. Behind a lossy
+one, requests to all shards are late, and chance decides which shard goes without an answer for long enough to count.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+
+from msgspec.structs import asdict
+
+from playground.figures.explain.causes import phases_of
+from playground.figures.measure.intervals import Interval, joined, times_of
+from playground.figures.measure.requests import Request
+from playground.figures.measure.summary import OutageLog
+from playground.figures.measure.witness import SEVERAL
+from playground.figures.record import Period
+from playground.status.patience import SILENCE
+
+
+class LatePeriod(Period, frozen=True):
+    """A period with what was counted of the late answers in it."""
+
+    pauses: int = 0
+    """If it stands for a series of outages with answers between them: how many those were."""
+    slow_shards: int = 0
+    """How many further shards kept its client waiting."""
+
+
+def series_in(
+    intervals: Sequence[Interval], log: OutageLog, window: range, clients: Collection[str]
+) -> Iterator[list[Interval]]:
+    """Each series of outages that reaches into the window, and has neither a cause nor a failed request."""
+    ended = [each for each in intervals if not each.is_open]
+    if len(joined(times_of(ended))) < SEVERAL:
+        return
+    for time in joined(times_of(intervals), pause=SILENCE):
+        if time.stop <= window.start or time.start >= window.stop:
+            continue
+        series = [each for each in ended if each.since in time]
+        has_failure = any(since < time.stop and until > time.start for since, until in log.failures)
+        if has_failure or len(joined(times_of(series))) < SEVERAL:
+            continue
+        # A last pause that is longer than all others may never end.
+        longest = max(each.length for each in series)
+        series += (each for each in intervals if each.is_open and each.since in time and each.length <= longest)
+        if not any(phases_of(each, log.witness, clients) for each in series):
+            yield series
+
+
+def with_pauses(period: Period, series: Sequence[Interval]) -> Period:
+    return LatePeriod(**asdict(period), pauses=len(joined(times_of(series))))
+
+
+def with_slow_shards(period: Period, requests: Sequence[Request], log: OutageLog) -> Period:
+    """A client's outage of some shards must not suggest that the others serve it well."""
+    if not period.client or not period.shards or period.phases or period.is_earlier or isinstance(period, LatePeriod):
+        return period
+    own = (each for each in requests if each.client == period.client and period.since <= each.began < period.until)
+    slow = {shard for each in own if each.took >= log.witness.patience for shard in each.shards}
+    outages = (*log.outages, *log.of_clients[period.client])
+    down = {each.shard for each in outages if each.meets(period.since, period.until)}
+    return LatePeriod(**asdict(period), slow_shards=len(slow - down))
