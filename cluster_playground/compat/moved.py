@@ -476,7 +476,6 @@ MOVED = {
     "playground.status.requests": "playground.figures.recent",
     "playground.status.requests:Requests": "playground.figures.recent:RecentRequests",
     "tui.capture.operations": "playground.figures.trend",
-    "tui.capture.operations:Operations": "playground.figures.trend:Trend",
     "playground.runs.results.figures": (
         "playground.runs.results.overview playground.figures.record playground.figures.experience "
         "playground.figures.recovery"

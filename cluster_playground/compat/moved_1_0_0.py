@@ -159,9 +159,11 @@ OF_1_0_0 = {
     "playground.figures.shard_outages": "playground.figures.measure.shard_outages",
     "playground.figures.stoppages": "playground.figures.measure.stoppages",
     "playground.figures.summary": "playground.figures.measure.summary playground.figures.released_fields",
+    "playground.figures.trend": "cluster_playground.compat.panes.performance",
     "playground.figures.witness": "playground.figures.measure.witness",
     "playground.figures.wording": (
         "playground.figures.words.sentences playground.figures.words.labels playground.figures.words.outages"
     ),
+    "playground.systems.broker.lookup:queued_commands": "playground.checks.calls",
     "playground.status.faults:absences": "cluster_playground.compat.earlier_figures",
 }

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from operator import itemgetter
+
 from algorithms.machine import Asked, Invoke
+from nodes.agenda import Question
 from nodes.observation import Turn
 from nodes.world import World
 
@@ -25,3 +28,10 @@ def services_with(world: World, kind: type) -> tuple[str, ...]:
     """The services that have a running machine of this class, in the order of the world's nodes."""
     machines = (each for node in world.nodes.values() for each in node.machines.items())
     return tuple(dict.fromkeys(service for service, machine in machines if isinstance(machine, kind)))
+
+
+def queued_commands(world: World, service: str) -> list[Question]:
+    """The commands for the service's machines that wait for their turn, as they do while a node is busy or paused."""
+    due = (item for _, _, item in sorted(world.agenda.heap, key=itemgetter(0, 1)))
+    queued = (*(item for node in world.nodes.values() for item in node.inbox), *due)
+    return [item for item in queued if type(item) is Question and item.service == service]

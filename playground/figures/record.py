@@ -7,6 +7,7 @@ from msgspec import field
 from algorithms.machine import Record
 from playground.status.backlog import LONG_UNREAD, Misread, Unread
 from playground.status.causes import Cause
+from playground.status.holdings import Move, Shares, Shortage
 from playground.status.phases import Phase
 from playground.status.stoppage import Stoppage
 
@@ -199,6 +200,25 @@ class ServiceFigures(Record, frozen=True):
     """The long ones among `stayed_down` and `came_back` that no outage covers, such as those of commits."""
     title: str = ""
     """What sentences call the service, such as "Raft" or "the ring"."""
+    moved_share: float | None = None
+    """The copies or replicas that have got a new holder, in percent of all. Moves add up."""
+    imbalance: int | None = None
+    """What the fullest member holds at the last step, in percent of the mean."""
+    under_replicated_for: int | None = None
+    """The longest of the `shortages`."""
+    busiest_share: float | None = None
+    """The share of the clients' requests on which the `busiest` server has worked, in percent."""
+    busiest: str = ""
+    holdings: tuple[Shares, ...] = ()
+    """Who holds how much at the last step."""
+    moves: tuple[Move, ...] = ()
+    """In the order of their ends. A long run keeps only the latest."""
+    shortages: tuple[Shortage, ...] = ()
+
+    @property
+    def spread(self) -> Shares | None:
+        """What `imbalance` has measured."""
+        return next((each for each in self.holdings if each.kind.has_imbalance), None)
 
     @property
     def unread(self) -> Unread | None:

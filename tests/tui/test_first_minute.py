@@ -20,7 +20,7 @@ def test_the_default_screen_begins_when_every_service_has_answered_somebody(seed
         assert run.now < 3_000_000
         for name, watched in run.monitor.services.items():
             assert run.monitor.status(name).health is Health.OK
-            assert watched.trend.performance(run.now).whole.rate > 0
+            assert watched.meter.figures(run.now).served > 0
 
 
 def test_a_cluster_that_is_never_ready_begins_all_the_same() -> None:

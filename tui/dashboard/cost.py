@@ -10,6 +10,8 @@ from tui.drawing.canvas import Canvas
 
 COLUMNS = (7, 12, 9, 8)
 """The least widths of the main figures. They depend on no value, so that a figure has one place in all tiles."""
+MOVED_COLUMNS = (19, 17)
+"""The same for the two figures of a move."""
 MOST_PADDING = 4
 TABLE_WIDTH = sum(COLUMNS)
 TABLE_ROWS = 2
@@ -20,6 +22,9 @@ MEANINGS = {
     "failed": "the requests that got an error, or no answer in time",
     "stale": "the reads that missed a write which had been acknowledged",
     "lost": "the writes that were acknowledged, and are gone",
+    "moved": "what has got a new holder since the action",
+    "fullest node": "what the node with the most data holds; 100% of the mean is an even spread",
+    "each consumer": "how many partitions a member of the group reads",
 }
 
 
@@ -31,10 +36,11 @@ class Phrase(NamedTuple):
 
 
 def draw_table(canvas: Canvas, figures: Sequence[Figure]) -> None:
-    """Draw the labels of the main figures, and their values below them."""
-    padding = min(MOST_PADDING, (canvas.width - TABLE_WIDTH) // len(COLUMNS))
+    """Draw the labels of the main figures or of those of a move, and their values below them."""
+    columns = COLUMNS if len(figures) == len(COLUMNS) else MOVED_COLUMNS
+    padding = min(MOST_PADDING, (canvas.width - TABLE_WIDTH) // len(columns))
     x = 0
-    for figure, width in zip(figures, COLUMNS, strict=True):
+    for figure, width in zip(figures, columns, strict=True):
         room = canvas.width - x if figure is figures[-1] else width + padding - 1
         cell = next((each for each in figure.cells if len(each) <= room), figure.cells[-1])
         canvas.sign(x, 0, figure.label, canvas.colors.dim, MEANINGS[figure.label])
@@ -82,4 +88,5 @@ def draw_phrases(canvas: Canvas, phrases: Sequence[Phrase]) -> None:
 def _color(canvas: Canvas, weight: Weight) -> str:
     """The strip of requests has the same colours, so the figures are its key."""
     colors = canvas.colors
-    return {Weight.NOTHING: colors.dim, Weight.SOME: colors.gold, Weight.GRAVE: colors.vermilion}[weight]
+    harms = {Weight.NOTHING: colors.dim, Weight.SOME: colors.gold, Weight.GRAVE: colors.vermilion}
+    return harms.get(weight, colors.text)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from playground.figures.words.cost import Figure, Weight, further_figures, main_figures, partial_outage
+from playground.figures.words.cost import Figure, Weight, further_figures, main_figures, moved_figures, partial_outage
 from tui.dashboard.about import wrapped
 from tui.dashboard.cost import TABLE_ROWS, TABLE_WIDTH, draw_phrases, draw_table, fitted_phrases, rows_of
 from tui.dashboard.picture import Picture, outcome_badge
@@ -56,11 +56,13 @@ def draw_outcome(tile: Canvas, picture: Picture, service: str) -> int:
     rest = tile
     if cost is not None:
         table, rest = _room_for_table(tile, rows, view.is_lesson)
+        moved = () if view.is_lesson else moved_figures(cost)  # A lesson has its own words for a move.
+        main = moved or main_figures(cost)
         if table is not None:
-            draw_table(table, main_figures(cost))
+            draw_table(table, main)
             figures += partial_outage(cost)
         else:
-            figures += (each for each in main_figures(cost) if each.weight is not Weight.NOTHING)
+            figures += (each for each in main if each.weight is not Weight.NOTHING)
         figures += further_figures(cost)
     below = tile.height - rest.height
     spare = 0 if view.is_lesson else max(0, min(MOST_BORROWED, tile.height - rows - LEAST_PICTURE))

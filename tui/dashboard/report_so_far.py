@@ -10,6 +10,7 @@ from rich.text import Text
 from playground.debug.travel.keyframes import progress_of
 from playground.figures.measure.history import RequestHistory
 from playground.runs.reports.figure_table import run_rows
+from playground.runs.reports.holdings_table import Development, developments
 from playground.runs.reports.layout import headed_table, timeline_lines
 from playground.runs.reports.so_far import overview_so_far
 from playground.runs.reports.strips import Strips, histories_of, names_of_strips
@@ -39,6 +40,8 @@ class ReportSoFar(NamedTuple):
     margin: int
     timeline: list[Text]
     table: list[Text]
+    headline: list[Text]
+    holdings: list[Development]
 
 
 _LATEST: WeakKeyDictionary[LiveRun, tuple[object, ReportSoFar]] = WeakKeyDictionary()
@@ -65,4 +68,6 @@ def _report(run: LiveRun, services: tuple[str, ...], widths: Widths) -> ReportSo
         margin=strips.margin,
         timeline=list(timeline_lines(timeline_of(overview, verbose=True), widths.timeline)),
         table=headed_table(run_rows(overview), widths.table),
+        headline=[],
+        holdings=developments(overview.figures, only_changed=False),
     )

@@ -199,4 +199,4 @@ def _is_at_rest(earlier: Effect, effect: Effect, count: Count | None) -> bool:
         return False
     if any(wait.is_open and wait.length >= LEAST_UNREAD for wait in effect.unread):
         return False
-    return count is None or 0 < earlier.figures.recovery[count.kind] == effect.figures.recovery[count.kind]
+    return count is None or 0 < earlier.count(count.kind) == effect.count(count.kind)

@@ -19,7 +19,7 @@ from playground.figures.words.outages import what_is_down
 from playground.status.backlog import Unread
 from playground.status.words import lasting
 from tui.live.effects import Effect
-from tui.systems.questions import Count
+from tui.systems.questions import FULLEST, STOPPED, Count
 
 LEAST_OUTAGE = 100 * MS
 LEAST_UNREAD = 300 * MS
@@ -168,10 +168,18 @@ def _latency(old: Effect, new: Effect) -> Iterator[Difference]:
 
 
 def _recovery(old: Effect, new: Effect, count: Count) -> Iterator[Difference]:
-    before = old.figures.recovery.get(count.kind, 0)
-    after = new.figures.recovery.get(count.kind, 0)
-    if _differ(before, after, LEAST_COUNT):
-        clause = f"{after or 'no'} {count.noun} {count.verb} instead of {before or 'none'}"
+    before = old.count(count.kind)
+    after = new.count(count.kind)
+    if count.kind == FULLEST:
+        if before and after:
+            other = "in both runs" if before == after else f"instead of {before}%"
+            clause = f"the fullest node holds {after}% {count.noun} {other}"
+            yield Difference(Topic.RECOVERY, clause, after > before, (f"fullest {before}%", f"fullest {after}%"))
+    elif _differ(before, after, 1 if count.kind == STOPPED else LEAST_COUNT):
+        subject = f"{after or 'no'} {count.noun} {count.verb}"
+        clause = (
+            f"{'1 partition stops' if (count.kind, after) == (STOPPED, 1) else subject} instead of {before or 'none'}"
+        )
         yield Difference(
             Topic.RECOVERY, clause, after > before, (f"{before:,} {count.noun}", f"{after:,} {count.noun}")
         )

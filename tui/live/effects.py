@@ -14,17 +14,21 @@ from msgspec.structs import replace
 from nodes.observation import Observation, Watch
 from playground.checks.harm import Harm
 from playground.debug.travel.branches import Branch
+from playground.figures.balance import BalanceMeter
 from playground.figures.experience import Measurement
 from playground.figures.measure.history import RequestHistory
 from playground.figures.measure.latencies import Latencies
+from playground.figures.measure.moves import stopped_items
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import Outage, ServiceFigures
 from playground.figures.recovery import RecoveryWork
+from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.narration.story.outcome import Account
 from playground.session.failure import crash_handler
 from playground.session.plugin.system import Watcher
 from playground.session.session import Session, play_again
 from playground.status.backlog import Unread
+from tui.systems.questions import FULLEST, MOVED, STOPPED
 
 LOOK = 100_000
 """How often a run is asked whether it has started."""
@@ -49,6 +53,17 @@ class Effect(Struct, frozen=True):
         """For how long it was watched."""
         return self.history.until - self.since
 
+    def count(self, kind: str) -> int:
+        """The number that a `Count` of this kind asks for. The imbalance is 0 until a move has ended."""
+        data = [move for move in self.figures.moves if move.kind.is_data]
+        if kind == MOVED:
+            return sum(move.moved for move in data)
+        if kind == FULLEST:
+            return (data[-1].after.imbalance or 0) if data else 0
+        if kind == STOPPED:
+            return len({item for move in self.figures.moves if move.after.group for item in stopped_items(move)})
+        return self.figures.recovery.get(kind, 0)
+
 
 class EffectMeter:
     """Measures one service as its tile does. `measurement` and `watcher` have seen the session, but no longer do."""
@@ -61,6 +76,7 @@ class EffectMeter:
         if hasattr(watcher, "harm"):  # Any other watcher only checks invariants.
             session.world.add_observer(Watch(getattr(watcher, "observe_harm", watcher.observe), service))
         session.world.add_observer(self.meter.watch(self._observe))
+        self._balance = BalanceMeter(session, service, self.meter, partial(removed_nodes, session))
         self.begin(session.world.now)
 
     @classmethod
@@ -92,6 +108,7 @@ class EffectMeter:
         figures = replace(
             cost.figures,
             latency_p50=medians[0].value if medians and not medians[0].is_lower_bound else None,
+            moves=tuple(self._balance.moves_since(cost.since)),
             recovery={kind: count - self._recovery_before[kind] for kind, count in self._recovery.counts().items()},
         )
         waits = self.meter.backlog.waits(now) if self.meter.backlog else ()

@@ -10,6 +10,9 @@ from playground.figures.measure.history import RequestHistory
 from playground.figures.record import Cost
 from playground.session.spec import ServiceSpec
 
+MOVED, FULLEST, STOPPED = "moved", "fullest", "stopped"
+"""The counts that come from moves: the copies that moved, the imbalance after them, and the partitions left unread."""
+
 
 class FaultKind(Enum):
     """What the user did last, as far as that decides which questions are worth asking."""
@@ -58,7 +61,7 @@ class Situation(Struct, frozen=True):
 
 
 class Count(Struct, frozen=True):
-    """A `kind` of recovery in the service's figures. `noun` and `verb` follow its number: `copies`, `move`."""
+    """A `kind` of recovery in the service's figures, or a count of moves. `noun` and `verb` follow its number."""
 
     kind: str
     noun: str

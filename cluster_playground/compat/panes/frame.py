@@ -10,8 +10,8 @@ from typing import TypeVar
 
 from msgspec import Struct, field
 
+from cluster_playground.compat.panes.performance import Performance
 from cluster_playground.compat.panes.signs import Sign
-from playground.figures.trend import Performance
 from playground.session.events.happening import Sort
 from playground.status.timeline import Leadership
 from tui.capture.happenings import Happenings

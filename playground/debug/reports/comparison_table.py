@@ -10,6 +10,8 @@ from textwrap import wrap
 from msgspec.structs import replace
 
 from playground.checks.decision import Outcome, decide
+from playground.debug.travel.balance_readings import BUSIEST
+from playground.debug.travel.balance_readings import ROWS as BALANCE_ROWS
 from playground.debug.travel.differences import (
     CLIENT_OUTAGE,
     FEWEST_SEEDS,
@@ -19,6 +21,7 @@ from playground.debug.travel.differences import (
     OUTAGE,
     REQUESTS,
     SHARDS_DOWN,
+    SHOWN,
     Column,
     Row,
     differences,
@@ -29,7 +32,8 @@ from playground.figures.words.sentences import of_held_back, of_misread, of_stay
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.commands.shortfalls import Shortfall
-from playground.runs.reports.figure_table import table_lines
+from playground.runs.reports.figure_table import COPIED_KEYS, table_lines
+from playground.runs.reports.holdings_table import by_hand_words
 from playground.runs.reports.layout import assumption_lines
 from playground.runs.reports.terminal import MARKS
 from playground.status.backlog import NEVER_READ, READ_TWICE
@@ -43,6 +47,8 @@ LARGE = 1.25
 """The ratio of two medians above which any other figure gets a row, unless the difference may be chance."""
 VERY_LARGE = 2
 """The ratio of two medians above which a figure gets a row although the difference may be chance."""
+FEW_POINTS, MANY_POINTS = 5, 20
+"""By so many points the busiest server's share must differ for a row: if that is clear, and if it may be chance."""
 NONE = {OUTAGE: "no outage", "lost_writes": "no lost write", "stale_reads": "no stale read"}
 
 
@@ -80,8 +86,10 @@ class ComparisonTable:
         return not (row.differs or row.figure in self._always), not row.is_clear and len(self.seeds) > 1
 
     def _has_room(self, row: Row) -> bool:
-        if row.shows_harm or row.figure in self._always:
+        if row.shows_harm or row.figure in self._always or row.service == SHOWN:
             return True
+        if row.figure in BALANCE_ROWS and not self.verbose:
+            return self._tells_of_balance(row)
         has_news = not row.is_zero if self.has_one_design else row.differs
         if self.verbose or not has_news:
             return has_news
@@ -93,7 +101,25 @@ class ComparisonTable:
             return row.figure in MEASURES
         if row.service == NETWORK or row.figure in REQUESTS:  # The share that was served tells of the requests.
             return False
-        return self._differs_much(row)
+        has_moves = any((each.service, each.figure) == (row.service, "moved_share") for each in self.all_rows)
+        return self._differs_much(row) and not (row.figure == COPIED_KEYS and has_moves)
+
+    def _tells_of_balance(self, row: Row) -> bool:
+        """Whether the designs differ in it. Among different sizes, an equal share of the work is news too."""
+        runs = [column.runs[0] for column in self.columns]
+        if runs[0].shows_holdings or (row.figure == "moved_share" and not row.is_zero):
+            return True
+        medians = {cell.median_value for cell in row.cells}
+        if row.figure == BUSIEST:
+            sizes = {_size(run.services.get(row.service)) for run in runs}
+            is_large = max(medians) - min(medians) >= (FEW_POINTS if row.is_clear else MANY_POINTS)
+            return len(sizes) > 1 or is_large
+        if row.figure == "under_replicated_for":
+            return self._differs_much(row)
+        # Which node a fault hits, and how many keys a run writes, varies by chance.
+        is_certain = row.is_clear or len(self.seeds) < FEWEST_SEEDS
+        is_steady = all(cell.is_steady for cell in row.cells)
+        return row.differs and (is_steady or (is_certain and len(medians) > 1))
 
     def _differs_much(self, row: Row) -> bool:
         medians = self._own_medians(row)
@@ -131,9 +157,19 @@ class ComparisonTable:
             last = row.service
         return grid
 
+    def _table_lines(self, width: int) -> list[str]:
+        """A setting that all designs have is named once, if the headings would be broken otherwise."""
+        (corner, *headings), *rows = grid = self.grid()
+        lines = table_lines(grid, width)
+        keys = {heading.partition("=")[0] for heading in headings}
+        if len(lines) == len(grid) or len(keys) > 1 or any(heading.count("=") != 1 for heading in headings):
+            return lines
+        values = (heading.partition("=")[2] for heading in headings)
+        return [f"by {keys.pop()}:", *table_lines([(corner, *values), *rows], width)]
+
     def lines(self, width: int) -> Iterator[str]:
         """The table and its notes within this width, and then the commands, which are never broken."""
-        yield from table_lines(self.grid(), width) if self.rows or self._shows_verdicts else ()
+        yield from self._table_lines(width) if self.rows or self._shows_verdicts else ()
         yield from assumption_lines(self.assumptions(), width)
         for sentence in self.notes():
             yield from wrap(sentence, width, subsequent_indent="  ", break_on_hyphens=False)
@@ -151,10 +187,14 @@ class ComparisonTable:
         if len(self.seeds) > 1 and any(cell.may_be_chance for row in self.rows for cell in row.cells):
             yield f"{CHANCE} may differ from an earlier column by chance; more --seeds can tell."
         yield from self.same_in_all()
+        services = (own for column in self.columns for run in column.runs for own in run.services.values())
+        if not self.rows and not self.has_one_design and not any(own.requests for own in services):
+            yield "No client has sent a request, so there is nothing to compare. A single run says how to add load."
         hidden = (row for row in self.all_rows if row.differs and row.figure in MEASURES and row not in self.rows)
         if labels := list(dict.fromkeys(row.label for row in hidden)):
             yield f"Left out of the table: {', '.join(labels)}."
         reasons = (
+            *self._tokens(),
             *self._causes(),
             *self._causes_of_lag(),
             *self._unasked(),
@@ -187,6 +227,15 @@ class ComparisonTable:
             for column, cell in zip(self.columns, row.cells, strict=True)
             if cell.median is not None
         ]
+
+    def _tokens(self) -> Iterator[str]:
+        """Where a ring's tokens have come from, if the table has its balance."""
+        for row in (row for row in self.rows if row.figure == "imbalance"):
+            rings = [(heading, own.spread) for heading, own in self._median_runs(row) if own.spread]
+            if by_hand := [heading for heading, shares in rings if shares.placed_by_hand]:
+                yield by_hand_words(row.service, "" if len(by_hand) == len(rings) else f" with {listed(by_hand)}")
+            elif len(self.seeds) > 1 and any(shares.range_imbalance for _, shares in rings):
+                yield "Tokens come from the nodes' names, so all seeds are one sample of the balance."
 
     def _causes(self) -> Iterator[str]:
         """Why a service was down, in the median run of its worst design; with `verbose`, of every design."""
@@ -265,6 +314,11 @@ class ComparisonTable:
                 if (worst := row.cells[place].worst) is not None and (repeat := column.runs[worst].repeat):
                     figures.setdefault(repeat, []).append(f"{row.service} {row.label}")
         return figures
+
+
+def _size(figures: ServiceFigures | None) -> int:
+    """The number of members of a service, as far as its holdings tell."""
+    return len(figures.holdings[0].counts) if figures and figures.holdings else 0
 
 
 def _under(heading: str, sentence: str) -> str:

@@ -6,6 +6,7 @@ difference is clear only if chance is unlikely to explain it.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
@@ -13,19 +14,23 @@ from msgspec.structs import replace
 
 from playground.checks.decision import Outcome
 from playground.debug.reports.cases import complaint_of
+from playground.debug.travel.balance_readings import ROWS as BALANCE_ROWS
+from playground.debug.travel.balance_readings import balance_of
 from playground.debug.travel.comparison import median_interval
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, written
+from playground.io.escaping import visible
 from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.run import Run
 from playground.runs.playing.weaknesses import DesignFinding
 from playground.runs.scenarios.scenario import Expectations, Scenario
+from playground.runs.steps.show import ReportBlock
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
-NETWORK, CHECK = "network", "check"
+NETWORK, CHECK, SHOWN = "network", "check", "show"
 """What stands in place of a service in the rows about the whole run."""
 OUTAGE, SHARDS_DOWN, CLIENT_OUTAGE = "longest_outage", "shards_down", "outage_of_"
 HARM = ("lost_writes", NEVER_READ, READ_TWICE, "stale_reads")
@@ -37,7 +42,7 @@ KEPT_AT_ZERO = (*MEASURES, *REQUESTS, ELECTIONS, "messages", "messages-lost")
 """Any other figure that is 0 in all runs gets no row."""
 OBJECTIVES = ("served_in_time", "outage_count", "total_outage")
 """These have a row only if they add something in some run."""
-ORDER = ("availability", "served_in_time", OUTAGE, SHARDS_DOWN, CLIENT_OUTAGE, *MEASURES)
+ORDER = ("availability", "served_in_time", OUTAGE, SHARDS_DOWN, CLIENT_OUTAGE, *MEASURES, *BALANCE_ROWS)
 UNENDED = 1e18
 FEWEST_SEEDS = 4
 """With so many, all runs of one design beat all runs of an equal one in fewer than 3 of 100 comparisons."""
@@ -79,6 +84,9 @@ class RunFigures(NamedTuple):
     """The services whose longest outage is their start, and no reaction to a fault."""
     idle_checks: tuple[str, ...] = ()
     """Those that pass only because they had nothing to check."""
+    shown: Mapping[str, ReportBlock] = {}
+    """The answer of each `show` line, by its label."""
+    shows_holdings: bool = False
 
     @classmethod
     def of(cls, result: RunResult) -> RunFigures:
@@ -95,7 +103,21 @@ class RunFigures(NamedTuple):
             result.shortfalls,
             _down_at_start(result),
             idle_checks=tuple(check.name for check in result.checks if check.saw_nothing),
+            shown=_answers(result),
+            shows_holdings=any(block.is_of_holdings for block in result.shown),
         )
+
+
+def _answers(result: RunResult) -> dict[str, ReportBlock]:
+    """A label that comes again gets a number."""
+    found = {}
+    seen: Counter[str] = Counter()
+    for block in result.shown:
+        if block.answer:
+            seen[block.label] += 1
+            number = f" ({seen[block.label]})" if seen[block.label] > 1 else ""
+            found[block.label + number] = block
+    return found
 
 
 def _down_at_start(result: RunResult) -> tuple[str, ...]:
@@ -123,6 +145,11 @@ class Cell(NamedTuple):
     worst: int | None = None
     may_be_chance: bool = False
     """Whether it differs from an earlier column by no more than the seeds could explain."""
+
+    @property
+    def is_steady(self) -> bool:
+        """Whether every seed gives the same."""
+        return len(set(self.readings)) == 1
 
     @property
     def median_value(self) -> float:
@@ -183,6 +210,8 @@ def differences(columns: Sequence[Column]) -> list[Row]:
         telling = [name for name in names if not numbers or not all(adds_nothing(each, name) for each in numbers)]
         own = (_row(service, name, readings) for name in sorted(telling, key=_place))
         rows += (row for row in own if row.figure in KEPT_AT_ZERO or not row.is_zero)
+    for label in dict.fromkeys(label for run in runs for label in run.shown):
+        rows.append(Row(SHOWN, label, visible(label), tuple(_shown(label, column.runs) for column in columns), True))
     for check in dict.fromkeys(check for run in runs for check in run.broken):
         rows.append(Row(CHECK, check, check, tuple(_failures(check, column.runs) for column in columns), True))
     return rows
@@ -202,6 +231,8 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str]) -> Iterator
     for name, value in numbers_of(figures).items():
         is_open, when = name in figures.at_least, " at start" * (name == OUTAGE and service in run.starting)
         yield name, Reading(value, written(name, value, is_open) + when, measure_of(name).label, is_open)
+    for each in balance_of(figures):
+        yield each.name, Reading(each.number, each.text, each.label, each.name in figures.at_least)
     for name, label in REQUESTS.items():
         count = getattr(figures, name)
         yield name, Reading(count, written(name, count), label)
@@ -250,6 +281,8 @@ def _clearly_differ(one: Cell, other: Cell) -> bool:
     if not pairs:  # Only one of the designs has this figure.
         return True
     ours, theirs = zip(*pairs, strict=True)
+    if len(pairs) >= FEWEST_SEEDS and one.is_steady and other.is_steady and UNENDED not in (*ours, *theirs):
+        return True
     if len(pairs) >= FEWEST_SEEDS and (max(ours) < min(theirs) or max(theirs) < min(ours)):
         return True
     bounds = median_interval([b - a for a, b in pairs])
@@ -259,6 +292,19 @@ def _clearly_differ(one: Cell, other: Cell) -> bool:
 def _rank(reading: Reading) -> float:
     """What has not ended may go on for any time, so two such readings cannot be told apart."""
     return UNENDED if reading.is_lower_bound else reading.size
+
+
+def _shown(label: str, runs: Sequence[RunFigures]) -> Cell:
+    """Nobody has said which answer is the worse, so numbers give their range, and others the most frequent."""
+    blocks = [run.shown.get(label) for run in runs]
+    answers = Counter(block.answer if block else "-" for block in blocks)
+    usual, count = answers.most_common(1)[0]
+    if len(answers) == 1:
+        return Cell(usual, ())
+    numbers = sorted((block.number, block.answer) for block in blocks if block and block.number is not None)
+    if len(numbers) == len(runs):
+        return Cell(f"{numbers[0][1]} to {numbers[-1][1]}", ())
+    return Cell(f"{usual} in {count} of {len(runs)}", ())
 
 
 def _failures(check: str, runs: Sequence[RunFigures]) -> Cell:

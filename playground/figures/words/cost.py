@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
+from playground.figures.measure.moves import added_up, by_holding
 from playground.figures.record import Cost, Outage, ServiceFigures
 from playground.figures.words.outages import extent_of, what_is_down
 from playground.status.backlog import LONG_UNREAD, Unread
@@ -23,6 +24,8 @@ class Weight(Enum):
     """How bad a figure is."""
 
     NOTHING = "nothing"
+    NEWS = "news"
+    """Something has changed, and no request has suffered."""
     SOME = "some"
     """Some requests have suffered."""
     GRAVE = "grave"
@@ -47,6 +50,28 @@ def main_figures(cost: Cost) -> tuple[Figure, ...]:
         _failed(cost.figures),
         _count("stale", "read", stale, Weight.SOME),
         _count("lost", "write", lost, Weight.GRAVE),
+    )
+
+
+def moved_figures(cost: Cost) -> tuple[Figure, ...]:
+    """What has moved, and how even it is now. There are none if clients have suffered, since that matters more."""
+    if cost.figures.cut_off or any(each.weight is not Weight.NOTHING for each in main_figures(cost)):
+        return ()
+    moves = [added_up(own) for own in by_holding(cost.figures.moves)]
+    shown = (move for move in moves if (move.kind.is_data and move.gained) or (move.after.group and move.after.total))
+    if (move := max(shown, key=lambda each: each.until, default=None)) is None:
+        return ()
+    share = f"{move.moved:,} of {move.total:,}" if move.moved <= move.total else f"{move.moved:,}"
+    phrases = (f"{share} {move.kind} moved", f"{share} moved")
+    moved = Figure(Weight.NEWS, phrases, "moved", (f"{share} {move.kind}", share))
+    if move.kind.is_data:
+        ratio = f"{move.after.imbalance}%"
+        phrases = (f"the fullest node has {ratio} of the mean", f"fullest {ratio} of mean")
+        return moved, Figure(Weight.NEWS, phrases, "fullest node", (f"{ratio} of the mean", ratio))
+    counts = move.after.counts.values()
+    span = " to ".join(dict.fromkeys(f"{count:,}" for count in (min(counts), max(counts))))
+    return moved, Figure(
+        Weight.NEWS, (f"each consumer reads {span}", f"{span} each"), "each consumer", (f"reads {span}",)
     )
 
 
@@ -96,7 +121,7 @@ def partial_outage(cost: Cost) -> Iterator[Figure]:
     """What was down, unless all was. The cell of the time down has no room for that."""
     if outage := _partial_extent(cost.figures):
         extent = extent_of(outage, cost.figures.shard_noun)
-        yield Figure(Weight.SOME, (f"the outage hit {extent}", f"outage: {extent}", "partial outage"))
+        yield Figure(Weight.SOME, (f"the outage hit {extent}", f"it hit {extent}", "was partly down"))
 
 
 def further_figures(cost: Cost) -> Iterator[Figure]:

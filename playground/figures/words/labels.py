@@ -41,6 +41,10 @@ def _percent(share: float) -> str:
     return f"{int(share)}%"
 
 
+def _share(share: float) -> str:
+    return f"{share:.1g}%" if 0 < share < 1 else f"{share:,.0f}%"
+
+
 def _time_or_none(time: int) -> str:
     return lasting(time) if time else "none"
 
@@ -50,6 +54,8 @@ _FORMATS: dict[Unit, Callable[[Any], str]] = {
     Unit.PERCENT: _percent,
     Unit.DURATION: _time_or_none,
     Unit.LATENCY: lasting,
+    Unit.SHARE: _share,
+    Unit.OF_MEAN: "{:,}%".format,
 }
 
 
@@ -92,7 +98,7 @@ def written(name: str, value: float | None, is_lower_bound: bool = False) -> str
         return "-"
     if is_lower_bound and name in TIMES:
         return AT_LEAST + at_least(int(value))
-    text = measure_of(name).written(value)
+    text = measure_of(name).written(int(value) if is_lower_bound else value)
     return AT_LEAST + text if is_lower_bound else text
 
 

@@ -7,21 +7,24 @@ was down. Lost writes, stale reads and recovery include that phase, because much
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from weakref import WeakValueDictionary
 
 from msgspec.structs import replace
 
-from nodes.observation import Observer, Watch
+from nodes.observation import Observation, Observer, Watch
 from playground.checks.histories.history import Operation
 from playground.checks.invariants import INVARIANTS
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
+from playground.figures.balance import BalanceMeter
 from playground.figures.experience import Experience, Measurement, with_misread
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import ServiceFigures
 from playground.figures.recovery import RecoveryWork
 from playground.io.deadline import check_time
 from playground.runs.checking.checked_service import checked_service
+from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.commands.fault_spans import FaultSpan, fault_spans, testing_times, with_events
 from playground.runs.commands.given_commands import Given, given_commands
 from playground.runs.commands.halts import Halts
@@ -72,13 +75,19 @@ class CheckedSession:
         followers = {name: session.system(name).inspection.deliveries(session, name) for name in session.timelines}
         self._deliveries = {name: deliveries for name, deliveries in followers.items() if deliveries is not None}
         self.measurements = {each.name: Measurement(meters[each.name], each.checkers) for each in self._services}
-        for measurement in self.measurements.values():
-            session.world.add_observer(measurement.meter.watch(measurement.observe))
+        for name, meter in meters.items():
+            session.world.add_observer(meter.watch(partial(self._measure, name)))
+        removed = partial(removed_nodes, session)
+        self.balance = {name: BalanceMeter(session, name, meter, removed) for name, meter in meters.items()}
         session.play_head_start()
         _CHECKED[id(session)] = self
         self._looked_at = 0
         self._last_step: tuple[int, int] | None = None
         """The number of interventions and the time when the settle phase began."""
+
+    def _measure(self, service: str, seen: Observation) -> None:
+        for request in self.measurements[service].take(seen):
+            self.balance[service].take_request(request, seen)
 
     def _attach_checkers(self) -> None:
         """Create the checkers of each service. They observe everything after the boot."""
@@ -138,6 +147,8 @@ class CheckedSession:
         self._last_step = len(self.session.interventions), self._now
         for measurement in self.measurements.values():
             measurement.hold(self._now)
+        for balance in self.balance.values():
+            balance.hold()
 
     @property
     def _healed_at(self) -> int:
@@ -233,5 +244,5 @@ class CheckedSession:
             figures = self.measurements[name].with_harm(experiences[name], checking, service.checkers, results[name])
             if name in self._deliveries and figures.groups:
                 figures = with_misread(figures, self._deliveries[name].misread())
-            found[name] = replace(figures, recovery=self.recovery[name].counts())
+            found[name] = replace(self.balance[name].added_to(figures), recovery=self.recovery[name].counts())
         return found

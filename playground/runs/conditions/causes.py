@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from playground.figures.record import ServiceFigures
+from playground.figures.words.moves import balance_sentences
 from playground.figures.words.sentences import of_held_back, of_misread, of_requests, of_stayed_down, of_unread
 from playground.runs.checking.checked_session import CheckedSession
 from playground.session.language.conditions import Call, Word
@@ -37,6 +38,9 @@ def _behind(call: Call, run: CheckedSession) -> Iterator[str]:
     if figure.topic is Topic.DELIVERY:
         for service, figures in run.figures(*run.misread(*services)).items():
             yield from of_misread(service, figures, figure.field)
+    elif figure.topic is Topic.BALANCE:
+        for service, experience in run.experiences(*services).items():
+            yield from balance_sentences(service, run.balance[service].added_to(experience.figures), figure.field)
     elif figure.topic in (*OF_SERVICE, Topic.LAG):
         for service, experience in run.experiences(*services).items():
             if figure.topic in OF_SERVICE:

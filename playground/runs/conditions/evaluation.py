@@ -98,7 +98,7 @@ def explain(condition: Condition, session: Session, bound: Bound | None = None) 
     """The current values of everything that the condition asks for: `role(n1) is follower, up(n2) is false`."""
     calls = dict.fromkeys(calls_in(condition))
     values = {call: look_up(call, session, bound) for call in calls}
-    told = ", ".join(f"{write_term(call)} is {_with_unit(call, value)}" for call, value in values.items())
+    told = ", ".join(f"{write_term(call)} is {with_unit(call, value)}" for call, value in values.items())
     told += "".join(_why_unhealthy(call, session) for call in calls if call.function == "health")
     return told + "".join(_misplaced_service(call, session) for call, value in values.items() if value is None)
 
@@ -118,7 +118,8 @@ def _misplaced_service(call: Call, session: Session) -> str:
     return f"; the form is {question.form}" if names_service and question and "SERVICE" not in question.form else ""
 
 
-def _with_unit(call: Call, value: Value) -> str:
+def with_unit(call: Call, value: Value) -> str:
+    """The answer to this question as text."""
     if isinstance(value, float) and call.function in UNITS:
         unit = UNITS[call.function]
         if unit == "%":  # Rounded down, so that a share just below the goal does not seem to meet it.

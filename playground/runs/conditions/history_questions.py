@@ -85,7 +85,10 @@ def _is_plain(figure: Figure) -> bool:
 
 def _worst(figure: Figure, inquiry: Subjects, service: str = "") -> float | None:
     """The figure of one service, or the worst among all. A time is in milliseconds."""
-    values = (getattr(figures, figure.field) for figures in _figures(inquiry, service))
+    if figure.topic is Topic.BALANCE:
+        values = [_run(inquiry).balance[name].fields()[figure.field] for name in inquiry.services(service)]
+    else:
+        values = [getattr(figures, figure.field) for figures in _figures(inquiry, service)]
     measured: list[float] = [value for value in values if value is not None]
     if not measured:
         return None

@@ -21,7 +21,9 @@ from playground.session.plugin.catalogue import all_forms
 from playground.session.spec import Spec
 
 UNITS = {
-    name: "ms" if figure.unit.is_time else "%" for name, figure in BY_QUESTION.items() if figure.unit is not Unit.COUNT
+    name: "ms" if figure.unit.is_time else "%"
+    for name, figure in BY_QUESTION.items()
+    if figure.unit not in (Unit.COUNT, Unit.OF_MEAN)
 }
 """By question: the unit of its answer."""
 

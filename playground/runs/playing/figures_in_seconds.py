@@ -29,7 +29,7 @@ class _ReleasedFigures(NamedTuple):
 
 class Figures(_ReleasedFigures):
     """A service's column of the report, with times in seconds. A figure is None if nothing could be measured.
-    `served_share` is from 0 to 1, while `availability` and `served_in_time` are in percent.
+    `served_share` is from 0 to 1, while `availability` and all other shares are in percent.
 
     The later figures are attributes only, so that a test can go on unpacking the first nine.
     """
@@ -48,6 +48,10 @@ class Figures(_ReleasedFigures):
     stayed_down_for: Measured = None
     held_back_for: Measured = None
     longest_wait: Measured = None
+    moved_share: Measured = None
+    imbalance: Counted = None
+    under_replicated_for: Measured = None
+    busiest_share: Measured = None
     at_least: tuple[str, ...] = ()
     served_share: Measured = None
     """The share of the requests that were served, from 0 to 1. `availability` is the same in percent."""

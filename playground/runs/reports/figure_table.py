@@ -14,6 +14,7 @@ from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
 from playground.figures.words.outages import extent_of
 from playground.runs.playing.overview import Overview
+from playground.status.holdings import Held
 
 Cell = tuple[str, ...]
 """A figure, and the details that follow it. A narrow table puts those below."""
@@ -21,6 +22,8 @@ Row = Sequence[str | Cell]
 TOLD_ELSEWHERE = ("total_outage", "latency_p99", "peak_lag", "stayed_down_for")
 """The figures without a row of their own: they share another's cell, or the timeline has them."""
 LABELS = {"latency_p50": "latency p50/p99"}
+COPIED_KEYS = "copied-keys"
+"""This count has repairs, and lacks the copies that new writes have brought. Beside a move, it would confuse."""
 MOST_CLIENTS = 2
 GLUE = "\N{NO-BREAK SPACE}"
 LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 25), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 11))
@@ -45,9 +48,11 @@ def _needs_row(figures: ServiceFigures, name: str) -> bool:
 
 
 def _work(figures: ServiceFigures) -> list[str]:
-    return [
-        counted(count, kind.replace("-", " ").removesuffix("s")) for kind, count in figures.recovery.items() if count
-    ]
+    work = {kind: count for kind, count in figures.recovery.items() if count}
+    if moved := sum(move.moved for move in figures.moves if move.kind is Held.COPIES):
+        work.pop(COPIED_KEYS, None)
+    words = [counted(count, kind.replace("-", " ").removesuffix("s")) for kind, count in work.items()]
+    return [*words, f"{moved:,} moved {'copy' if moved == 1 else 'copies'}"] if moved else words
 
 
 def _cells(overview: Overview, service: str) -> dict[str, Cell]:
@@ -71,7 +76,7 @@ def _served(figures: ServiceFigures) -> Cell:
     if not figures.requests:
         return ("no requests",)
     counts = {"failed": figures.failed, "wait": figures.waiting}
-    if figures.outage and figures.served == figures.requests:  # Otherwise 100% would seem to deny the outage.
+    if figures.served == figures.requests:  # Otherwise 100% would seem to deny that any had to wait.
         counts["slow"] = figures.slow
     others = (f"{count:,} {what}" for what, count in counts.items() if count)
     return (f"{value_of(figures, 'availability')} of {figures.requests:,}", *others)

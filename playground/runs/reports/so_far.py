@@ -26,5 +26,6 @@ def overview_so_far(session: Session, monitor: Monitor, services: Sequence[str])
         if times and not experience.was_asked_in(times):
             experience = experience.untested()
         experiences[name] = experience
-        figures[name] = replace(watched.with_harm(experience.figures), recovery=monitor.recovery[name].counts())
+        own = monitor.balance[name].added_to(watched.with_harm(experience.figures))
+        figures[name] = replace(own, recovery=monitor.recovery[name].counts())
     return Overview(now, with_events(faults, halts, monitor.recovery, now), experiences, figures, unloaded={})

@@ -178,8 +178,9 @@ class Script(ScriptState):
                 self.note_reading(line)
             case Show():
                 self.shown += self._showing.show(step, self.now - self.start, self.bound)
-                if not self.shown[-1].columns and GAP not in step.label:
-                    self.note_reading(line, shown=self.shown[-1].lines[0])
+                block = self.shown[-1]
+                if not block.columns and GAP not in step.label:
+                    self.note_reading(line, shown=f"{block.label}: {block.answer}" if block.answer else block.lines[0])
             case _:
                 assert_never(step)
 

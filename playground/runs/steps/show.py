@@ -3,13 +3,17 @@ that time."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
 
 from algorithms.machine import Record
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import Bound, look_up, tell
+from playground.io.escaping import visible
+from playground.runs.conditions.evaluation import Bound, look_up, tell, with_unit
 from playground.session.language import write_term
-from playground.session.language.conditions import Word
+from playground.session.language.conditions import Call, Word
 from playground.session.language.steps import HOLDINGS, Show
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import load_system, system_of
@@ -30,6 +34,11 @@ class ReportBlock(Record, frozen=True, tag="Shown"):
     columns: tuple[str, ...]
     rows: tuple[tuple[str, ...], ...]
     lines: tuple[str, ...]
+    answer: str = ""
+    """A single value, with its unit."""
+    number: float | None = None
+    """The same value, if it is a number."""
+    is_of_holdings: bool = False
 
     @property
     def answers(self) -> list[str]:
@@ -54,12 +63,16 @@ class Showing:
         if step.what == Word(HOLDINGS):
             return self._holdings(step.label, at)
         label = step.label or write_term(step.what)
-        answer = tell(look_up(step.what, self.session, bound))
+        value = look_up(step.what, self.session, bound)
+        answer = tell(value)
         line = label.replace(GAP, answer) if GAP in label else f"{label}: {answer}"
-        return [ReportBlock(at, label, (), (), (line,))]
+        text = with_unit(step.what, value) if isinstance(step.what, Call) else visible(answer)
+        number = value if isinstance(value, int | float) and not isinstance(value, bool) else None
+        return [ReportBlock(at, label, (), (), (line,), answer=text, number=number)]
 
     def _holdings(self, label: str, at: int) -> list[ReportBlock]:
         shown = []
+        others: list[str] = []
         are_several = sum(system_of(each.kind).inspection.is_sharded for each in self.session.spec.services) > 1
         for service in self.session.spec.services:
             name = service.name
@@ -67,8 +80,23 @@ class Showing:
             if found is not None:
                 self._before[name] = found
                 title = f"{name}: {label}" if label and are_several else label or f"holdings of {name}"
-                shown.append(ReportBlock(at, title, found.columns, found.rows, found.lines))
-        if not shown:
+                shown.append(ReportBlock(at, title, found.columns, found.rows, found.lines, is_of_holdings=True))
+            else:
+                others += self._shares(name)
+        if shown:
+            shown[-1] = replace(shown[-1], lines=(*shown[-1].lines, *others))
+        elif others:
+            line = f"{label or HOLDINGS}: {'; '.join(others)}"
+            shown.append(ReportBlock(at, label or HOLDINGS, (), (), (line,), is_of_holdings=True))
+        else:
             kinds = " or ".join(each for each in names() if load_system(each).inspection.is_sharded)
             raise BadInput(f"there are no holdings to show: no {kinds} has a server that is up")
         return shown
+
+    def _shares(self, service: str) -> Iterator[str]:
+        """A clause for each holding of a service that has no table of its own."""
+        inspection = self.session.system(service).inspection
+        for holding in () if inspection.is_sharded else inspection.holders(self.session, service).holdings():
+            if holding.shares.is_worth_a_row:
+                counts = ", ".join(f"{node} {count:,}" for node, count in holding.shares.counts.items())
+                yield f"{holding.shares.label_in(service)}: {counts}"

@@ -21,6 +21,10 @@ class Unit(Enum):
     DURATION = auto()
     """How long some harm has lasted, so 0 is written as "none"."""
     LATENCY = auto()
+    SHARE = auto()
+    """A part of the data or of the work, in percent. Less is better."""
+    OF_MEAN = auto()
+    """A maximum in percent of the mean, so 100 is even."""
 
     @property
     def is_time(self) -> bool:
@@ -37,6 +41,7 @@ class Topic(Enum):
     HELD_BACK = auto()
     DELIVERY = auto()
     CONSISTENCY = auto()
+    BALANCE = auto()
 
 
 class Figure(NamedTuple):
@@ -231,6 +236,57 @@ DECLARED = (
             "the number of records that a consumer group has got more than once",
             "read-twice() == 0",
         ),
+    ),
+    Figure(
+        "moved_share",
+        "data moved",
+        Unit.SHARE,
+        Topic.BALANCE,
+        _question(
+            "moved-share([SERVICE])",
+            "the copies or replicas that have got a new holder so far, in percent of all; moves add up",
+            "moved-share(ring) < 20%",
+        ),
+        can_fall=True,  # A move that is taken back has not happened.
+        is_detail=True,
+    ),
+    Figure(
+        "imbalance",
+        "fullest node, of mean",
+        Unit.OF_MEAN,
+        Topic.BALANCE,
+        _question(
+            "imbalance([SERVICE])",
+            "the copies or replicas on the fullest node, or the jobs of the busiest worker, in percent of the mean",
+            "imbalance(ring) < 130",
+        ),
+        can_fall=True,
+        is_detail=True,
+    ),
+    Figure(
+        "under_replicated_for",
+        "under-replicated for",
+        Unit.DURATION,
+        Topic.BALANCE,
+        _question(
+            "under-replicated-for([SERVICE])",
+            "the longest time so far in which some data lacked a running copy that had caught up",
+            "under-replicated-for(ring) < 5s",
+        ),
+        is_detail=True,
+    ),
+    Figure(
+        "busiest_share",
+        "requests on busiest node",
+        Unit.SHARE,
+        Topic.BALANCE,
+        _question(
+            "busiest-share([SERVICE])",
+            "the percentage of the clients' requests so far on which the busiest server has worked",
+            "busiest-share(ring) < 75%",
+        ),
+        can_fall=True,
+        is_detail=True,
     ),
 )
 """In the order of a table's rows."""

@@ -59,7 +59,9 @@ def resizing_service(spec: Spec) -> str:
     requests = {each.name: system_of(each.kind).requests for each in spec.services}
     if not spec.script_rules or any(ADD_NODE in each.verbs for each in requests.values()):
         return ""
-    return next((name for name, each in requests.items() if each.tolerates_resizing), "")
+    is_alone = len(requests) == 1
+    able = (name for name, each in requests.items() if each.tolerates_resizing or (is_alone and each.resizes_alone))
+    return next(able, "")
 
 
 def is_left_to_cluster(spec: Spec, saying: Saying) -> bool:

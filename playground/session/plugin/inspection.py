@@ -15,6 +15,7 @@ from playground.io.keywords import old_keywords
 from playground.session.events.service_log import ServiceNotes
 from playground.session.language.values import PlaceSelector
 from playground.status.backlog import Backlog, Deliveries
+from playground.status.holdings import Holders
 from playground.status.state import Member, Past, ServiceState
 from playground.status.story import Narrator
 
@@ -181,6 +182,10 @@ class Inspection:
     def holdings(self, world: World, service: str, before: Holdings | None) -> Holdings | None:
         """Which node holds how much, compared with an earlier moment; None if there is no server to ask."""
         return None
+
+    def holders(self, session: Any, service: str) -> Holders:
+        """Create what reads who holds what. Without one, the service has no figures on moves and balance."""
+        return Holders()
 
     def welcome(self, world: World, service: str, node: str) -> Welcome | None:
         """How the service takes in a machine that is about to be added."""

@@ -44,6 +44,8 @@ class Requests:
     tolerates_resizing = False
     """Whether a node can be added or removed beside it, although it has no `add node`. A cluster without that command
     then creates the node itself, and the service takes it in by `Inspection.welcome` and lets it go by `farewell`."""
+    resizes_alone = False
+    """The same, but only as a cluster's only service. Beside others, `add node` must keep its recorded form."""
     forms: Forms = Forms()
     """The commands, selectors and questions that a plug-in adds to the language."""
     commands: Mapping[str, type[Record]] = {}

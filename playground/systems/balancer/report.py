@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection
 from typing import TypeVar
 
 from algorithms.balancer import Worker
-from algorithms.balancer.messages import Busy, Finished, Job
+from algorithms.balancer.messages import Busy, Finished, Job, Pool
 from algorithms.balancer.view import BalancerView
-from algorithms.machine import Record, Send
+from algorithms.machine import Asked, Record, Send
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.session.plugin.system import Section
+from playground.status.holdings import imbalance
 
 V = TypeVar("V", bound=Record)
 
@@ -22,26 +22,26 @@ def views(world: World, service: str, kind: type[V]) -> dict[str, V]:
     return {name: view for name in world.names if isinstance(view := world.view(name, service), kind)}
 
 
-def imbalance(jobs: Collection[int]) -> int | None:
-    """The largest of these numbers in percent of their mean; None if there are no jobs."""
-    return round(100 * max(jobs) * len(jobs) / sum(jobs)) if any(jobs) else None
-
-
 class BalancerLedger:
     """Jobs by worker, and retries by balancer."""
 
     def __init__(self, world: World, service: str, clients: tuple[str, ...]) -> None:
-        self._world, self._service = world, service
+        self._world, self.service = world, service
         self._sent: Counter[str] = Counter()
         self.served: Counter[str] = Counter()
         self.shed: Counter[str] = Counter()
         self.retries: Counter[str] = Counter()
         self.longest_queue = 0
+        self.first_servers = tuple(name for name in world.names if name not in clients)
+        self.asked_pool: tuple[str, ...] = ()
+        """The workers of the latest `members`."""
 
     def observe(self, observation: Observation) -> None:
         if not isinstance(observation, Turn):
             return
-        if isinstance(machine := self._world.machine(observation.node, self._service), Worker):
+        if type(observation.event) is Asked and isinstance(observation.event.command, Pool):
+            self.asked_pool = observation.event.command.workers
+        if isinstance(machine := self._world.machine(observation.node, self.service), Worker):
             self.longest_queue = max(self.longest_queue, len(machine.queue))
         for effect in observation.effects:
             match effect:
@@ -57,7 +57,7 @@ class BalancerLedger:
 
     def jobs(self) -> dict[str, int]:
         """The jobs sent to each worker that has had one or is in a pool now."""
-        pooled = {each.name for view in views(self._world, self._service, BalancerView).values() for each in view.pool}
+        pooled = {each.name for view in views(self._world, self.service, BalancerView).values() for each in view.pool}
         return {name: self._sent[name] for name in self._world.names if name in pooled or self._sent[name]}
 
 
@@ -77,10 +77,5 @@ def section(world: World, service: str, ledger: BalancerLedger) -> Section:
     facts = BalancerFacts(
         tuple(jobs.items()), imbalance(jobs.values()), ledger.longest_queue, ledger.retries.total(), ledger.shed.total()
     )
-    shares = ", ".join(f"{count:,} for {name}" for name, count in jobs.items())
-    busiest = f"the busiest worker got {(facts.imbalance or 0) / 100:.2f} times the mean"
-    lines = (
-        f"jobs: {shares}; {busiest}" if facts.imbalance else "no worker got a job",
-        f"longest queue {facts.longest_queue:,}, retries {facts.retries:,}, shed {facts.shed:,}",
-    )
-    return Section(service, lines, facts, lines[:1])
+    line = f"longest queue {facts.longest_queue:,}, retries {facts.retries:,}, shed {facts.shed:,}"
+    return Section(service, (line,), facts, brief=())

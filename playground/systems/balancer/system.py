@@ -30,6 +30,7 @@ from playground.session.plugin.system import (
 from playground.session.workload import WorkloadSpec
 from playground.systems.balancer.checks.checker import GUARANTEES, BalancerChecker
 from playground.systems.balancer.checks.guarantees import GuaranteeChecker
+from playground.systems.balancer.holders import BalancerHolders, farewell, left_outside, welcome
 from playground.systems.balancer.report import BalancerLedger, section, views
 from playground.systems.balancer.state import BalancerState, Settling
 from playground.systems.balancer.story import BalancerLog, BalancerNarrator
@@ -89,6 +90,7 @@ class BalancerMachines(Machines):
 
 class BalancerRequests(Requests):
     verbs = VERBS
+    resizes_alone = True
 
     def refusal(self, ask: Ask, service: str) -> str:
         quorums = f"{service} has no --n and --r: one worker serves a request"
@@ -124,6 +126,10 @@ class BalancerMessaging(Messaging):
 class BalancerInspection(Inspection):
     roles = ("balancer", "worker")
     state, narrator = BalancerState, BalancerNarrator
+    holders = staticmethod(BalancerHolders)
+    welcome = staticmethod(welcome)
+    farewell = staticmethod(farewell)
+    left_outside = staticmethod(left_outside)
     ledger = staticmethod(BalancerLedger)
     section = staticmethod(section)
 

@@ -6,7 +6,6 @@ Everything here is read-only. Brokers may have different metadata; the newest im
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from operator import itemgetter
 from typing import NamedTuple, TypeVar
 
 from algorithms.broker.client.machine import BrokerClient
@@ -23,7 +22,6 @@ from algorithms.broker.topics import INTERNAL, TRANSACTIONS_TOPIC, TopicPartitio
 from algorithms.broker.transactions.transaction import Transaction
 from algorithms.broker.view import BrokerClientView
 from algorithms.machine import Record
-from nodes.agenda import Question
 from nodes.world import World
 from playground.checks import calls
 
@@ -55,13 +53,6 @@ def client_of(world: World, name: str, service: str) -> BrokerClient | None:
     """The running client on this node, with or without a workload; None if there is none."""
     client = calls.client_of(world, name, service)
     return client if isinstance(client, BrokerClient) else None
-
-
-def queued_commands(world: World, service: str) -> list[Question]:
-    """The commands for the service's machines that wait for their turn, as they do while a node is busy or paused."""
-    due = (item for _, _, item in sorted(world.agenda.heap, key=itemgetter(0, 1)))
-    queued = (*(item for node in world.nodes.values() for item in node.inbox), *due)
-    return [item for item in queued if type(item) is Question and item.service == service]
 
 
 def broker_services(world: World) -> tuple[str, ...]:

@@ -59,6 +59,7 @@ from playground.systems.broker.safer_settings import caveats, cure
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
 from playground.systems.broker.state.backlog import GroupBacklog
 from playground.systems.broker.state.deliveries import GroupDeliveries
+from playground.systems.broker.state.holders import BrokerHolders
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.state.settling import BrokerSettling, repair_time, replica_lags
 from playground.systems.broker.validation import PLACES, VERBS, place, refusal, request, resolve
@@ -149,6 +150,7 @@ class BrokerInspection(Inspection):
     recovery = ("rebalances", "reassignments")
     recovery_in = staticmethod(recovery_in)
     state, narrator = BrokerState, BrokerNarrator
+    holders = staticmethod(BrokerHolders)
     select = staticmethod(place)
     welcome = staticmethod(welcome)
     farewell = staticmethod(farewell)

@@ -43,6 +43,7 @@ from playground.systems.keeper import checks, lookup
 from playground.systems.keeper.checks.reading import KeeperReading
 from playground.systems.keeper.checks.watcher import KeeperWatcher
 from playground.systems.keeper.faults.kinds import KeeperFaults
+from playground.systems.keeper.holders import KeeperHolders
 from playground.systems.keeper.language.forms import FORMS
 from playground.systems.keeper.lookup import carried
 from playground.systems.keeper.narration.event_log import KeeperLog
@@ -137,6 +138,7 @@ class KeeperInspection(Inspection):
     roles = (*role_aliases, *FORMS.roles)
     selectors = PLACES
     state, narrator = KeeperState, KeeperNarrator
+    holders = staticmethod(KeeperHolders)
     select = staticmethod(place)
     section = staticmethod(section_of)
 

@@ -30,7 +30,7 @@ class PaxosState(ElectionState):
     @classmethod
     def mark(cls, machine: PaxosMachine) -> object:
         state = machine.state
-        return state.leading is not None and state.ballot.round
+        return state.leading is not None and (state.ballot.round, state.configuration_for(state.commit_index + 1))
 
     def as_leader(self, name: str) -> Leader:
         leader = super().as_leader(name)

@@ -32,6 +32,7 @@ from playground.systems.paxos.narration.what_happened import PaxosNarrator
 from playground.systems.paxos.state import PaxosState
 from playground.systems.replicated.checks.agreement import SAME_STORE
 from playground.systems.replicated.checks.checker import OneCopy, SameStore
+from playground.systems.replicated.holders import LogHolders
 from playground.systems.replicated.lookup import log_views
 from playground.systems.replicated.system import (
     DEMO,
@@ -109,6 +110,7 @@ class PaxosMessaging(Messaging):
 class PaxosInspection(LogInspection):
     roles = ("leader", "follower", "preparing", "outsider")
     state, narrator = PaxosState, PaxosNarrator
+    holders = staticmethod(LogHolders)
     section = staticmethod(section_of)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:

@@ -50,6 +50,7 @@ from playground.systems.raft.narration.what_happened import RaftNarrator
 from playground.systems.raft.production import ETCD_TIMINGS, PRODUCTION
 from playground.systems.raft.state import RaftSettling, RaftState
 from playground.systems.replicated.checks.checker import OneCopy, SameStore
+from playground.systems.replicated.holders import LogHolders
 from playground.systems.replicated.lookup import log_views
 from playground.systems.replicated.narration.report import vacancy_section
 from playground.systems.replicated.system import (
@@ -161,6 +162,7 @@ class RaftMessaging(Messaging):
 class RaftInspection(LogInspection):
     roles = ("leader", "follower", "candidate", "pre_candidate")
     state, narrator = RaftState, RaftNarrator
+    holders = staticmethod(LogHolders)
     section = staticmethod(vacancy_section)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:

@@ -1,9 +1,8 @@
-"""How many copies of keys a change of members moves, beside what hash mod n would move."""
+"""How many copies of keys a change of members is going to move, beside what hash mod n would move."""
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -13,6 +12,7 @@ from algorithms.placement.fixed_buckets import TOP
 from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import placement
+from playground.status.holdings import Placed, counts_of, gains
 
 
 class Share(Record, frozen=True):
@@ -54,28 +54,45 @@ def movement(
 ) -> Movement:
     """What moves between two sets of members, such as `Ring.members` and `Ring.coming`. It takes a few microseconds for
     each key, so keep the result while the table stays the same."""
-    rings = placement(before, settings), placement(after, settings)
+    old = homes_of(keys, before, settings)
+    new = homes_of(old, after, settings)
+    moves = gains(old, new)
+    names = dict.fromkeys(each.name for each in (*before, *after))
+    held_before = counts_of(names, old)
+    held_after = counts_of(names, new)
+    return Movement(
+        copies=sum(held_after.values()),
+        moved=len(moves),
+        by_modulo=len(gains_by_modulo(old, before, after, settings)),
+        shares=tuple(Share(name, held_before[name], held_after[name]) for name in names),
+        moves=tuple(moves),
+    )
+
+
+def homes_of(keys: Iterable[str], members: tuple[Member, ...], settings: RingSettings) -> Placed:
+    """Where each key belongs among these members."""
+    ring = placement(members, settings)
+    return {key: ring.homes(key, settings.n) for key in keys}
+
+
+def gains_by_modulo(
+    keys: Collection[str], before: tuple[Member, ...], after: tuple[Member, ...], settings: RingSettings
+) -> list[tuple[str, str]]:
+    """The copies that would move if key k lived on node hash(k) mod n and its successors."""
     old_names = tuple(each.name for each in before)
     new_names = numbered(old_names, [each.name for each in after])
-    rivals = Modulo(old_names, settings.hash), Modulo(new_names, settings.hash)
-    held_before, held_after, moves, by_modulo = Counter[str](), Counter[str](), list[tuple[str, str]](), 0
-    for key in keys:
-        old, new = (ring.homes(key, settings.n) for ring in rings)
-        held_before.update(old)
-        held_after.update(new)
-        moves += ((key, name) for name in new if name not in old)
-        old, new = (rival.preference_list(key, min(settings.n, len(rival.nodes))) for rival in rivals)
-        by_modulo += sum(name not in old for name in new)
-    shares = (Share(name, held_before[name], held_after[name]) for name in dict.fromkeys((*old_names, *new_names)))
-    return Movement(held_after.total(), len(moves), by_modulo, tuple(shares), tuple(moves))
+    rivals = (Modulo(names, settings.hash) for names in (old_names, new_names))
+    old, new = ({key: each.preference_list(key, min(settings.n, len(each.nodes))) for key in keys} for each in rivals)
+    return gains(old, new)
 
 
 @lru_cache(maxsize=16)
-def shares_of(ring: HashRing) -> Mapping[str, float]:
-    """The part of all hash values for which each node is the first replica."""
+def shares_of(ring: HashRing, replicas: int = 1) -> Mapping[str, float]:
+    """The part of all hash values for which each node is among the first `replicas`."""
     shares = dict.fromkeys(ring.nodes, 0.0)
     for number, end in enumerate(ring.bounds):
-        shares[ring.owner_of_range(number)] += ((end - ring.bounds[number - 1]) % TOP or TOP) / TOP
+        for name in ring.preference_list_at(number, replicas):
+            shares[name] += ((end - ring.bounds[number - 1]) % TOP or TOP) / TOP
     return shares
 
 

@@ -52,6 +52,7 @@ from playground.systems.ring.checks.weaknesses import as_shown, weaknesses
 from playground.systems.ring.dashboard_defaults import SHOWING
 from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
+from playground.systems.ring.holders import RingHolders
 from playground.systems.ring.lookup import servers, store_of, value
 from playground.systems.ring.narration.event_log import RingLog
 from playground.systems.ring.narration.report import holdings, recovery_in, removed_in, section_of
@@ -168,6 +169,7 @@ class RingInspection(Inspection):
     recovery_in = staticmethod(recovery_in)
     removed_in = staticmethod(removed_in)
     state, narrator = RingState, RingNarrator
+    holders = staticmethod(RingHolders)
     select = staticmethod(place)
     value = staticmethod(value)
     holdings = staticmethod(holdings)

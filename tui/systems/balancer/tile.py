@@ -13,7 +13,7 @@ from algorithms.balancer.view import BalancerView, WorkerView
 from playground.figures.measure.latencies import percentile
 from playground.runs.narration.story.monitor import is_unserved
 from playground.session.spec import ServiceSpec
-from playground.systems.balancer.report import imbalance
+from playground.status.holdings import imbalance
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip

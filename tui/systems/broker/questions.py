@@ -9,9 +9,11 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.units import SECOND
 from playground.session.language import write_duration
 from playground.status.words import lasting
-from tui.systems.questions import FaultKind, Question, Situation
+from tui.systems.questions import STOPPED, Count, FaultKind, Question, Situation
 
 LONG_SESSION = 2 * SECOND
+STOPPED_PARTITIONS = Count(STOPPED, "partitions", "stop")
+"""Times would be unfair, because only eager members pay `revoke_time`."""
 
 
 def questions(situation: Situation) -> Iterator[Question]:
@@ -75,6 +77,7 @@ def _other_rebalances(situation: Situation) -> Iterator[Question]:
         words="consumers gave up only the partitions that move",
         settings=(f"{prefix}.partition_assignment_strategy=cooperative_sticky",),
         values=("eager", "cooperative"),
+        count=STOPPED_PARTITIONS,
     )
     slow = client.revoke_time + 2 * SECOND
     yield Question(
@@ -86,6 +89,7 @@ def _other_rebalances(situation: Situation) -> Iterator[Question]:
         words=f"{situation.title} itself assigned the partitions, as Kafka 4 can",
         settings=(f"{prefix}.group_protocol=consumer",),
         values=("classic", "KIP-848"),
+        count=STOPPED_PARTITIONS,
     )
 
 

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from algorithms.machine import counted
 from algorithms.ring.settings import RingSettings
-from tui.systems.questions import Count, FaultKind, Question, Situation
+from tui.systems.questions import FULLEST, MOVED, Count, FaultKind, Question, Situation
 
-COPIED = Count("copied-keys", "copies", "move")
+COPIED = Count(MOVED, "copies", "move")
+MANY_TOKENS = 128
 
 
 def questions(situation: Situation) -> Iterator[Question]:
@@ -27,6 +29,8 @@ def questions(situation: Situation) -> Iterator[Question]:
         yield _modulo(situation)
     if kind is FaultKind.NODE:
         yield _modulo(situation)
+        if settings.placement == "ring":
+            yield _other_tokens(situation)
         yield _one_copy(situation)
         yield _more_copies(situation)
 
@@ -66,6 +70,21 @@ def _modulo(situation: Situation) -> Question:
         settings=(f"{name}.placement=modulo", f"{name}.initial_tokens=[]"),
         values=("ring", "hash mod n"),
         count=COPIED,
+    )
+
+
+def _other_tokens(situation: Situation) -> Question:
+    name = situation.service.name
+    settings = _settings(situation)
+    tokens = MANY_TOKENS if 2 * settings.virtual_nodes < MANY_TOKENS else 1
+    present = (
+        f"{settings.virtual_nodes} by hand" if settings.initial_tokens else counted(settings.virtual_nodes, "token")
+    )
+    return Question(
+        words=f"each node had {counted(tokens, 'hashed token')} on {situation.title}",
+        settings=(f"{name}.virtual_nodes={tokens}", f"{name}.initial_tokens=[]"),
+        values=(present, counted(tokens, "token")),
+        count=Count(FULLEST, "of the mean"),
     )
 
 

@@ -88,7 +88,7 @@ NOUNS = {
     "lost-writes": "the number of lost writes",
     "stale-reads": "the number of stale reads",
     "recovery": "the number of {0}",
-    "imbalance": "the busiest worker's load in percent of the mean",
+    "imbalance": "the greatest load of a node in percent of the mean",
     "max": "the larger of {all}",
     "min": "the smaller of {all}",
 }

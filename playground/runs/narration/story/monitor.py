@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator, Sequence
+from functools import partial
 from itertools import groupby
 
 from msgspec.structs import replace
@@ -18,13 +19,14 @@ from nodes.faults import Fault, HealLink, Kill, LinkFault, Pause, PowerLoss, Rel
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
+from playground.figures.balance import BalanceMeter
 from playground.figures.experience import Measurement
 from playground.figures.meter import ServiceMeter
 from playground.figures.recent import RecentRequests
 from playground.figures.record import Cost, Outage, ServiceFigures
 from playground.figures.recovery import RecoveryWork
-from playground.figures.trend import Trend
 from playground.figures.words.outages import what_is_down
+from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.commands.halts import Halts
 from playground.runs.commands.no_effect import ends_partition, is_void, worth_telling
 from playground.runs.narration.story.actions import action_line, continues, fired
@@ -74,6 +76,7 @@ class Monitor:
         self.first_nodes = world.names
         self.halts: Halts | None = None
         self.recovery: dict[str, RecoveryWork] = {}
+        self.balance: dict[str, BalanceMeter] = {}
         self._load = load_of(world, spec)
         self._clients = list(spec.clients)
         self._lines: deque[Line] = deque(maxlen=MAX_LINES)
@@ -101,14 +104,18 @@ class Monitor:
             self._world.add_observer(Watch(service.observe, name, after_faults=service.after_faults))
 
     def follow(self, session: Session) -> None:
-        """Also note the crashes and the recovery that an overview needs. After unpickling, call this again."""
+        """Also note the crashes, recovery and moves that an overview needs. After unpickling, call this again."""
         if self.halts is None:
             self.halts = Halts(session)
             self.recovery = {name: RecoveryWork(session, name, each.meter) for name, each in self.services.items()}
+            for name, each in self.services.items():
+                self.balance[name] = BalanceMeter(session, name, each.meter, partial(removed_nodes, session))
         elif not self.halts.is_attached:
             self.halts.attach()
             for work in self.recovery.values():
                 work.attach(session)
+            for balance in self.balance.values():
+                balance.attach()
 
     def status(self, service: str) -> Status:
         """How the service is doing at this instant."""
@@ -229,7 +236,7 @@ class ServiceMonitor:
         self.timeline, self.system = timeline, system_of(timeline.spec.kind)
         self.narrator = narrator_of(self.system, timeline, monitor.tell)
         self.meter = ServiceMeter(timeline, workload, monitor.skips_start)
-        self.requests, self.trend = RecentRequests(self.meter), Trend(self.meter)
+        self.requests = RecentRequests(self.meter)
         self._monitor = monitor
         self._watcher = watcher
         self.harm: Harm = getattr(watcher, "harm", None) or Harm()
@@ -288,7 +295,8 @@ class ServiceMonitor:
         stale = self.meter.stale_reads
         for request in self.measurement.take(seen):
             self.requests.add(request)
-            self.trend.add(request)
+            if balance := self._monitor.balance.get(self._name):
+                balance.take_request(request, seen)
         if type(seen) is Turn and type(seen.event) is Asked and not self.meter.is_request(seen.event.command):
             self._monitor.episode.note_action(seen.at)
         if type(seen) is Turn and not self.harm.counts_reads:
@@ -457,7 +465,9 @@ class ServiceMonitor:
         if not self.meter.client_outages and not self.meter.ends:
             return None
         cost = self.account.cost(self._world.now)
-        return replace(cost, figures=self._without_unseen_losses(cost.figures))
+        balance = self._monitor.balance.get(self._name)
+        moves = tuple(balance.moves_since(cost.since)) if balance else ()
+        return replace(cost, figures=replace(self._without_unseen_losses(cost.figures), moves=moves))
 
     def with_harm(self, figures: ServiceFigures) -> ServiceFigures:
         """The figures of the whole run, with the lost writes and the stale reads that are known so far."""

@@ -57,14 +57,5 @@ FORMS = Forms(
             "healthy(n2)",
             gives=TRUTH,
         ),
-        Question(
-            "imbalance",
-            1,
-            1,
-            "imbalance(SERVICE)",
-            "the jobs sent to the busiest worker, in percent of the mean",
-            "imbalance(balancer) < 125",
-            gives=NUMBER,
-        ),
     ),
 )

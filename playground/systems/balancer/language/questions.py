@@ -7,7 +7,7 @@ from functools import partial
 
 from algorithms.balancer.view import BalancerView, WorkerView
 from playground.runs.conditions.inquiry import Answer, Inquiry
-from playground.systems.balancer.report import BalancerLedger, imbalance, views
+from playground.systems.balancer.report import BalancerLedger, views
 
 
 def _service(inquiry: Inquiry, subject: str) -> str:
@@ -36,14 +36,8 @@ def _healthy(inquiry: Inquiry, node: str) -> bool:
     return any(each.name == node and each.healthy for view in balancers for each in view.pool)
 
 
-def _imbalance(inquiry: Inquiry, service: str) -> int | None:
-    ledger = inquiry.session.ledgers.get(inquiry.service(service))
-    return imbalance(ledger.jobs().values()) if isinstance(ledger, BalancerLedger) else None
-
-
 ANSWERS: dict[str, Answer] = {
     "queued": _queued,
     **{what: partial(_counted, what) for what in ("served", "shed", "retries")},
     "healthy": _healthy,
-    "imbalance": _imbalance,
 }

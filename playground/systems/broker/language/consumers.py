@@ -8,8 +8,10 @@ from algorithms.broker.client import subscription
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Consume, StopConsuming
 from nodes.world import World
+from playground.checks.calls import queued_commands
 from playground.io.errors import BadInput
 from playground.session.plugin.inspection import Consumer
+from playground.status.timeline import Timeline
 from playground.systems.broker import lookup
 
 if TYPE_CHECKING:
@@ -17,6 +19,8 @@ if TYPE_CHECKING:
 
 USUAL_GROUP = "readers"
 """The group of the first consumer, if no setting names one."""
+SPARE = 5
+"""How many more clients are advised if none is free."""
 
 
 def consumers(world: World, service: ServiceSpec) -> tuple[Consumer, ...]:
@@ -48,13 +52,14 @@ def _settings(service: ServiceSpec, client: str) -> BrokerClientSettings:
 
 def _about_to_consume(world: World, service: ServiceSpec) -> dict[str, bool]:
     """By client with a command that it has not taken yet: whether the last such command makes it a consumer."""
-    questions = lookup.queued_commands(world, service.name)
+    questions = queued_commands(world, service.name)
     changes = (each for each in questions if isinstance(each.command, Consume | StopConsuming))
     return {each.node: isinstance(each.command, Consume) for each in changes}
 
 
 def next_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
-    """The client that becomes a consumer. If there are machines for that purpose (`group_id`), it is one of those.
+    """The client that becomes a consumer. If there are machines for that purpose (`group_id`), it is one of those,
+    or one that comes after them.
 
     Raises BadInput if none is free.
     """
@@ -65,11 +70,14 @@ def next_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
         raise BadInput(f"{named} is a consumer already{restart}")
     if named is not None:
         return named
-    has_own_machines = any(_settings(service, each.client).group_id for each in service.special)
-    for name in lookup.clients(world, service.name):
-        if not coming.get(name, name in taken) and (_settings(service, name).group_id or not has_own_machines):
+    names = Timeline.of(world, service.name).servers.clients
+    own = [name for name in names if _settings(service, name).group_id]
+    further = names[names.index(own[-1]) + 1 :] if own else names
+    running = lookup.clients(world, service.name)
+    for name in (*own, *further):
+        if name in running and not coming.get(name, name in taken):
             return name
-    raise BadInput("no client machine is free for another consumer")
+    raise BadInput(f"no client machine is free for another consumer; for more, set clients={len(names) + SPARE}")
 
 
 def group_for(world: World, service: ServiceSpec, client: str) -> str:

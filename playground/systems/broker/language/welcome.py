@@ -18,6 +18,7 @@ from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import counted
 from algorithms.zoning import Zoning, zone_in
 from nodes.world import World
+from playground.checks.calls import queued_commands
 from playground.session.language.values import Ask, Named
 from playground.session.language.write import write
 from playground.session.plugin.inspection import Farewell, Welcome
@@ -79,7 +80,7 @@ def _racks(world: World, service: str) -> Zoning:
 
 def _as_asked(world: World, service: str, image: Image) -> list[PartitionRecord]:
     """The partitions, with the moves that have been asked for and have not begun. A second plan would undo those."""
-    asked = [question.command for question in lookup.queued_commands(world, service)]
+    asked = [question.command for question in queued_commands(world, service)]
     asked += [command for each in lookup.clients(world, service).values() for command in each.administration.commands]
     targets = {each.partition: each.replicas for each in asked if isinstance(each, ReassignWhenReady)}
     return [_moving_to(each, targets[key]) if key in targets else each for key, each in image.partitions.items()]

@@ -372,7 +372,7 @@ def section_of(world: World, service: str, ledger: BrokerLedger) -> Section | No
         tuple(sum(r.leading is not None for r in state.replicas.values()) for state in states.values()),
     )
     brief = (*map(_topic_in_brief, facts.topics[:FEW]), *map(_of_group, facts.groups[:FEW_GROUPS]))
-    return Section(service, _lines(facts, tuple(states), world.now), facts, brief)
+    return Section(service, _lines(facts, world.now), facts, brief)
 
 
 def _group(state: BrokerState, group: Group, ledger: BrokerLedger) -> GroupFacts:
@@ -404,11 +404,10 @@ def _topic(state: BrokerState, topic: str, ledger: BrokerLedger) -> TopicFacts:
     )
 
 
-def _lines(facts: BrokerFacts, names: tuple[str, ...], now: int) -> tuple[str, ...]:
+def _lines(facts: BrokerFacts, now: int) -> tuple[str, ...]:
     who = f"controller {facts.controller} of epoch {facts.controller_epoch}" if facts.controller else "no controller"
-    led = ", ".join(f"{name} {count}" for name, count in zip(names, facts.leading, strict=True))
     return (
-        f"{facts.brokers} brokers, {facts.fenced} of them fenced, {who}; partitions led: {led}; "
+        f"after the healing: {facts.brokers} brokers, {facts.fenced} of them fenced, {who}; "
         f"{facts.consumed:,} records consumed",
         *(_of_topic(each, now) for each in facts.topics[:MOST]),
         *(_of_group(each) for each in facts.groups[:MOST]),
@@ -428,9 +427,8 @@ def _topic_in_brief(topic: TopicFacts) -> str:
 def _of_topic(topic: TopicFacts, now: int) -> str:
     rate = topic.acknowledged * 1_000_000 / max(1, now)
     return (
-        f"{topic.topic}: {counted(topic.partitions, 'partition')} of {counted(topic.replicas, 'replica')}, "
-        f"{topic.offline} offline, "
-        f"{topic.under_replicated} under-replicated; {counted(topic.leader_changes, 'leader change')}, "
+        f"{topic.topic}: {counted(topic.partitions, 'partition')} of {counted(topic.replicas, 'replica')}; "
+        f"{counted(topic.leader_changes, 'leader change')}, "
         f"leader epochs up to {topic.highest_leader_epoch}, "
         f"its partitions spent {write_duration(topic.offline_time // 1000 * 1000)} without a leader in all; "
         f"{counted(topic.records, 'record')}, {write_bytes(topic.bytes)}; {topic.acknowledged:,} acknowledged, "

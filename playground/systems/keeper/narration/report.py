@@ -5,6 +5,8 @@ A guarded write counts as `overwritten` if the resource accepted it after a newe
 
 from __future__ import annotations
 
+from collections import deque
+
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.messages import ResourceResponse, WriteResource
 from algorithms.keeper.state import State
@@ -19,6 +21,8 @@ from playground.session.plugin.system import Section
 from playground.status.timeline import Timeline
 from playground.systems.keeper import lookup
 
+MOST_EXPIRED = 100
+
 
 class KeeperLedger:
     """The ledger of one service. Its `observe` must be an observer of the world."""
@@ -29,6 +33,8 @@ class KeeperLedger:
         self._world, self._service = world, service
         self.opened = self.expired = 0
         """Counts of sessions."""
+        self.last_expired: deque[int] = deque(maxlen=MOST_EXPIRED)
+        """The ids of the latest sessions that have expired."""
         self.transactions = 0
         self.accepted = self.rejected = self.overwritten = 0
         """Counts of guarded writes, by the resource's decision."""
@@ -66,8 +72,9 @@ class KeeperLedger:
         match txn.body:
             case CreateSessionTxn():
                 self.opened += 1
-            case CloseSessionTxn(_, expired):
-                self.expired += expired
+            case CloseSessionTxn(_, True):
+                self.expired += 1
+                self.last_expired.append(txn.session_id)
 
     def _written(self, turn: Turn, request: WriteResource) -> None:
         answers = (each.message for each in turn.effects if isinstance(each, Send))

@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 
 from algorithms.machine import Received, Record, Save, counted
-from algorithms.placement.buckets import Modulo
+from algorithms.placement.ring import Member
 from algorithms.ring.hints import Hint
 from algorithms.ring.messages import FetchKeys, KeysFetched
+from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, names_of
 from algorithms.ring.versions import size_of
 from algorithms.ring.view import HotKey, RingView
@@ -19,13 +20,12 @@ from nodes.world import World
 from playground.io.amounts import write_bytes
 from playground.session.plugin.inspection import Removed
 from playground.session.plugin.system import Holdings, Section
+from playground.status.holdings import gains
 from playground.systems.ring.lookup import alive, newest, servers, store_of, table
-from playground.systems.ring.movement import numbered
+from playground.systems.ring.movement import gains_by_modulo
 
 MOST_KEYS = 5
 """How many of the hottest keys the report lists."""
-MOST_NODES = 8
-"""For how many nodes the report lists holdings in words."""
 
 
 class NodeFacts(Record, frozen=True):
@@ -78,10 +78,8 @@ def section_of(world: World, service: str, ledger: None = None) -> Section | Non
         _hottest(views),
         nodes,
     )
-    size = counted(facts.members, "member")
-    moved = f"{write_bytes(facts.bytes_taken)} of data moved between nodes; the ring has {size} at the end"
     tombstones = sum(len(each.tombstones.since) for each in servers(world, service).values())
-    return Section(service, _lines(facts, tombstones), facts, (moved,) if facts.bytes_taken else ())
+    return Section(service, _lines(facts, tombstones), facts, brief=())
 
 
 def recovery_in(turn: Turn) -> Iterator[str]:
@@ -137,19 +135,11 @@ def peak(loads: list[int]) -> float:
 
 
 def _lines(facts: RingFacts, tombstones: int) -> tuple[str, ...]:
-    nodes, most = facts.nodes, facts.nodes[:MOST_NODES]
-    more = f" and {len(nodes) - MOST_NODES} more nodes" if len(nodes) > MOST_NODES else ""
-    holdings = ", ".join(f"{each.node} {counted(each.keys, 'key')} {write_bytes(each.bytes)}" for each in most)
-    deleted = f"; that includes {counted(tombstones, 'tombstone')}" if tombstones else ""
-    served = ", ".join(f"{each.node} {each.reads + each.writes:,}" for each in most)
+    nodes = facts.nodes
+    deleted = f", and {counted(tombstones, 'tombstone')}" if tombstones else ""
     hottest = ", ".join(f"{each.key} ({each.requests:,})" for each in facts.hottest)
     return (
-        f"{counted(facts.members, 'member')} in epoch {facts.epoch}; "
-        f"the fullest has {facts.keys_max_over_mean:.2f} times the mean number of keys "
-        f"and {facts.bytes_max_over_mean:.2f} times the mean size",
-        f"holdings: {holdings}{more}{deleted}",
-        f"requests served as replicas: {served}{more}, the busiest {facts.requests_max_over_mean:.2f} times the mean; "
-        f"the hottest keys: {hottest or 'none'}",
+        f"{counted(facts.members, 'member')} in epoch {facts.epoch}{deleted}; the hottest keys: {hottest or 'none'}",
         f"{write_bytes(facts.bytes_taken)} moved to new owners, "
         f"{counted(sum(each.repaired for each in nodes), 'key')} repaired by anti-entropy and "
         f"{sum(each.read_repairs for each in nodes)} by read repair, "
@@ -163,8 +153,10 @@ COLUMNS = ("node", "weight", "keys", "bytes", "of all")
 class RingHoldings(Holdings):
     """By key: its size in bytes, and the nodes that have a value of it, including members that are down."""
 
-    def __init__(self, members: tuple[str, ...], n: int, places: Mapping[str, tuple[int, tuple[str, ...]]]) -> None:
-        self.members, self.n, self.places = members, n, places
+    def __init__(self, members: tuple[Member, ...], places: Mapping[str, tuple[int, tuple[str, ...]]]) -> None:
+        self.members = members
+        self.places = places
+        self.holders = {key: names for key, (_, names) in places.items()}
 
 
 def holdings(world: World, service: str, before: Holdings | None) -> RingHoldings | None:
@@ -174,7 +166,7 @@ def holdings(world: World, service: str, before: Holdings | None) -> RingHolding
         return None
     places = _places(world, service, online := servers(world, service))
     everyone = (name for name in world.names if name in online or name in state.ring.everyone)
-    now = RingHoldings(state.ring.names, state.settings.n, _places(world, service, everyone))
+    now = RingHoldings(state.ring.members, _places(world, service, everyone))
     weights = {member.name: member.weight for member in state.ring.members}
     nodes = [name for name in online if name in weights or _load(name, places)[0]]
     loads = {name: _load(name, places) for name in nodes}
@@ -191,7 +183,7 @@ def holdings(world: World, service: str, before: Holdings | None) -> RingHolding
         f"the fullest node holds {fullest:.2f} times the mean",
     )
     if isinstance(before, RingHoldings):
-        _note_moved(before, now, compare=state.settings.placement == "ring")
+        _note_moved(before, now, state.settings)
     return now
 
 
@@ -217,25 +209,16 @@ def share(part: int, whole: int) -> str:
     return f"{part / whole * 100:.1f} %" if whole else "0 %"
 
 
-def _note_moved(before: RingHoldings, now: RingHoldings, compare: bool) -> None:
+def _note_moved(before: RingHoldings, now: RingHoldings, settings: RingSettings) -> None:
     """Add to `now` how much data nodes have received, and what hash mod N would have moved for the same change."""
-    old, new = _by_modulo(before, before.members), _by_modulo(before, numbered(before.members, now.members))
-    moved = rival = whole = 0
-    for key, (size, names) in before.places.items():
-        whole += size * len(names)
-        rival += size * len(set(new[key]) - set(old[key]))
-        if key in now.places:
-            moved += size * len(set(now.places[key][1]) - set(names))
+    sizes = {key: size for key, (size, _) in before.places.items()}
+    whole = sum(size * len(names) for size, names in before.places.values())
+    moved = sum(sizes[key] for key, _ in gains(before.holders, now.holders))
+    rival = sum(sizes[key] for key, _ in gains_by_modulo(sizes, before.members, now.members, settings))
     now.moved = moved / whole if whole else 0.0
     line = f"{write_bytes(moved)} ({share(moved, whole)}) moved to new owners since the previous table"
     if not moved and not rival:
         line = "nothing has moved since the previous table"
-    elif compare:
+    elif settings.placement == "ring":
         line += f"; hash mod N would have moved {write_bytes(rival)} ({share(rival, whole)})"
     now.lines += (line,)
-
-
-def _by_modulo(places: RingHoldings, members: tuple[str, ...]) -> dict[str, tuple[str, ...]]:
-    rival = Modulo(members)
-    n = min(places.n, len(members))
-    return {key: rival.preference_list(key, n) for key in places.places}

@@ -1,0 +1,70 @@
+"""What a comparison of designs reads of a service's balance: what moved, how even it is, and who does the work."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from playground.figures.measure.moves import added_up, by_holding, stopped_items
+from playground.figures.record import ServiceFigures
+from playground.figures.words.labels import measure_of, value_of
+from playground.session.language.figures import DECLARED, Topic
+from playground.status.holdings import Held, Shares
+
+FIGURES = tuple(figure.field for figure in DECLARED if figure.topic is Topic.BALANCE)
+BUSIEST = "busiest_share"
+RANGES = "range_imbalance"
+LABELS = {
+    RANGES: "... with very many keys",
+    "most_held": "per node",
+    "most_leaders": "leaders per broker",
+    "unpreferred_leaders": "without preferred leader",
+    "most_partitions": "partitions per consumer",
+    "idle_consumers": "idle consumers",
+    "partitions_moved": "partitions handed over",
+    "partitions_stopped": "partitions that stopped",
+}
+"""The rows that are no declared figures, by their names in JSON."""
+ROWS = ("moved_share", "imbalance", *LABELS, "under_replicated_for", BUSIEST)
+"""All of them, in the order of a table."""
+
+
+class Value(NamedTuple):
+    name: str
+    number: float
+    text: str
+    label: str
+
+
+def balance_of(figures: ServiceFigures) -> Iterator[Value]:
+    for name in FIGURES:
+        if (number := getattr(figures, name)) is not None:
+            yield Value(name, number, value_of(figures, name), measure_of(name).label)
+    for shares in figures.holdings:
+        yield from _of_servers(shares)
+    if counts := [count for shares in figures.holdings if shares.group for count in shares.counts.values()]:
+        moves = [added_up(own) for own in by_holding(move for move in figures.moves if move.after.group)]
+        yield _span("most_partitions", counts)
+        yield _count("idle_consumers", counts.count(0))
+        yield _count("partitions_moved", sum(move.moved for move in moves))
+        yield _count("partitions_stopped", sum(len(stopped_items(move)) for move in moves))
+
+
+def _of_servers(shares: Shares) -> Iterator[Value]:
+    counts = list(shares.counts.values())
+    if shares.range_imbalance and shares.total:
+        yield Value(RANGES, shares.range_imbalance, f"{shares.range_imbalance:,}%", LABELS[RANGES])
+    if shares.total and shares.kind.has_imbalance:
+        yield _span("most_held", counts)._replace(label=f"{shares.kind} {LABELS['most_held']}")
+    elif shares.total and shares.kind is Held.LEADERS:
+        yield _span("most_leaders", counts)
+        yield _count("unpreferred_leaders", shares.unpreferred)
+
+
+def _count(name: str, count: int) -> Value:
+    return Value(name, count, f"{count:,}", LABELS[name])
+
+
+def _span(name: str, counts: list[int]) -> Value:
+    ends = dict.fromkeys(f"{count:,}" for count in (min(counts), max(counts)))
+    return Value(name, max(counts), "-".join(ends), LABELS[name])

@@ -1,0 +1,112 @@
+"""Finds the moves between successive holdings, and adds moves up."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+
+from msgspec.structs import replace
+
+from playground.status.holdings import HandOver, Held, Holders, Holding, Move, Placed, Shares, gains
+
+
+class MoveFinder:
+    """Follows one kind of holding. `take` returns its successor, so that a mere reading changes nothing."""
+
+    def __init__(self, holding: Holding, last_holders: Placed, before: Shares, since: int | None) -> None:
+        self.holding = holding
+        self._last_holders = last_holders
+        """An item without a holder keeps its last one here. It has not moved if that one gets it back."""
+        self._before = before
+        """The shares without what the move under way has brought."""
+        self._since = since
+        """When that move began."""
+
+    @classmethod
+    def starting_with(cls, holding: Holding, at: int) -> MoveFinder:
+        return cls(holding, holding.holders, holding.shares, None if holding.coming is None else at)
+
+    def take(self, now: Holding, at: int, source: Holders) -> tuple[MoveFinder, Move | None]:
+        """The finder from now on, and the move that has ended with this holding, if one has."""
+        earlier = self
+        if self._since is None and (refilled := source.with_new_items(self.holding, now)) is not self.holding:
+            earlier = MoveFinder.starting_with(refilled, at)
+        move = earlier._difference(now, now.holders, at, source)
+        is_moving = now.coming is not None
+        has_ended = bool(move.gained or move.hand_overs) or (not is_moving and bool(move.joined or move.left))
+        last_holders = {item: nodes or earlier._last_holders.get(item, ()) for item, nodes in now.holders.items()}
+        before = earlier._before if is_moving and not has_ended else now.shares
+        is_another = has_ended and now.layout != self.holding.layout
+        since = (at if is_another else move.since) if is_moving else None
+        return MoveFinder(now, last_holders, before, since), move if has_ended else None
+
+    def under_way(self, at: int, source: Holders) -> Move | None:
+        """The move that has not ended."""
+        if self.holding.coming is None:
+            return None
+        return replace(self._difference(self.holding, self.holding.coming, at, source), is_open=True)
+
+    def _difference(self, now: Holding, holders: Placed, at: int, source: Holders) -> Move:
+        gained = gains(self._last_holders, holders)
+        return Move(
+            since=at if self._since is None else self._since,
+            until=at,
+            before=self._before,
+            after=now.shares,
+            gained=dict(Counter(node for _, node in gained)),
+            total=sum(len(nodes) for item, nodes in holders.items() if item in self._last_holders),
+            pending=sum(pair in now.absent for pair in gained),
+            hand_overs=() if now.shares.kind is Held.COPIES else tuple(self._hand_overs(holders)),
+            by_modulo=source.by_modulo(self.holding, now) if gained else None,
+        )
+
+    def _hand_overs(self, holders: Placed) -> Iterator[HandOver]:
+        for item, nodes in holders.items():
+            previous = self.holding.holders.get(item, ())
+            last = self._last_holders.get(item, ())
+            if not last or nodes == previous:
+                continue
+            takers = [node for node in nodes if node not in previous]
+            givers = [node for node in last if node not in nodes or not previous]
+            for place in range(max(len(takers), len(givers))):
+                yield HandOver(item, old="".join(givers[place : place + 1]), new="".join(takers[place : place + 1]))
+
+
+def by_holding(moves: Iterable[Move]) -> list[list[Move]]:
+    """The moves of each kind and group, in the order of `Held`."""
+    found: dict[tuple[Held, str], list[Move]] = {}
+    for move in moves:
+        found.setdefault(move.after.name, []).append(move)
+    return sorted(found.values(), key=lambda own: list(Held).index(own[0].kind))
+
+
+def added_up(moves: Sequence[Move]) -> Move:
+    """Successive moves of one holding as one. A join and a leave do not cancel."""
+    gained: Counter[str] = Counter()
+    for move in moves:
+        gained.update(move.gained)
+    rivals = [move.by_modulo for move in moves if move.gained]
+    return Move(
+        since=moves[0].since,
+        until=moves[-1].until,
+        before=moves[0].before,
+        after=moves[-1].after,
+        gained=dict(gained),
+        total=max(move.total for move in moves),
+        pending=moves[-1].pending,
+        hand_overs=tuple(each for move in moves for each in move.hand_overs),
+        by_modulo=sum(filter(None, rivals)) if rivals and None not in rivals else None,
+        is_open=moves[-1].is_open,
+    )
+
+
+def net_hand_overs(move: Move) -> list[HandOver]:
+    """For items with one holder: each that was touched, from its first holder to its last."""
+    first = {each.item: each.old for each in reversed(move.hand_overs)}
+    last = {each.item: each.new for each in move.hand_overs}
+    return [HandOver(item, first[item], last[item]) for item in sorted(last, key=lambda item: (len(item), item))]
+
+
+def stopped_items(move: Move) -> set[str]:
+    """The items that were without a holder at some time."""
+    return {each.item for each in move.hand_overs if not each.new}

@@ -1,0 +1,60 @@
+"""Measures for how long data lacks a running copy that has caught up. Times are microseconds of true time."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from playground.status.holdings import Holders, Shortage
+
+MOST_SHORTAGES = 100
+
+
+class Shortages:
+    """A count reads all data. So a routine `look` only sees whether an item of the last count still lacks its copy."""
+
+    def __init__(self, source: Holders) -> None:
+        self._source = source
+        self._ended: deque[Shortage] = deque(maxlen=MOST_SHORTAGES)
+        self.longest_ended = 0
+        self._open: Shortage | None = None
+        self._items: list[str] = []
+
+    def look(self, now: int) -> None:
+        if not self._source.may_lack(has_lacked=self._open is not None):
+            return
+        if still := next(self._source.lacking(self._items), None):
+            del self._items[: self._items.index(still[0])]
+        else:
+            self.count(now)
+
+    def count(self, now: int) -> None:
+        lacking = list(self._source.lacking())
+        self._items = list(dict.fromkeys(item for item, _ in lacking))
+        if lacking and (self._open is None or len(self._items) > self._open.count):
+            self._open = self._shortage(lacking, now)
+        elif self._open is not None and not lacking:
+            self._ended.append(replace(self._open, until=now, is_open=False))
+            self.longest_ended = max(self.longest_ended, now - self._open.since)
+            self._open = None
+
+    def all(self, now: int) -> tuple[Shortage, ...]:
+        """In order, with the one that goes on."""
+        if self._open is None:
+            return tuple(self._ended)
+        lacking = list(self._source.lacking())
+        last = self._shortage(lacking, now) if lacking else replace(self._open, until=now, is_open=False)
+        return *self._ended, last
+
+    def _shortage(self, lacking: Sequence[tuple[str, str]], now: int) -> Shortage:
+        return Shortage(
+            kind=self._source.data,
+            since=self._open.since if self._open else now,
+            until=now,
+            count=len({item for item, _ in lacking}),
+            nodes=tuple(sorted({node for _, node in lacking}, key=lambda name: (len(name), name))),
+            is_open=True,
+            replaced_after=self._source.replaced_after,
+        )

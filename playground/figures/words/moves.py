@@ -1,0 +1,271 @@
+"""Words what has moved in a service, and what is at risk because it has not. Times are microseconds."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+
+from algorithms.machine import counted
+from playground.figures.measure.moves import added_up, by_holding, net_hand_overs, stopped_items
+from playground.figures.record import ServiceFigures
+from playground.figures.words.labels import value_of
+from playground.figures.words.outages import instant
+from playground.io import wording
+from playground.io.escaping import visible
+from playground.status.holdings import Held, Move, Shortage
+from playground.status.words import lasting, listed, they
+
+FEW = 3
+"""So many items, or moves of one step, are told one by one."""
+AT_ONCE = 300_000
+"""A move that begins so soon after its step needs no time of its own."""
+
+
+def move_sentences(figures: ServiceFigures, time: range, verbose: bool = False) -> Iterator[str]:
+    """The moves and the shortages that began in this time. Only `verbose` has shortages that merely pass."""
+    for moves in by_holding(move for move in figures.moves if move.since in time):
+        if words := _BY_KIND.get(moves[0].kind):
+            yield from map(visible, words(moves, time))
+        name = moves[-1].after.name
+        if moves[-1] is next(move for move in reversed(figures.moves) if move.after.name == name):
+            yield from map(visible, _left_uneven(moves[-1]))
+    shortages = [each for each in figures.shortages if each.since in time]
+    told = [each for each in shortages if verbose or each.is_open or _has_ended_by_move(each, figures.moves)]
+    yield from (_shortage(each, figures) for each in told[-FEW:])
+
+
+def _has_ended_by_move(shortage: Shortage, moves: Iterable[Move]) -> bool:
+    return any(move.kind.is_data and move.gained and shortage.since <= move.until <= shortage.until for move in moves)
+
+
+def _shortage(shortage: Shortage, figures: ServiceFigures) -> str:
+    item, copy = ("key", "copy") if shortage.kind is Held.COPIES else ("partition", "replica")
+    subject = counted(shortage.count, item)
+    nodes = shortage.nodes
+    where = " or ".join(nodes) if len(nodes) <= FEW else f"some of {len(nodes):,} nodes"
+    lack = f"{'lacks its' if shortage.count == 1 else 'lack their'} {copy} on {where}"
+    if not shortage.is_open:
+        return f"{subject} {lack} for {lasting(shortage.length)}."
+    text = f"At the end, {subject} {lack}"
+    down = figures.spread.down if figures.spread else ()
+    if not any(name in down for name in shortage.nodes) or any(move.is_open for move in figures.moves):
+        return f"{text}."
+    if shortage.replaced_after:
+        return f"{text}; a node is not replaced until it has counted as dead for {lasting(shortage.replaced_after)}."
+    return f"{text}; none is replaced unless you remove the node."
+
+
+def moved_sentence(services: Iterable[ServiceFigures]) -> str:
+    """How much data has moved in a whole run, for its headline; empty if none has."""
+    parts = []
+    for figures in services:
+        if not figures.moved_share:
+            continue
+        whole = added_up([move for move in figures.moves if move.kind.is_data])
+        share = value_of(figures, "moved_share")
+        if figures.moved_share > 100:
+            parts.append(f"{whole.kind} of {figures.title} ({share} of its data, some more than once)")
+        elif whole.kind is Held.REPLICAS:
+            parts.append(f"{whole.moved:,} of {figures.title}'s {counted(whole.total, 'replica')}")
+        else:
+            parts.append(f"{share} of {figures.title}'s copies")
+    text = f"{wording.listed(parts)} moved." if parts else ""
+    return text[:1].upper() + text[1:]
+
+
+def balance_sentences(service: str, figures: ServiceFigures, field: str) -> Iterator[str]:
+    """What lies behind one figure of the balance, for a condition that has failed."""
+    found: Iterable[str] = ()
+    if field == "moved_share":
+        data = by_holding(move for move in figures.moves if move.kind.is_data)
+        found = (sentence for moves in data for sentence in _BY_KIND[moves[0].kind](moves, range(0)))
+    elif field == "under_replicated_for" and figures.shortages:
+        found = [_shortage(max(figures.shortages, key=lambda each: each.length), figures)]
+    elif field == "busiest_share" and figures.busiest:
+        found = [f"{figures.busiest} has worked on {value_of(figures, field)} of the requests."]
+    elif field == "imbalance" and (shares := figures.spread) and shares.total:
+        fullest = max(shares.counts, key=shares.counts.__getitem__)
+        mean = shares.total / len(shares.counts)
+        found = [f"{fullest} has {shares.counts[fullest]:,} of the {shares.kind}, and the mean is {mean:,.1f}."]
+    return (f"{service}: {sentence}" for sentence in found)
+
+
+# ---------------------------------------------------------------- data
+
+
+def _copies(moves: Sequence[Move], time: range) -> Iterator[str]:
+    if len(moves) > FEW:
+        whole = added_up(moves)
+        yield f"In {len(moves):,} moves, {whole.moved:,} copies get a new holder, of {whole.total:,} in all."
+        return
+    for move in moves:
+        if not move.gained:
+            yield from (f"{clause}, and no copy has to move." for clause in _members(move))
+            continue
+        beside = [*_least(move), *([f"hash mod n would move {move.by_modulo:,}"] if move.by_modulo else [])]
+        yield f"{_transfer(move, time)} ({'; '.join(beside)})." if beside else f"{_transfer(move, time)}."
+
+
+def _replicas(moves: Sequence[Move], time: range) -> Iterator[str]:
+    move = added_up(moves)
+    if move.gained:
+        yield f"{_transfer(move, time)}{'' if move.is_open else ', by reassignment: Kafka moves none by itself'}."
+    elif move.hand_overs and not move.is_open:
+        yield f"A reassignment drops {counted(len(move.hand_overs), 'replica')}."
+
+
+def _transfer(move: Move, time: range) -> str:
+    """`122 of 720 copies move to n6 in 1.1 s`."""
+    takers = [name for name in move.after.counts | move.gained if name in move.gained]
+    whence = f" from {listed(move.left)}" if move.left else ""
+    way = f"{whence} to {listed(takers) if len(takers) <= FEW + 1 else counted(len(takers), 'node')}"
+    planned = sum(move.gained.values())
+    subject = f"{planned:,} of {move.total:,} {move.kind}"
+    if move.is_open:
+        arrived = f"{move.moved:,} {'has' if move.moved == 1 else 'have'} arrived"
+        return f"{subject} must move{way}; {arrived}, and the move has not ended"
+    text = f"{subject} {'moves' if planned == 1 else 'move'}{way} {_when(move, time)}"
+    return f"{text}, but {move.pending:,} must still be copied" if move.pending else text
+
+
+def _when(move: Move, time: range) -> str:
+    if move.until > move.since and move.since - time.start < AT_ONCE:
+        return f"in {lasting(move.until - move.since)}"
+    since = instant(move.since)
+    until = instant(move.until)
+    return f"at {since}" if since == until else f"between {since} and {until}"
+
+
+def _least(move: Move) -> Iterator[str]:
+    """What any placement must move: all that a leaving node has, and an even share for a new one."""
+    if move.left:
+        yield f"{listed(move.left)} held {sum(move.before.counts[name] for name in move.left):,}"
+    elif move.joined:
+        yield f"an even share is {round(move.total * len(move.joined) / len(move.after.counts)):,}"
+
+
+def _members(move: Move, place: str = "") -> Iterator[str]:
+    """At most one clause: `c3 joins, and c1 leaves the group`."""
+    changes = ((move.joined, "joins", "join"), (move.left, "leaves", "leave"))
+    if clauses := [they(names, one, several) for names, one, several in changes if names]:
+        yield f"{', and '.join(clauses)} {place}".rstrip()
+
+
+# ---------------------------------------------------------------- what has one holder
+
+
+def _leaders(moves: Sequence[Move], time: range) -> Iterator[str]:
+    """That a partition has no leader is told as an outage."""
+    move = added_up(moves)
+    changed = [each for each in net_hand_overs(move) if each.new not in ("", each.old)]
+    if len(changed) > FEW:
+        takers = [name for name in move.after.counts if any(each.new == name for each in changed)]
+        yield f"{they(takers, 'takes', 'take')} the lead of {counted(len(changed), 'partition')}."
+    elif changed:
+        items = {taker.new: [each.item for each in changed if each.new == taker.new] for taker in changed}
+        clauses = [f"{node} leads {listed(own)}" for node, own in items.items()]
+        yield f"Now {', and '.join(clauses) if len(clauses) < FEW else wording.listed(clauses)}."
+    elif move.gained:
+        first_leaders = {each.item: each.old for each in net_hand_overs(move)}
+        away = [each for each in move.hand_overs if each.new not in ("", first_leaders[each.item])]
+        who = they(list(dict.fromkeys(each.new for each in away)), "leads", "lead")
+        former = listed(list(dict.fromkeys(first_leaders[each.item] for each in away)))
+        yield f"{who} in place of {former} until {instant(move.until)}."
+
+
+def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:
+    move = added_up(moves)
+    group = f'the group "{move.after.group}"'
+    moved = len({each.item for each in move.hand_overs if each.new not in ("", each.old)})
+    verb = "gets" if moved == 1 else "get"
+    text = f"{moved:,} of {counted(move.total, 'partition')} {verb} a new consumer" if moved else "no partition moves"
+    if stopped := len(stopped_items(move)):
+        length = "" if move.after.unheld else f" for up to {lasting(_longest_stop(moves))}"
+        text += f", {'and' if moved else 'but'} reading stops on {stopped:,}{length}"
+    if opening := next(_members(move, group), ""):
+        yield f"{opening}: {text}."
+    elif moved or stopped:
+        yield f"In {group}, {text}."
+
+
+def _longest_stop(moves: Sequence[Move]) -> int:
+    since: dict[str, int] = {}
+    longest = 0
+    for move in moves:
+        for each in move.hand_overs:
+            if each.new:
+                longest = max(longest, move.until - since.pop(each.item, move.until))
+            else:
+                since[each.item] = move.until
+    return longest
+
+
+def _left_uneven(last: Move) -> Iterator[str]:
+    """What the last move of a holding has left undone."""
+    shares = last.after
+    unused = [name for name in last.joined if name in shares.idle]
+    if shares.kind is Held.LEADERS and shares.unpreferred and not shares.down:
+        lack = "lacks its" if shares.unpreferred == 1 else "lack their"
+        idle = f", and {they(shares.idle, 'leads', 'lead')} none" if shares.idle else ""
+        yield f"At the end, {counted(shares.unpreferred, 'partition')} {lack} preferred leader{idle}."
+    elif shares.kind is Held.REPLICAS and not last.is_open and unused:
+        yield f"{they(unused, 'gets', 'get')} no replica: Kafka moves none by itself."
+    elif shares.kind is Held.PARTITIONS and shares.unheld and shares.counts:
+        count = len(shares.unheld)
+        yield f"At the end, {counted(count, 'partition')} {'has' if count == 1 else 'have'} no consumer."
+    elif shares.kind is Held.PARTITIONS and shares.idle:
+        sizes = f"{counted(len(shares.counts), 'consumer')} for {counted(shares.total, 'partition')}"
+        yield f"At the end, {they(shares.idle, 'is', 'are')} idle, with {sizes}."
+
+
+def _sessions(moves: Sequence[Move], time: range) -> Iterator[str]:
+    expired = [(each.old, move.until) for move in moves for each in move.hand_overs]
+    if len(expired) == 1:
+        yield f"The session of {expired[0][0]} expires at {instant(expired[0][1])}."
+    elif expired:
+        clients = listed(list(dict.fromkeys(client for client, _ in expired)))
+        yield f"{len(expired):,} sessions of {clients} expire, the first at {instant(expired[0][1])}."
+
+
+def _locks(moves: Sequence[Move], time: range) -> Iterator[str]:
+    changes = [(each, instant(move.until)) for move in moves for each in move.hand_overs]
+    if len(changes) > FEW:
+        if count := added_up(moves).moved:
+            yield f"A lock passes to another client {counted(count, 'time')}."
+        return
+    for each, at in changes:
+        if not each.new:
+            yield f"{each.old} holds the lock {each.item} until {at}."
+        elif each.new == each.old:
+            yield f"{each.new} gets the lock {each.item} again at {at}."
+        else:
+            yield f"The lock {each.item} passes from {each.old} to {each.new} at {at}."
+
+
+# ---------------------------------------------------------------- members
+
+
+def _votes(moves: Sequence[Move], time: range) -> Iterator[str]:
+    move = added_up(moves)
+    for clause in _members(move, "the voters"):
+        yield f"{clause} at {instant(move.until)}, which makes {len(move.after.counts):,}."
+
+
+def _workers(moves: Sequence[Move], time: range) -> Iterator[str]:
+    if len(moves) > FEW:
+        yield f"The workers in rotation change {len(moves):,} times."
+    else:
+        yield from (
+            f"{clause} at {instant(move.until)}." for move in moves for clause in _members(move, "the rotation")
+        )
+
+
+_BY_KIND: dict[Held, Callable[[Sequence[Move], range], Iterator[str]]] = {
+    Held.COPIES: _copies,
+    Held.REPLICAS: _replicas,
+    Held.LEADERS: _leaders,
+    Held.PARTITIONS: _partitions,
+    Held.VOTES: _votes,
+    Held.SESSIONS: _sessions,
+    Held.LOCKS: _locks,
+    Held.WORKERS: _workers,
+}

@@ -1,0 +1,244 @@
+"""Who holds what in a service, and what has moved. Times are microseconds of true time.
+
+Each system reads its servers into `Holding`s, and a `Move` is the difference of two. All figures, sentences, tables and
+bars on balance come from these.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from enum import StrEnum
+from itertools import chain
+from typing import Any, NamedTuple
+
+from algorithms.machine import Record
+from nodes.observation import Turn
+
+Placed = Mapping[str, tuple[str, ...]]
+"""By item, such as a key or a partition: the nodes that hold it."""
+
+
+class Held(StrEnum):
+    """What is held."""
+
+    COPIES = "copies"
+    """Of keys."""
+    REPLICAS = "replicas"
+    """Of Kafka's partitions."""
+    LEADERS = "leaders"
+    PARTITIONS = "partitions"
+    """Those that the members of one consumer group read."""
+    VOTES = "votes"
+    SESSIONS = "sessions"
+    LOCKS = "locks"
+    WORKERS = "workers"
+    """The places in a balancer's rotation."""
+    JOBS = "jobs"
+
+    @property
+    def is_data(self) -> bool:
+        """Whether a move must copy it."""
+        return self in (Held.COPIES, Held.REPLICAS)
+
+    @property
+    def has_imbalance(self) -> bool:
+        """Whether its service's imbalance is measured by it. Leaders are too few: six on five give 167% at best."""
+        return self.is_data or self is Held.JOBS
+
+
+def imbalance(amounts: Collection[float]) -> int | None:
+    """The largest of these amounts in percent of their mean; None if all are 0."""
+    return round(100 * max(amounts) * len(amounts) / sum(amounts)) if any(amounts) else None
+
+
+class Shares(Record, frozen=True):
+    """How much of one kind each member holds. `counts` also has the members that hold nothing."""
+
+    kind: Held
+    counts: dict[str, int]
+    group: str = ""
+    """The consumer group, for `PARTITIONS`."""
+    down: tuple[str, ...] = ()
+    """The members that do not run. What they hold still counts."""
+    unheld: tuple[str, ...] = ()
+    """The items that nobody holds."""
+    unpreferred: int = 0
+    """How many partitions are led by another broker than their preferred one."""
+    range_imbalance: int | None = None
+    """What the `imbalance` of a ring would be with very many keys."""
+    placed_by_hand: bool = False
+    """Whether some tokens of a ring come from its settings, and not from a hash."""
+
+    @property
+    def name(self) -> tuple[Held, str]:
+        return self.kind, self.group
+
+    @property
+    def is_worth_a_row(self) -> bool:
+        """Of votes or locks, a holder has about one, and a sentence says all."""
+        return bool(self.total) and (self.kind.has_imbalance or self.kind in (Held.LEADERS, Held.PARTITIONS))
+
+    def label_in(self, service: str) -> str:
+        """`ring copies`, or `billing partitions` for a group."""
+        return f"{self.group or service} {self.kind}"
+
+    @property
+    def total(self) -> int:
+        return sum(self.counts.values())
+
+    @property
+    def imbalance(self) -> int | None:
+        return imbalance(self.counts.values())
+
+    @property
+    def idle(self) -> list[str]:
+        """The members that run and hold nothing."""
+        return [name for name, count in self.counts.items() if not count and name not in self.down]
+
+
+class Holding(NamedTuple):
+    """Who holds each item of one kind now."""
+
+    shares: Shares
+    holders: Placed
+    coming: Placed | None = None
+    """Who will hold the items after the move that is under way; None if there is no such move."""
+    absent: Collection[tuple[str, str]] = ()
+    """Each item and node, of the `holders` or the `coming` ones, whose copy has not arrived."""
+    layout: Any = None
+    """What decides the holders, if the system's `Holders` need it later."""
+
+    @classmethod
+    def of(cls, kind: Held, members: Iterable[str], holders: Placed, **details: Any) -> Holding:
+        """For items that need no time to arrive. The `details` are further fields of `Shares`."""
+        unheld = tuple(item for item, nodes in holders.items() if not nodes)
+        return cls(Shares(kind, counts_of(members, holders), unheld=unheld, **details), holders)
+
+    @classmethod
+    def of_members(cls, kind: Held, members: Sequence[str]) -> Holding:
+        """For something that each member has once, such as a vote."""
+        return cls(Shares(kind, dict.fromkeys(members, 1)), holders={})
+
+
+def counts_of(members: Iterable[str], holders: Placed) -> dict[str, int]:
+    """How many items each node holds."""
+    return dict.fromkeys(members, 0) | Counter(chain.from_iterable(holders.values()))
+
+
+def gains(before: Placed, after: Placed) -> list[tuple[str, str]]:
+    """Each item that had a holder, with each node that is a new holder of it."""
+    changed = (item for item, nodes in after.items() if before.get(item) and before[item] != nodes)
+    return [(item, node) for item in changed for node in after[item] if node not in before[item]]
+
+
+class HandOver(Record, frozen=True):
+    """An item that passes from the `old` holder to the `new` one. Either is empty if there is none."""
+
+    item: str
+    old: str
+    new: str
+
+
+class Move(Record, frozen=True):
+    """The difference between two holdings of one kind."""
+
+    since: int
+    until: int
+    before: Shares
+    after: Shares
+    gained: dict[str, int]
+    """By node: of how many items it is a new holder."""
+    total: int
+    """How many could have moved: the copies or replicas of the items that existed at the beginning."""
+    pending: int = 0
+    """How many of the gained ones have not arrived."""
+    hand_overs: tuple[HandOver, ...] = ()
+    """For all but copies, which are too many. An item that only loses its holder is here too."""
+    by_modulo: int | None = None
+    """How many copies hash mod n would move, if the members of a ring have changed."""
+    is_open: bool = False
+
+    @property
+    def kind(self) -> Held:
+        return self.after.kind
+
+    @property
+    def moved(self) -> int:
+        """How many have got a new holder. While the move goes on, only those count that have arrived."""
+        return sum(self.gained.values()) - (self.pending if self.is_open else 0)
+
+    @property
+    def share(self) -> float:
+        """What has moved, in percent of all."""
+        return 100 * self.moved / self.total if self.total else 0.0
+
+    @property
+    def joined(self) -> list[str]:
+        return [name for name in self.after.counts if name not in self.before.counts]
+
+    @property
+    def left(self) -> list[str]:
+        return [name for name in self.before.counts if name not in self.after.counts]
+
+
+class Shortage(Record, frozen=True):
+    """A time in which some data lacked a running copy that had caught up."""
+
+    kind: Held
+    since: int
+    until: int
+    count: int
+    """The most items that were counted at once; while it `is_open`, how many they are now."""
+    nodes: tuple[str, ...]
+    """Whose copies those lacked."""
+    is_open: bool = False
+    replaced_after: int = 0
+    """For how long a node must count as dead until the service replaces its copies; 0 if it never does."""
+
+    @property
+    def length(self) -> int:
+        return self.until - self.since
+
+
+class Holders:
+    """Reads who holds what from the servers of one service. It is pickled with its world, and never changes that."""
+
+    data = Held.COPIES
+    """What it is `lacking`."""
+    replaced_after = 0
+    """See `Shortage`."""
+    changes_with_faults = True
+    """Whether a fault alone can change its holdings, before any machine has had a turn."""
+
+    def holdings(self) -> Iterable[Holding]:
+        """One for each kind of thing that its nodes hold. It may take time in proportion to the data."""
+        return ()
+
+    def notices(self, turn: Turn) -> bool:
+        """Whether this turn may have given something a new holder. It gets every turn, so it must be quick."""
+        return False
+
+    def with_new_items(self, earlier: Holding, now: Holding) -> Holding:
+        """The earlier holding as it would be with the present items, if these can come without being noticed."""
+        return earlier
+
+    def by_modulo(self, before: Holding, after: Holding) -> int | None:
+        """How many copies hash mod n would move for the same change of members."""
+        return None
+
+    def lacking(self, among: Iterable[str] | None = None) -> Iterator[tuple[str, str]]:
+        """Each item, of these or of all, with each holder whose copy is out of reach or has not caught up."""
+        return iter(())
+
+    def may_lack(self, has_lacked: bool) -> bool:
+        """Whether `lacking` is worth asking again, although there was no fault and nothing was noticed."""
+        return False
+
+    def workers_in(self, turn: Turn) -> Collection[str]:
+        """The servers to which a server hands a client's request in this turn."""
+        return ()
+
+    def workers_behind(self, server: str, is_read: bool) -> Collection[str]:
+        """In place of `workers_in`: the servers that have worked on a request which this one has just answered."""
+        return ()

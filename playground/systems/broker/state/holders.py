@@ -1,0 +1,115 @@
+"""Who holds the replicas of the users' partitions, who leads them, and which consumer reads them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from algorithms.broker.client.consumer import Consumer
+from algorithms.broker.metadata import PartitionRecord
+from nodes.observation import Turn
+from playground.status.holdings import Held, Holders, Holding
+from playground.systems.broker.language.verbs import write_partition
+from playground.systems.broker.lookup import client_of, has_restarted
+from playground.systems.broker.state.partitions import PartitionState
+
+if TYPE_CHECKING:
+    from playground.session.session import Session
+
+Records = Mapping[str, PartitionRecord]
+
+
+class BrokerHolders(Holders):
+    """Internal topics are left out. Of consumers, only simulated ones can be seen."""
+
+    data = Held.REPLICAS
+
+    def __init__(self, session: Session, service: str) -> None:
+        self._timeline = session.timelines[service]
+        self._servers = self._timeline.servers
+        self._offset = -1
+        """Of the metadata that it has seen last."""
+        self._consumers: dict[str, object] = dict.fromkeys(self._servers.clients)
+        """By client: what it read after its last turn."""
+        self._topics: dict[str, set[str]] = {}
+        """By group: the topics that it has read."""
+
+    def notices(self, turn: Turn) -> bool:
+        if turn.node not in self._consumers:
+            image = self._timeline.memory
+            is_new = image is not None and image.offset != self._offset
+            if is_new:
+                self._offset = image.offset
+            return is_new
+        consumer = self._consumer_on(turn.node)
+        mark = consumer and (consumer.group, consumer.reading())
+        if mark == self._consumers[turn.node]:
+            return False
+        self._consumers[turn.node] = mark
+        if consumer is not None:
+            self._topics.setdefault(consumer.group, set()).update(each.topic for each in consumer.reading())
+        return True
+
+    def _consumer_on(self, name: str) -> Consumer | None:
+        client = client_of(self._servers.world, name, self._servers.service)
+        return client.consumer if client is not None and client.consumer.group and client.consumer.state_word else None
+
+    def holdings(self) -> Iterator[Holding]:
+        state = PartitionState(self._timeline)
+        records = {write_partition(each.partition): each for each in state.partitions}
+        if not records:
+            return
+        holding = {name for each in state.partitions for name in each.replicas}
+        registered = (name for name in state.world.names if name in state.image.brokers)
+        brokers = [name for name in registered if name in holding or state.image.is_active(name)]
+        down = tuple(name for name in brokers if not state.servers.runs(name))
+        yield _replicas(records, brokers, down)
+        leaders = {item: (each.leader,) if state.servers.runs(each.leader) else () for item, each in records.items()}
+        unpreferred = sum(leaders[item] not in ((), each.replicas[:1]) for item, each in records.items())
+        yield Holding.of(Held.LEADERS, brokers, leaders, down=down, unpreferred=unpreferred)
+        yield from self._groups(records)
+
+    def _groups(self, records: Records) -> Iterator[Holding]:
+        groups: dict[str, dict[str, Consumer]] = {}
+        for name in filter(self._servers.runs, self._servers.clients):
+            if (consumer := self._consumer_on(name)) is not None:
+                groups.setdefault(consumer.group, {})[name] = consumer
+        for group, members in groups.items():
+            # A member that has been dropped may not know it yet, so the newest generation has the last word.
+            oldest_first = sorted(members.items(), key=lambda pair: pair[1].generation)
+            readers = {key: (name,) for name, consumer in oldest_first for key in consumer.reading()}
+            topics = {*self._topics.get(group, ()), *(key.topic for key in readers)}
+            wanted = {item: each.partition for item, each in records.items() if each.partition.topic in topics}
+            if wanted:
+                holders = {item: readers.get(key, ()) for item, key in wanted.items()}
+                yield Holding.of(Held.PARTITIONS, members, holders, group=group)
+
+    def lacking(self, among: Iterable[str] | None = None) -> Iterator[tuple[str, str]]:
+        """Unlike Kafka's metric, this does not wait until the controller has noticed that a broker is gone."""
+        state = PartitionState(self._timeline)
+        known = (each for name, each in state.states.items() if name in state.image.brokers)
+        away = {*state.gone, *(each.name for each in known if has_restarted(each, state.image))}
+        for record in state.partitions:
+            good = [name for name in record.in_sync_replicas if name not in away]
+            if len(good) < len(wanted := _without(record, record.adding)):
+                yield from ((write_partition(record.partition), name) for name in wanted if name not in good)
+
+    def workers_behind(self, server: str, is_read: bool) -> Collection[str]:
+        """The partition's leader, which answers the client."""
+        return (server,)
+
+
+def _replicas(records: Records, brokers: Sequence[str], down: tuple[str, ...]) -> Holding:
+    holders = {item: _without(each, each.adding) for item, each in records.items()}
+    holding = Holding.of(Held.REPLICAS, brokers, holders, down=down)
+    if not any(each.adding or each.removing for each in records.values()):
+        return holding
+    coming = {item: _without(each, each.removing) for item, each in records.items()}
+    absent = {
+        (item, name) for item, each in records.items() for name in each.adding if name not in each.in_sync_replicas
+    }
+    return holding._replace(coming=coming, absent=absent)
+
+
+def _without(record: PartitionRecord, names: Collection[str]) -> tuple[str, ...]:
+    return tuple(name for name in record.replicas if name not in names)

@@ -1,0 +1,70 @@
+"""Which clients have a session and hold the locks, according to the keeper's leader."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from typing import TYPE_CHECKING
+
+from algorithms.keeper.machine import KeeperMachine
+from algorithms.keeper.state import State
+from nodes.observation import Turn
+from playground.status.holdings import Held, Holders, Holding, Shares, counts_of
+from playground.systems.keeper.lookup import client_of_session, first_in
+from playground.systems.keeper.narration.report import KeeperLedger
+
+if TYPE_CHECKING:
+    from playground.session.session import Session
+
+Owners = dict[str, tuple[str, ...]]
+
+
+class KeeperHolders(Holders):
+    """A session that has just expired has no holder, while one that its client has closed is left out.
+
+    Without a leader nothing changes hands, so the last leader's word stands.
+    """
+
+    changes_with_faults = False
+
+    def __init__(self, session: Session, service: str) -> None:
+        ledger = session.ledgers[service]
+        assert isinstance(ledger, KeeperLedger), "A keeper has its own ledger."
+        self._ledger = ledger
+        self._timeline = session.timelines[service]
+        self._zxid: object = None
+        self._sessions: Owners = {}
+        self._locks: Owners = {}
+
+    def notices(self, turn: Turn) -> bool:
+        if turn.node != self._timeline.seat.leader:
+            return False
+        machine = self._timeline.servers.world.machine(turn.node, turn.service)
+        if not isinstance(machine, KeeperMachine) or machine.state.tree.last_zxid == self._zxid:
+            return False
+        tree = machine.state.tree
+        self._zxid = tree.last_zxid
+        before = self._sessions, self._locks
+        expired: Owners = {str(each): () for each in self._ledger.last_expired if self._sessions.get(str(each))}
+        self._sessions = expired | {str(each.session_id): (each.client,) for each in tree.sessions.values()}
+        free: Owners = {path: () for path in self._locks if self._locks[path] or tree.get(path) is not None}
+        self._locks = free | _held_locks(machine.state)
+        return (self._sessions, self._locks) != before
+
+    def holdings(self) -> Iterator[Holding]:
+        clients = self._timeline.servers.clients
+        if quorums := self._timeline.memory:
+            voters, _ = quorums[0]
+            yield Holding.of_members(Held.VOTES, voters)
+        yield Holding(Shares(Held.SESSIONS, counts_of(clients, self._sessions)), self._sessions)
+        yield Holding.of(Held.LOCKS, clients, self._locks)
+
+    def workers_behind(self, server: str, is_read: bool) -> Collection[str]:
+        """Each server answers reads alone, and passes writes on to the leader."""
+        return (server,) if is_read else {server, self._timeline.leader or server}
+
+
+def _held_locks(state: State) -> Owners:
+    """A leadership in an election counts as a lock, since it is the same recipe."""
+    parents = {path.rpartition("/")[0] or "/" for paths in state.tree.ephemerals.values() for path in paths}
+    firsts = {path: first_in(state, path) for path in sorted(parents)}
+    return {path: (client_of_session(state, first.ephemeral_owner),) for path, first in firsts.items() if first}

@@ -1,0 +1,131 @@
+"""Who holds the copies of a ring's keys: its table says who should, and the disks say who does."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING
+
+from algorithms.machine import Received, Send
+from algorithms.ring import messages
+from algorithms.ring.machine import RingMachine
+from algorithms.ring.settings import RingSettings
+from algorithms.ring.table import Ring, first_ring, initial_tokens, placement
+from algorithms.ring.versions import NOTHING, is_deleted, join
+from nodes.observation import Turn
+from playground.status.holdings import Held, Holders, Holding, Shares, counts_of, gains, imbalance
+from playground.systems.ring.checks.replicas import is_same
+from playground.systems.ring.lookup import Store, live_keys, servers, store_of, table
+from playground.systems.ring.movement import gains_by_modulo, homes_of, shares_of
+
+if TYPE_CHECKING:
+    from playground.session.session import Session
+
+REQUESTS = (messages.ReadRequest, messages.WriteRequest)
+TO_REPLICAS = (messages.Store, messages.Fetch)
+
+
+class RingHolders(Holders):
+    """Hints do not count as copies, and neither do keys that a former owner has yet to delete."""
+
+    data = Held.COPIES
+    changes_with_faults = False
+
+    def __init__(self, session: Session, service: str) -> None:
+        timeline = session.timelines[service]
+        self._world = session.world
+        self._service = service
+        self._servers = timeline.servers
+        self._settings: RingSettings = timeline.spec.settings
+        self.replaced_after = self._settings.remove_dead_after
+        first_members = timeline.spec.members or session.spec.nodes
+        self._ring = table(self._world, service) or first_ring(first_members, self._settings)
+        """The newest table, which stays in force while the servers that know it are down."""
+
+    def notices(self, turn: Turn) -> bool:
+        machine = self._world.nodes[turn.node].machines.get(self._service)
+        if not isinstance(machine, RingMachine) or (ring := machine.state.ring) is self._ring:
+            return False
+        is_newer = (ring.epoch, ring.proposer) > (self._ring.epoch, self._ring.proposer)
+        if is_newer:
+            self._ring = ring
+        return is_newer
+
+    def holdings(self) -> Iterator[Holding]:
+        stores = self._stores()
+        yield self._holding(self._ring, live_keys(stores.values(), self._settings), stores)
+
+    def with_new_items(self, earlier: Holding, now: Holding) -> Holding:
+        return now if earlier.layout is now.layout else self._holding(earlier.layout, now.holders, self._stores())
+
+    def by_modulo(self, before: Holding, after: Holding) -> int | None:
+        old = before.layout.members
+        new = after.layout.goal if after.layout.members == old else after.layout.members
+        if self._settings.placement != "ring" or {each.name for each in old} == {each.name for each in new}:
+            return None
+        return len(gains_by_modulo(before.holders, old, new, self._settings))
+
+    def _stores(self) -> dict[str, Store]:
+        return {name: store_of(self._world, self._service, name) for name in self._servers}
+
+    def _holding(self, ring: Ring, keys: Collection[str], stores: Mapping[str, Store]) -> Holding:
+        settings = self._settings
+        holders = homes_of(keys, ring.members, settings)
+        coming = homes_of(keys, ring.coming, settings) if ring.coming else None
+        arriving = gains(holders, coming or {})
+        absent = {(key, name) for key, names in holders.items() for name in names if key not in stores[name].keys}
+        absent.update((key, name) for key, name in arriving if key not in stores[name].keys)
+        everyone = ring.everyone
+        members = [name for name in stores if name in everyone]
+        counts = Counter(counts_of(members, holders))
+        counts.update(name for _, name in arriving)
+        counts.subtract(name for _, name in absent)
+        shares = Shares(
+            Held.COPIES,
+            dict(counts),
+            down=tuple(name for name in members if not self._servers.runs(name)),
+            range_imbalance=imbalance(shares_of(placement(ring.members, settings), settings.n).values()),
+            placed_by_hand=any(name in members for name, _ in initial_tokens(settings.initial_tokens)),
+        )
+        return Holding(shares, holders, coming, absent, layout=ring)
+
+    # ------------------------------------------------------------ missing copies
+
+    def may_lack(self, has_lacked: bool) -> bool:
+        """A write that misses a replica leaves a hint. Without hints, only a count can tell."""
+        if has_lacked or not self._settings.hinted_handoff:
+            return True
+        return any(state.hints.targets() for state in servers(self._world, self._service).values())
+
+    def lacking(self, among: Iterable[str] | None = None) -> Iterator[tuple[str, str]]:
+        """A replica to which a write is on its way is not behind yet."""
+        states = servers(self._world, self._service)
+        away = self._servers.missing(self._ring.names)
+        stores = {name: store_of(self._world, self._service, name) for name in self._ring.names if name not in away}
+        writes = (each for state in states.values() for each in state.operations.values() if each.is_write)
+        awaited = {(each.key, name) for each in writes for name in each.silent}
+        hints = (hint for state in states.values() for name in stores for hint in state.hints.of(name))
+        hinted = {hint.key: hint.versions for hint in hints}
+        ring = placement(self._ring.members, self._settings)
+        last_write_wins = self._settings.conflicts == "last_write_wins"
+        for key in live_keys(self._stores().values(), self._settings) if among is None else among:
+            homes = ring.homes(key, self._settings.n)
+            yield from ((key, name) for name in homes if name not in stores)
+            copies = {name: stores[name].keys.get(key, NOTHING) for name in homes if name in stores}
+            newest = hinted.get(key) or next(iter(copies.values()), NOTHING)
+            for copy in copies.values():
+                newest = newest if copy == newest else join(newest, copy, last_write_wins)
+            for name, copy in copies.items():
+                is_behind = copy is NOTHING or not is_same(copy, newest, self._settings)
+                if is_behind and (key, name) not in awaited and not is_deleted(newest):
+                    yield key, name
+
+    # ------------------------------------------------------------ work
+
+    def workers_in(self, turn: Turn) -> Collection[str]:
+        """The replicas that a coordinator asks."""
+        if type(turn.event) is not Received or not isinstance(turn.event.message, REQUESTS):
+            return ()
+        return [
+            each.target for each in turn.effects if isinstance(each, Send) and isinstance(each.message, TO_REPLICAS)
+        ]

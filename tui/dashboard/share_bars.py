@@ -1,0 +1,71 @@
+"""Who holds what, as a bar for each node. Each kind of holding has a block, and the blocks flow like words."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from playground.runs.reports.holdings_table import Development, change_of
+from tui.drawing.canvas import Canvas
+
+NARROWEST = 27
+"""Columns of a block."""
+GAP = 3
+MOST_NODES = 10
+"""Of more, a block has only the fullest and the emptiest."""
+EXTREMES = 3
+
+
+def rows_of_bars(found: Sequence[Development], width: int) -> int:
+    return sum(map(_height, _bands(found, width)))
+
+
+def draw_bars(canvas: Canvas, found: Sequence[Development]) -> None:
+    across = _across(found, canvas.width)
+    stride = (canvas.width + GAP) // across
+    y = 0
+    for band in _bands(found, canvas.width):
+        for place, each in enumerate(band):
+            _draw_block(canvas.part(place * stride, y, stride - GAP, _height(band)), each)
+        y += _height(band)
+
+
+def _across(found: Sequence[Development], width: int) -> int:
+    return max(1, min(len(found), (width + GAP) // (NARROWEST + GAP)))
+
+
+def _bands(found: Sequence[Development], width: int) -> list[Sequence[Development]]:
+    across = _across(found, width)
+    return [found[first : first + across] for first in range(0, len(found), across)]
+
+
+def _height(band: Sequence[Development]) -> int:
+    """With an empty row and the titles above the bars."""
+    return 2 + max(len(_nodes(each)) for each in band)
+
+
+def _nodes(each: Development) -> list[str]:
+    """An empty name stands for those that are left out."""
+    if len(each.nodes) <= MOST_NODES:
+        return each.nodes
+    counts = each.after.counts
+    ranked = sorted(counts, key=counts.__getitem__, reverse=True)
+    return ranked if len(ranked) <= MOST_NODES else [*ranked[:EXTREMES], "", *ranked[-EXTREMES:]]
+
+
+def _draw_block(canvas: Canvas, each: Development) -> None:
+    counts = each.after.counts
+    canvas.fitted(0, 1, each.label, canvas.colors.bright, bold=True)
+    ratio = f"max/mean {each.after.imbalance}%"
+    if each.after.kind.has_imbalance and len(f"{each.label} {ratio}") <= canvas.width:
+        canvas.right(1, ratio, canvas.colors.dim)
+    nodes = _nodes(each)
+    left = max(map(len, nodes)) + 1
+    length = max(1, canvas.width - left - max(len(change_of(each, name)) for name in nodes) - 1)
+    for y, name in enumerate(nodes, 2):
+        if not name:
+            canvas.text(left, y, f"{len(counts) - 2 * EXTREMES:,} more", canvas.colors.dim)
+            continue
+        color = canvas.color_of(name) if canvas.is_up(name) else canvas.colors.grey
+        canvas.name(0, y, name)
+        canvas.bar(left, y, length, counts.get(name, 0) / max(counts.values()), color)
+        canvas.right(y, change_of(each, name), canvas.colors.text)
