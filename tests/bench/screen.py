@@ -5,8 +5,8 @@ processor time up to the finished escape sequences. The time in which the world 
 takes what a frame leaves. Keys are measured in real time, so they need an idle machine. The ratios compare processor
 times within one run: with a Textual app of one label, and with the screen of release 0.2.0, which is taken from git.
 
-Run alone: python tests/bench/screen.py [--frames 150] [--only frames|keys|questions|start|memory|release] [--minutes 5]
-[--before ../another-worktree]
+Run alone: python tests/bench/screen.py [--frames 150] [--only frames|keys|questions|start|memory|release|smooth]
+[--minutes 5] [--before ../another-worktree]
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ import subprocess
 import sys
 import termios
 from collections.abc import AsyncIterator, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 from functools import partial
@@ -88,6 +89,13 @@ async def main():
 asyncio.run(main())
 """
 """Programs for a folder with either release. Each uses the benchmark of that release."""
+PROBE = "import asyncio, runpy; print(*asyncio.run(runpy.run_path({file!r})[{probe!r}]()))"
+SMOOTHNESS = {
+    "kill": (("the first x", "ms", 0.5), ("an election's share of a processor", "%", 0.7)),
+    "lesson": (("a lesson's first action", "ms", 0.25),),
+    "calm": (("long gaps in the calm picture", "", 0.5),),
+}
+"""By probe of smoothness.py: its figures, their units, and the wanted ratios to release 1.0.0."""
 TILES = ("-m", "playground"), b"ring", b"leader", b"p0"
 """The arguments, and words of the first picture of the tiles, both today and in `RELEASE`."""
 QUESTIONS = {"w": "w", "!": "exclamation_mark", "V": "V"}
@@ -205,10 +213,10 @@ async def key_to_paint_while_asking(count: int) -> dict[str, float]:
     return found
 
 
-def printed(folder: str, program: str) -> list[float]:
+def printed(folder: str, program: str, **variables: str) -> list[float]:
     """The numbers that a program prints with the code in `folder`."""
     path = os.pathsep.join((folder, f"{folder}/tests/bench"))
-    environment = {**os.environ, "PYTHONPATH": path, "PYTHONDONTWRITEBYTECODE": ""}
+    environment = {**os.environ, "PYTHONPATH": path, "PYTHONDONTWRITEBYTECODE": "", **variables}
     output = subprocess.check_output([sys.executable, "-c", program], cwd=folder, env=environment)
     return list(map(float, output.split()))
 
@@ -296,6 +304,22 @@ def starts(before: str | None) -> Iterator[tuple[str, float, str, float | None]]
         yield "first paint, over an app with one label, before", ratio, "", None
 
 
+def smoothness(before: str | None, rounds: int) -> Iterator[tuple[str, float, str, float | None]]:
+    """Each figure is the median of the rounds. The trees run at once, because a shared machine's speed keeps changing."""
+    folders = [str(Path(__file__).parents[2]), *([before] if before else [])]
+    for probe, figures in SMOOTHNESS.items():
+        program = AS_IF_IDLE + PROBE.format(file=str(Path(__file__).with_name("smoothness.py")), probe=probe)
+        with TemporaryDirectory() as data, ThreadPoolExecutor() as pool:
+            as_newcomer = partial(printed, program=program, XDG_DATA_HOME=data)
+            taken = [list(pool.map(as_newcomer, folders)) for _ in range(rounds)]
+        for place, (name, unit, wanted) in enumerate(figures):
+            ours, *old = (median(each[place] for each in tree) for tree in zip(*taken, strict=True))
+            yield name, ours, unit, None
+            for theirs in filter(None, old):
+                yield f"{name}, before", theirs, unit, None
+                yield f"{name}, over before", ours / theirs, "", wanted
+
+
 async def growth(minutes: float) -> float:
     """MiB a processor minute by which the process grows at 10x, in the last third of this many."""
     peaks, began = [], process_time()
@@ -311,10 +335,11 @@ async def growth(minutes: float) -> float:
 def main() -> int:
     options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     options.add_argument("--frames", type=int, default=150)
-    options.add_argument("--only", choices=("frames", "keys", "questions", "start", "memory", "release"))
+    options.add_argument("--only", choices=("frames", "keys", "questions", "start", "memory", "release", "smooth"))
     options.add_argument("--minutes", type=float, default=5, help="of the memory's row, which only --only runs")
     options.add_argument("--seconds", type=int, default=120, help="virtual, of the memory beside the release")
-    options.add_argument("--before", help="a worktree whose start and keys are measured too")
+    options.add_argument("--before", help="a worktree whose start, keys and smoothness are measured too")
+    options.add_argument("--rounds", type=int, default=3, help="of the smoothness, which only --only runs")
     options.add_argument("--map", action="store_true", help="of the frames, only those of the dashboard")
     chosen, met = options.parse_args(), []
 
@@ -335,6 +360,9 @@ def main() -> int:
     if chosen.only == "release":
         for name, ratio in beside_release(chosen.frames, chosen.seconds):
             report(f"{name}, over 0.2.0", ratio, "", 1.1)
+    if chosen.only == "smooth":
+        for figure in smoothness(chosen.before, chosen.rounds):
+            report(*figure)
     if chosen.only == "memory":
         report("growth of the screen at 10x", asyncio.run(growth(chosen.minutes)), "MiB/min", 1)
     return int(not all(met))

@@ -67,10 +67,11 @@ class Playback:
         assert self._driver is not None, "Frames begin when the screen is mounted."
         self._driver.frame()
         self.frames += 1
+        everything = self.frames >= self.painted_whole_at + SLOW_PANES
         if self.run.standing:
             self.go_or_stand()
-        elif not self.run.is_keeping:  # Meanwhile the world stands, and the picture with it.
-            self._voice.paint(everything=self.frames >= self.painted_whole_at + SLOW_PANES)
+        elif everything or not self.run.is_keeping:  # The world waits for a keyframe, but animations go on.
+            self._voice.paint(everything=everything)
 
     def go_or_stand(self) -> None:
         """Start or stop the frames. While time stands still there are none, so a paused screen costs nothing."""

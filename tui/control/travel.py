@@ -10,6 +10,7 @@ from textual.message_pump import MessagePump
 
 from playground.debug.travel.branches import Branch
 from playground.debug.travel.chronicle import Chronicle
+from playground.debug.travel.journal import past_of
 from playground.debug.travel.landmarks import UNITS, landmark
 from playground.io.errors import BadInput
 from playground.session.language import read_duration
@@ -139,15 +140,21 @@ class Travel:
             raise BadInput(f"write go {way} {'|'.join(UNITS)}")
         self._refuse_in_a_lesson()
         run, self.unit = self._run, unit
-        if (way, unit) == ("previous", "fault") and (acted_at := given_at(run, run.monitor.episode.acted_at)):
-            return self.go_to_moment(acted_at - 1, action=action_at(run, acted_at))
+        nothing = f"No {unit} is known {'after' if way == 'next' else 'before'} this moment."
+        if (way, unit) == ("previous", "fault"):
+            if acted_at := given_at(run, run.monitor.episode.acted_at):
+                return self.go_to_moment(acted_at - 1, action=action_at(run, acted_at))
+            # Any later fault would be an action. A search would replay the whole run to learn that.
+            if run.now and any(not each.is_void for each in past_of(run.session).faults):
+                return self.go_to_moment(0)
+            raise BadInput(nothing)
         run.note_branch()
         services = self._selection.service, run.watched
         search = partial(landmark, run.branches, run.session.seed, run.now, unit, way == "next", *services)
 
         def arrive(at: int | None) -> str:
             if at is None:
-                raise BadInput(f"No {unit} is known {'after' if way == 'next' else 'before'} this moment.")
+                raise BadInput(nothing)
             return self.go_to_moment(at)
 
         if unit == "outcome":  # They are known without a replay.

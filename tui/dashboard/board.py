@@ -91,6 +91,8 @@ class Board:
         world = run.session.world
         log = run.log
         self._time.advance(world.now, seconds)
+        if self._time.is_still:
+            run.readings.forget()  # A picture that stays is exact to the microsecond.
         aim = Aim(
             service=view.service,
             selected=view.node,
@@ -129,7 +131,7 @@ class Board:
                 flights=flights,
                 lines=log.lines,
                 followed=request,
-                sentence=run.monitor.status(service).sentence,
+                sentence=run.readings.of(service).status.sentence,
                 before=watched.account.before,
                 stale_read=watched.harm.example_since(run.monitor.episode.since or 0),
             )

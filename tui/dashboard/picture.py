@@ -211,7 +211,7 @@ class Picture(Struct, frozen=True):
     def outcome(self, service: str) -> Outcome:
         """What the service did in the latest episode, and what its clients paid."""
         if service not in self.outcomes:
-            self.outcomes[service] = self._with_result(service, self.run.monitor.services[service].outcome())
+            self.outcomes[service] = self._with_result(service, self.run.readings.of(service).outcome)
         return self.outcomes[service]
 
     def _with_result(self, service: str, outcome: Outcome) -> Outcome:

@@ -91,7 +91,7 @@ def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
         history = seen.requests[service]
         losses = seen.losses[service]
     else:
-        history = watched.measurement.history(run.now)
+        history = run.readings.of(service).history
         losses = watched.losses.marks
     draw_strip(strip, history, 0, span, run.now)
     marks = [(at, "!", "data was lost or stale", row.colors.vermilion) for at in losses]

@@ -46,6 +46,7 @@ class Driver:
         now = perf_counter()
         seconds = min(now - self._last, LONGEST_FRAME)
         if not self.run.is_keeping:  # The world gets the time of these frames when the keyframe is done.
+            self.run.note_speed(now - self._last)
             self._last = now
             self.run.advance(seconds)
         self._left = SHARE * seconds

@@ -23,6 +23,7 @@ from tui.input.key_commands import CannotNow
 from tui.live.following import Following
 from tui.live.live import MOMENT, LiveRun
 from tui.live.pace import UNLIMITED, Pace
+from tui.live.readings import Readings
 from tui.live.story import Story
 from tui.live.verdict import Verdict
 
@@ -278,6 +279,7 @@ class LessonRun(LiveRun):
         past.log.world, past.watchers = past.session.world, watching(past.session, None)
         past.monitor = Monitor(past.session.world, session.spec, past.watchers)
         past.monitor.follow(past.session)
+        past.readings = Readings(past.monitor, past.session.world)
         past.session.kept = session.kept
         past.following = None
         play_again(past.session, session.recording().first(commands), at)

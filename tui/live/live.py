@@ -99,6 +99,7 @@ class LiveRun:
         self.watched = tuple(each.name for each in session.spec.services)
         """The services on the screen. The automatic pace slows down for no others."""
         self._pacer = Pacer(self.monitor, session.world)
+        self.readings = self._pacer.readings
         self.story: Story | None = None
         self.following: Following | None = None
         self.finale: Finale | None = None
@@ -164,6 +165,7 @@ class LiveRun:
 
     def _count(self, observation: Observation) -> None:
         self._happened += isinstance(observation, Turn | Lost)
+        self.readings.observe(observation)
 
     @property
     def verdict(self) -> Verdict:
@@ -281,6 +283,12 @@ class LiveRun:
 
     # ------------------------------------------------------------ time
 
+    def note_speed(self, seconds: float) -> None:
+        """Measure the frame that has just ended. It took so many real seconds, with all its stalls."""
+        self.real_speed = (self.now - self._frame_began_at) / (seconds * 1e6) if seconds > 0 else 0.0
+        wanted = self._pacer.tempo.speed if self.pace.automatic else self.pace.speed
+        self._shortfall.note(wanted if self.following is None else 0.0, self.real_speed, seconds)
+
     def advance(self, seconds: float) -> None:
         """Start a frame: set how far `work` may run. `seconds` is the real time since the last frame.
 
@@ -288,12 +296,10 @@ class LiveRun:
         keys do not.
         """
         world = self.session.world
-        self.real_speed = (world.now - self._frame_began_at) / (seconds * 1e6) if seconds > 0 else 0.0
         self.behind = not self.standing and self._goal is not None and world.now < self._goal
         had_time_to_spare = not self.behind and self._goal is not None
         if had_time_to_spare:
             self._time_until_keyframe -= seconds
-        self._shortfall.note(self.pace.speed, self.real_speed, seconds)
         self._frame_began_at = world.now
         if self.rushing_to is not None and world.now >= self.rushing_to:
             self.rushing_to, self.paused = None, True
@@ -350,9 +356,14 @@ class LiveRun:
             return "fast-forward to the next breakpoint"
         if self.rushing_to is not None:
             return f"fast-forward to {self.rushing_to / 1e6:.3f} s"
-        if self.pace.automatic:
+        if self.pace.automatic and self._pacer.tempo.words != speed_words(self.pace.speed):
             return self._pacer.tempo.words
         return speed_words(self.pace.speed) + self._shortfall.words(self.pace.speed)
+
+    def is_lively(self, service: str) -> bool:
+        """Whether the service's tile needs every frame. At the automatic pace, a wait does not."""
+        is_paced = self.pace.automatic and self.following is None
+        return self._pacer.is_in_motion(service) if is_paced else bool(self.monitor.services[service].latest.episode)
 
     def next_step(self) -> NextStep | None:
         """What the scenario, or the recorded future, does next; None if nothing is to come."""
@@ -489,17 +500,14 @@ class LiveRun:
         self.settle()
         before = self._happened
         for _ in range(BLANK_STEPS):
-            next_at = self._next_at()
+            due = self.story.due() if self.story else None
+            next_at = min((at for at in (self.session.world.next_at(), due) if at is not None), default=None)
             if next_at is None or self.closed:
                 return False
             self.run_to(next_at)
             if self._happened > before:
                 return True
         return False
-
-    def _next_at(self) -> int | None:
-        due = self.story.due() if self.story else None
-        return min((at for at in (self.session.world.next_at(), due) if at is not None), default=None)
 
     def _begin_jump(self, at: int) -> None:
         self._goal, self._hurrying, self._breaking = max(at, self.horizon), False, False

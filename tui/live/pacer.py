@@ -20,6 +20,7 @@ from nodes.world import World
 from playground.runs.narration.story.monitor import Monitor
 from playground.status.values import Line, Status
 from tui.live.pace import CALM, speed_words
+from tui.live.readings import Readings
 
 CROSSING = 0.6
 """Real seconds in which a message of an episode crosses a link."""
@@ -145,6 +146,7 @@ class Pacer:
 
     def __init__(self, monitor: Monitor, world: World) -> None:
         self._monitor, self._world = monitor, world
+        self.readings = Readings(monitor, world)
         self._latency = max(1, typical(world.network.usual))
         self._slow = min(1.0, max(0.001, self._latency / 1e6 / CROSSING))
         self._calm = max(CALM, self._slow)
@@ -194,6 +196,11 @@ class Pacer:
                 self._attention[name].spend(seconds, statuses[name])
         return self.tempo
 
+    def is_in_motion(self, service: str) -> bool:
+        """Whether messages in slow motion, or data, move through the service's picture."""
+        is_moving_data = self._monitor.services[service].latest.progress is not None
+        return self.tempo.speed > 0 and (is_moving_data or bool(self._attention[service].exchange))
+
     def is_overtaken(self, watched: Sequence[str]) -> bool:
         """Whether something has happened that the frame must not run past."""
         if self._monitor.told != self._read:
@@ -204,7 +211,7 @@ class Pacer:
     def _status(self, service: str) -> Status:
         """Episodes begin with a fault or a cue, at which the monitor looks. So a calm service needs no look a frame."""
         latest = self._monitor.services[service].latest
-        return self._monitor.status(service) if latest.episode else latest
+        return self.readings.of(service).status if latest.episode else latest
 
     def _take_news(self, watched: Sequence[str]) -> None:
         monitor = self._monitor

@@ -25,7 +25,7 @@ from playground.session.session import Session, play_again
 from playground.session.spec import Spec
 from tui.capture.log import ScreenLog
 from tui.live.finale import Finale
-from tui.live.live import LiveRun
+from tui.live.live import FEWEST_TURNS, LiveRun
 from tui.live.pace import Pace
 from tui.live.story import Remembered, Scripted
 
@@ -33,9 +33,9 @@ LOOK = 10_000
 """Microseconds between two checks whether a cluster is ready."""
 
 NEAR = 10_000
-"""A step back is often followed by more, so it leaves a keyframe this far before its goal (us).
+"""A second step back is often followed by more, so it leaves a keyframe this far before its goal (us).
 
-A longer jump leaves none, since making one would take as long again.
+The first step, a short replay and a longer jump leave none, since making one would take as long again.
 """
 
 DIRECT = 2_000_000
@@ -198,7 +198,8 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
     other.awaited = run.awaited if branch is left and at >= run.now else {}
     other.finale = run.finale
     other.following = following.again(other.session, other.monitor) if following is not None and began <= at else None
-    if keyframe is not None and other.now > keyframe.at and abs(run.now - at) < NEAR:
+    is_stepping = run.now < left.end and abs(run.now - at) < NEAR
+    if is_stepping and keyframe is not None and other.session.world.turns >= keyframe.turns + FEWEST_TURNS:
         other.keep()
     other.rush_to(at)
     return other

@@ -13,6 +13,7 @@ from textual.binding import BindingType
 from textual.content import Content
 from textual.widgets import Input
 
+from playground.io.release import this_release
 from playground.teaching.lessons import LessonPlayer
 from playground.teaching.lessons.glossary import terms_in, terms_of
 from playground.teaching.lessons.sheet import sheet
@@ -69,6 +70,11 @@ class LessonScreen(MainScreen):
             self.call_after_refresh(self.status.say, self._greeting)
         if self.lesson.sitting.is_watched:
             self.set_interval(WATCH, self.lesson.reload)
+
+    def warm_up(self) -> None:
+        """A lesson's record names the release, by a hash of all its code."""
+        super().warm_up()
+        this_release()
 
     def show(self, everything: bool) -> None:
         self.lesson.around_frame(super().show, everything)

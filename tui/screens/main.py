@@ -7,6 +7,7 @@ controller (`tui.control`) that has its action.
 from __future__ import annotations
 
 from collections.abc import Iterable
+from importlib import import_module
 from typing import ClassVar
 
 from rich.cells import cell_len
@@ -39,6 +40,9 @@ from tui.widgets.part import Part
 
 NARROW = (100, 30)
 """Columns and rows. Below these the screen has the class `narrow`."""
+
+FIRST_GLANCE = 0.5
+"""Real seconds after which the first picture is out, and few users have pressed a key."""
 
 
 def _is_narrow(size: Size) -> bool:
@@ -120,8 +124,16 @@ class MainScreen(SteadyScreen[None]):
         self.playback.start(self)
         self.controls.travel.watch_class_file(self)
         self.view.take_focus()
+        self.set_timer(FIRST_GLANCE, self.warm_up)
         self.call_after_refresh(self.paint)
         self.paint()
+
+    def warm_up(self) -> None:
+        """Load what the first action would wait for, while the user still looks at the first picture."""
+        from playground.session.language import parse
+
+        import_module("playground.runs.narration.console")
+        parse("heal")
 
     def on_resize(self, event: events.Resize) -> None:
         self.set_class(_is_narrow(event.size), "narrow")

@@ -121,15 +121,15 @@ class DashboardView:
     # ------------------------------------------------------------ showing
 
     def show(self, everything: bool) -> None:
-        """Between whole frames, only an enlarged tile and tiles in which something is going on are painted."""
+        """Between whole frames, only an enlarged tile and tiles in which something moves are painted."""
         run, view, now = self._controls.run, self.viewpoint, perf_counter()
-        lively = [name for name in view.tiles if view.zoom or run.monitor.services[name].latest.episode]
+        lively = [name for name in view.tiles if view.zoom or run.is_lively(name)]
         if not everything and not (lively and view.zoom in ("", TILE) and self._controls.screen.is_active):
             return
         self._aim(now)
         self._picture = self._board.film(self.past or run, view, now)
         for name in self._placed:
-            if name in self.parts and (everything or name == layout.HEADER or service_in(name, view) in lively):
+            if name in self.parts and (everything or service_in(name, view) in lively):
                 self.parts[name].repaint()
 
     def show_message(self) -> None:

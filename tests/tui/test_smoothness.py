@@ -1,0 +1,68 @@
+"""The screen saves work only where nobody can tell, and is honest about its speed."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from types import SimpleNamespace
+
+import pytest
+from helpers.screen.boards import alone
+from helpers.screen.piloting import opened, press
+from helpers.tiers import cases
+
+from playground.session.spec import Spec
+from tui.control import travel
+from tui.live import driver
+from tui.live.pace import AUTOMATIC, Pace
+from tui.live.readings import TICK
+from tui.live.runs import fresh, moment
+
+
+@pytest.mark.parametrize("kind", cases(quick=["raft"], slow=["broker", "ring"]))
+def test_a_kept_reading_has_the_words_that_a_fresh_one_would(kind):
+    with alone(kind) as board:
+        run = board.run
+        readings = [run.readings.of(kind)]
+        board.do("kill n3")
+        assert run.readings.of(kind) is not readings[0]
+        for _ in range(400):
+            board.do(then=TICK // 4)
+            readings.append(run.readings.of(kind))
+            assert readings[-1].outcome.response == run.monitor.services[kind].outcome().response
+        assert len(set(readings)) < len(readings)
+
+
+@pytest.mark.parametrize("pace", [Pace(0.25, hurry=1.0), AUTOMATIC])
+def test_the_header_counts_the_time_in_which_the_screen_has_stalled(pace, monkeypatch):
+    """Each frame takes twice as long as the world may make up for, so half of the speed is reached."""
+    clock = SimpleNamespace(now=0.0, call_soon=lambda *call: None)
+    monkeypatch.setattr(driver, "perf_counter", lambda: clock.now)
+    with alone("raft") as board:
+        run = board.run
+        run.pace, run.paused = pace, False
+        frames = driver.Driver(run, clock)
+        for _ in range(15):
+            clock.now += 2 * driver.LONGEST_FRAME
+            frames.frame()
+            run.work(600)
+        assert run.pace_words() in ("1/4 speed asked, 0.12x reached", "1/4 speed asked, 0.13x reached")
+
+
+def test_only_a_second_step_back_waits_for_a_keyframe():
+    run = fresh(Spec(), 1, Pace(1.0))
+    run.put_off_keyframes(600)
+    run.run_to(100_000)
+    run.keep()
+    run.run_to(2_000_000)
+    kept = run.branches.keyframes.kept
+    with closing(moment(run, run.now - 1)) as first:
+        assert len(kept) == 1
+        with closing(moment(first, first.now - 1)):
+            assert len(kept) == 2
+
+
+async def test_without_a_fault_the_key_for_going_back_replays_nothing(monkeypatch):
+    monkeypatch.delattr(travel, "landmark")
+    async with opened(at=100_000) as (app, pilot):
+        await press(pilot, "less_than_sign")
+        assert app.main.status.plain == "No fault is known before this moment."
