@@ -305,7 +305,7 @@ def starts(before: str | None) -> Iterator[tuple[str, float, str, float | None]]
 
 
 def smoothness(before: str | None, rounds: int) -> Iterator[tuple[str, float, str, float | None]]:
-    """Each figure is the median of the rounds. The trees run at once, because a shared machine's speed keeps changing."""
+    """Each figure is the median of the rounds. The trees run at once, since a shared machine's speed varies."""
     folders = [str(Path(__file__).parents[2]), *([before] if before else [])]
     for probe, figures in SMOOTHNESS.items():
         program = AS_IF_IDLE + PROBE.format(file=str(Path(__file__).with_name("smoothness.py")), probe=probe)
@@ -339,7 +339,7 @@ def main() -> int:
     options.add_argument("--minutes", type=float, default=5, help="of the memory's row, which only --only runs")
     options.add_argument("--seconds", type=int, default=120, help="virtual, of the memory beside the release")
     options.add_argument("--before", help="a worktree whose start, keys and smoothness are measured too")
-    options.add_argument("--rounds", type=int, default=3, help="of the smoothness, which only --only runs")
+    options.add_argument("--rounds", type=int, default=3, help="of the smoothness")
     options.add_argument("--map", action="store_true", help="of the frames, only those of the dashboard")
     chosen, met = options.parse_args(), []
 
@@ -351,7 +351,7 @@ def main() -> int:
         for name, (speed, wanted) in SPEEDS.items():
             for view, key in list(VIEWS.items())[: 2 if chosen.map else None]:
                 report(f"a frame {name}{view}", asyncio.run(frame(speed, key, chosen.frames)), "ms", wanted)
-    for name, figures in (("keys", keys), ("start", starts)):
+    for name, figures in (("keys", keys), ("start", starts), ("smooth", partial(smoothness, rounds=chosen.rounds))):
         for figure in figures(chosen.before) if chosen.only in (None, name) else ():
             report(*figure)
     if chosen.only in (None, "questions"):
@@ -360,9 +360,6 @@ def main() -> int:
     if chosen.only == "release":
         for name, ratio in beside_release(chosen.frames, chosen.seconds):
             report(f"{name}, over 0.2.0", ratio, "", 1.1)
-    if chosen.only == "smooth":
-        for figure in smoothness(chosen.before, chosen.rounds):
-            report(*figure)
     if chosen.only == "memory":
         report("growth of the screen at 10x", asyncio.run(growth(chosen.minutes)), "MiB/min", 1)
     return int(not all(met))

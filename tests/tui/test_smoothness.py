@@ -12,7 +12,7 @@ from helpers.tiers import cases
 
 from playground.session.spec import Spec
 from tui.control import travel
-from tui.live import driver
+from tui.live import driver, runs
 from tui.live.pace import AUTOMATIC, Pace
 from tui.live.readings import TICK
 from tui.live.runs import fresh, moment
@@ -32,8 +32,8 @@ def test_a_kept_reading_has_the_words_that_a_fresh_one_would(kind):
         assert len(set(readings)) < len(readings)
 
 
-@pytest.mark.parametrize("pace", [Pace(0.25, hurry=1.0), AUTOMATIC])
-def test_the_header_counts_the_time_in_which_the_screen_has_stalled(pace, monkeypatch):
+@pytest.mark.parametrize(("pace", "words"), [(Pace(1.0), "real time asked, 0.5x reached"), (AUTOMATIC, "1/8 speed")])
+def test_the_header_counts_the_time_in_which_the_screen_has_stalled(pace, words, monkeypatch):
     """Each frame takes twice as long as the world may make up for, so half of the speed is reached."""
     clock = SimpleNamespace(now=0.0, call_soon=lambda *call: None)
     monkeypatch.setattr(driver, "perf_counter", lambda: clock.now)
@@ -45,20 +45,21 @@ def test_the_header_counts_the_time_in_which_the_screen_has_stalled(pace, monkey
             clock.now += 2 * driver.LONGEST_FRAME
             frames.frame()
             run.work(600)
-        assert run.pace_words() in ("1/4 speed asked, 0.12x reached", "1/4 speed asked, 0.13x reached")
+        assert run.pace_words() == words
 
 
-def test_only_a_second_step_back_waits_for_a_keyframe():
+def test_only_a_second_step_back_waits_for_a_keyframe(monkeypatch):
+    monkeypatch.setattr(runs, "FEWEST_TURNS", 1)
     run = fresh(Spec(), 1, Pace(1.0))
     run.put_off_keyframes(600)
     run.run_to(100_000)
     run.keep()
-    run.run_to(2_000_000)
-    kept = run.branches.keyframes.kept
+    run.run_to(400_000)
+    keyframes = run.branches.keyframes
     with closing(moment(run, run.now - 1)) as first:
-        assert len(kept) == 1
+        assert len(keyframes.kept) == 1
         with closing(moment(first, first.now - 1)):
-            assert len(kept) == 2
+            assert len(keyframes.kept) == 2
 
 
 async def test_without_a_fault_the_key_for_going_back_replays_nothing(monkeypatch):

@@ -356,8 +356,8 @@ class LiveRun:
             return "fast-forward to the next breakpoint"
         if self.rushing_to is not None:
             return f"fast-forward to {self.rushing_to / 1e6:.3f} s"
-        if self.pace.automatic and self._pacer.tempo.words != speed_words(self.pace.speed):
-            return self._pacer.tempo.words
+        if self.pace.automatic:
+            return self._pacer.tempo.words_at(self._shortfall.speed(self._pacer.tempo.speed))
         return speed_words(self.pace.speed) + self._shortfall.words(self.pace.speed)
 
     def is_lively(self, service: str) -> bool:

@@ -104,11 +104,15 @@ class Shortfall:
         if self._real >= 1:
             self._reached, self._virtual, self._real = self._virtual / self._real, 0.0, 0.0
 
-    def words(self, wanted: float) -> str:
-        """What follows the name of the speed; empty unless it is missed by more than a quarter."""
+    def speed(self, wanted: float) -> float:
+        """The speed to show: the wanted one, unless that is missed by more than a quarter."""
         if wanted != self._wanted or wanted == UNLIMITED or not 0 < self._reached < 0.75 * wanted:
-            return ""
-        return f" asked, {float(f'{self._reached:.2g}'):g}x reached"
+            return wanted
+        return self._reached
+
+    def words(self, wanted: float) -> str:
+        """What follows the name of the speed, if that is missed."""
+        return "" if self.speed(wanted) == wanted else f" asked, {float(f'{self._reached:.2g}'):g}x reached"
 
 
 def gentle(latency: Latency) -> float:

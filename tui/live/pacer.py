@@ -68,6 +68,10 @@ class Tempo(NamedTuple):
     speed: float
     words: str
 
+    def words_at(self, reached: float) -> str:
+        """The words on a computer that reaches this speed. A reason holds at any."""
+        return speed_words(reached) if self.speed and self.words == speed_words(self.speed) else self.words
+
 
 class Attention:
     """The speed that suits one service, from how long the viewer has already watched it do the same thing."""

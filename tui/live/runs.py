@@ -25,7 +25,7 @@ from playground.session.session import Session, play_again
 from playground.session.spec import Spec
 from tui.capture.log import ScreenLog
 from tui.live.finale import Finale
-from tui.live.live import FEWEST_TURNS, LiveRun
+from tui.live.live import FEWEST_TURNS, QUICK_REPLAY, LiveRun
 from tui.live.pace import Pace
 from tui.live.story import Remembered, Scripted
 
@@ -198,9 +198,10 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
     other.awaited = run.awaited if branch is left and at >= run.now else {}
     other.finale = run.finale
     other.following = following.again(other.session, other.monitor) if following is not None and began <= at else None
-    is_stepping = run.now < left.end and abs(run.now - at) < NEAR
-    if is_stepping and keyframe is not None and other.session.world.turns >= keyframe.turns + FEWEST_TURNS:
-        other.keep()
+    if keyframe is not None and other.now > keyframe.at and abs(run.now - at) < NEAR:
+        other.put_off_keyframes(QUICK_REPLAY)
+        if run.now < left.end and other.session.world.turns >= keyframe.turns + FEWEST_TURNS:
+            other.keep()
     other.rush_to(at)
     return other
 
