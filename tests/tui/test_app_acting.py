@@ -173,7 +173,7 @@ async def test_a_click_on_a_line_that_a_letter_has_taken_away_picks_nothing() ->
 
 @pytest.mark.parametrize("action", ["page_down", "page_up"])
 async def test_in_a_window_without_room_for_a_list_a_page_key_leaves_the_first_line_marked(action: str) -> None:
-    async with opened(size=(20, 3)) as (app, pilot):
+    async with opened(size=(20, 2)) as (app, pilot):
         await pilot.press("ctrl+p")
         lines = app.screen.query_one(OptionList)
         await app.run_action(action, lines)
@@ -249,7 +249,8 @@ async def test_a_disk_that_refuses_is_a_sentence(tmp_path: Path, monkeypatch: py
 @pytest.mark.slow
 async def test_a_list_that_gets_a_scrollbar_cuts_off_no_words() -> None:
     async with opened((200, 60)) as (app, pilot):
-        await pilot.press("ctrl+p")
+        await pilot.press("ctrl+p", "down")
+        await pilot.pause()
         lines = app.screen.query_one(Lines)
         assert lines.show_vertical_scrollbar
         heights = dict(lines._heights)

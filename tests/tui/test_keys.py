@@ -7,11 +7,12 @@ import re
 from collections import Counter
 
 import pytest
-from helpers.screen.piloting import click_on, newcomer, opened, press, shown, texts
+from helpers.screen.piloting import click_on, newcomer, opened, press, shown, texts, without_frames
 from helpers.tiers import cases
 from textual import events
 
-from tui.input.keys import KEYS, TWELVE, rebound
+from tui.dialogs.modal import Lines
+from tui.input.keys import FIRST_PAGE, KEYS, TWELVE, rebound
 from tui.input.layouts import in_latin
 
 EATEN = re.compile(r"f\d+|(ctrl|alt)\+.*")
@@ -38,7 +39,7 @@ def test_all_but_the_palette_and_the_way_to_the_shell_can_be_had_without_functio
 
 
 @pytest.mark.parametrize("size", cases(slow=map(pytest.param, [(48, 44), (80, 24)]), long=[pytest.param((120, 36))]))
-async def test_the_footer_and_help_teach_the_twelve_keys_and_a_click_presses_one(size):
+async def test_the_footer_and_help_teach_the_main_keys_on_one_page_and_a_click_presses_one(size):
     app = newcomer()
     async with app.run_test(size=size) as pilot:
         await press(pilot, "f2")
@@ -52,17 +53,35 @@ async def test_the_footer_and_help_teach_the_twelve_keys_and_a_click_presses_one
         await click_on(pilot, "Kill")
         assert texts(app) == ["kill n3"]
         await click_on(pilot, "Help")
-        pages = shown(app)
-        assert all(words in pages for words in (".  Step", ":  Console"))
-        for _ in range(2):
-            await click_on(pilot, "PgDn: more")
-            pages += shown(app)
-        assert all(key.help in pages for key in TWELVE) or size[0] < 80
-        assert all(f"{key.shown}  {key.label} " in pages for key in TWELVE)
-        assert all(words in pages for words in ("+  Faster", "W  What if"))
-        assert "Signs on the screen" in pages
+        page = shown(app)
+        assert all(words in page for group in FIRST_PAGE.values() for words in group.values())
+        assert not app.screen.query_one(Lines).max_scroll_y
+        await click_on(pilot, "PgDn: signs")
+        assert "Signs on the screen" in shown(app)
+        await press(pilot, "pageup", "down")
+        assert app.screen.query_one(Lines).option_count == sum(key.is_listed for key in KEYS)
         await click_on(pilot, "Esc: close")
         assert app.screen is app.main
+        await press(pilot, "question_mark")
+        await click_on(pilot, "Event log")
+        assert app.main.view.viewpoint.zoom == "events"
+
+
+def test_the_first_page_of_help_has_the_twelve_keys() -> None:
+    assert {key.action for key in TWELVE} - {action for group in FIRST_PAGE.values() for action in group} == {"help"}
+
+
+@pytest.mark.parametrize("columns", cases(slow=[80], long=[48, 120, 200]))
+async def test_after_an_action_the_footer_offers_the_diagram_unless_there_is_something_to_heal(columns):
+    app = without_frames(newcomer())
+    async with app.run_test(size=(columns, 24)) as pilot:
+        await press(pilot, "escape")
+        before = [style.meta.get("action") for style in footer_cells(app)]
+        await press(pilot, "x")
+        after = [style.meta.get("action") for style in footer_cells(app)]
+        assert {new for old, new in zip(before, after, strict=True) if old != new} == {"diagram"}
+        await press(pilot, "p", "5", "enter")
+        assert [style.meta.get("action") for style in footer_cells(app)] == before
 
 
 def footer_cells(app):

@@ -45,15 +45,14 @@ async def test_a_sign_is_in_the_legend_while_it_is_on_the_screen(glyphs):
 @pytest.mark.slow
 async def test_help_has_the_legend_and_its_pages_leave_out_no_line():
     async with opened((80, 24)) as (app, pilot):
-        await press(pilot, "question_mark")
+        await press(pilot, "question_mark", "pagedown")
+        assert "Signs on the screen" in shown(app)
+        await press(pilot, *"keys")
         lines = app.screen.query_one(Lines)
         rows = lines.scrollable_content_region.height
-        pages = ""
         for page in (1, 2):
             await press(pilot, "pagedown")
             assert lines.scroll_y == min(page * rows, lines.max_scroll_y)
-            pages += shown(app)
-        assert "Signs on the screen" in pages
         bottom = lines.scroll_y
         await press(pilot, "pageup")
         assert lines.scroll_y == max(0, bottom - rows)

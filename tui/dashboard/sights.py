@@ -68,7 +68,7 @@ def fail_over(now: Situation) -> Sight | None:
         return Sight(f"The broker copies each partition to several nodes. Writes that need {dead} wait for a timeout.")
     if state.has_stuck_shards or not all(state.shard_leaders.values()):
         return None
-    return Sight(f"The broker has stopped waiting for {dead}. Other nodes lead all partitions, and take writes.", True)
+    return Sight(f"The broker goes on without {dead}. Other nodes lead all partitions, and clients retry there.", True)
 
 
 def moving_keys(now: Situation) -> Sight | None:

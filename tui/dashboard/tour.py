@@ -84,8 +84,8 @@ STEPS = (
         7,
         "library",
         "take the first hour of lessons",
-        ask="That was the tour. {forth} select a node, {zoom} zooms in, {jump_back} goes back in time, {save} saves "
-        "the run, and {help} explains every key.",
+        ask="That was the tour. {forth} select a node, {zoom} zooms in, {jump_back} goes back in time, {overview} "
+        "shows the report, {save} saves the run, and {help} lists the keys.",
     ),
 )
 
@@ -278,6 +278,8 @@ class Tour:
         if step.action == "kill" and not subject:
             return f"Raft has no leader now. {keys['calm']}: end all faults. {keys[step.action]}: kill another node."
         press = f"{keys[step.action]}: {step.does.format(node=subject or selected)}."
+        if self.is_at_result and self._shown.action == "kill" and not self._has_strayed:
+            press += f" {keys['diagram']}: diagram of who said what."
         if step.action == "restart" and not self._has_strayed:
             press += f" {keys['repeat']}: replay it step by step."
         if subject and subject != selected:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar
 
+from textual import events
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
@@ -21,7 +22,8 @@ from textual.widgets.option_list import Option
 from tui.dialogs.modal import Lines, Modal
 from tui.widgets.typing_line import TypingLine
 
-HINTS = "[@click=screen.page(1)]PgDn: more[/]  [@click=screen.dismiss]Esc: close[/]"
+CLOSE = "[@click=screen.dismiss]Esc: close[/]"
+HINTS = f"[@click=screen.page(1)]PgDn: more[/]  {CLOSE}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,8 +54,23 @@ class Finder(Modal[None]):
         self._found: list[Entry] = []
 
     def entries(self, words: str) -> list[Entry]:
-        """The entries that match `words`; all of them if `words` is empty."""
+        """The entries that match `words`; the first page if `words` is empty."""
         raise NotImplementedError
+
+    def hints(self) -> str:
+        """The markup for the lower border."""
+        return HINTS
+
+    @property
+    def words(self) -> str:
+        """What is searched for."""
+        return self.query_one(Input).value
+
+    def search(self, words: str) -> None:
+        """Search as if the user had typed this. The next letter replaces it."""
+        field = self.query_one(Input)
+        field.value = words
+        field.select_all()
 
     @property
     def line_width(self) -> int:
@@ -63,7 +80,6 @@ class Finder(Modal[None]):
     def compose(self) -> ComposeResult:
         with Vertical(id="finder") as box:
             box.border_title = self._title
-            box.border_subtitle = HINTS
             yield Static(self._about, id="about", markup=False)
             search = TypingLine(placeholder="Type to find any action by name.", compact=True)
             search.cursor_blink = False
@@ -74,6 +90,10 @@ class Finder(Modal[None]):
         self._fill("")
         self.query_one(Input).focus()
 
+    def on_resize(self, event: events.Resize) -> None:
+        """The lines are laid out for one width."""
+        self._fill(self.words)
+
     def on_input_changed(self, event: Input.Changed) -> None:
         self._fill(event.value)
 
@@ -82,8 +102,9 @@ class Finder(Modal[None]):
         self._finish(self.query_one(OptionList).highlighted)
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
-        """A click carries out its line."""
-        self._finish(event.option_index)
+        """A click carries out its line, if that does something."""
+        if event.option_index < len(self._found) and self._found[event.option_index].action:
+            self._finish(event.option_index)
 
     def _fill(self, words: str) -> None:
         self._found = self.entries(words)
@@ -92,11 +113,21 @@ class Finder(Modal[None]):
         lines.add_options([Option(entry.line) for entry in self._found])
         acting = (place for place, entry in enumerate(self._found) if entry.action and words)
         lines.highlighted = next(acting, 0) if self._found else None
+        lines.set_class(not any(entry.action for entry in self._found), "unmarked")
+        self.call_after_refresh(self._show_hints)
+
+    def _show_hints(self) -> None:
+        if self.on_top:
+            self.query_one("#finder").border_subtitle = self.hints()
 
     def _finish(self, place: int | None) -> None:
+        self.leave_for(self._found[place].action if place is not None and place < len(self._found) else None)
+
+    def leave_for(self, action: Callable[[], object] | None) -> None:
+        """Close, and carry out the action on the screen below."""
         if self.on_top:
             self.dismiss()
-            if place is not None and place < len(self._found) and (action := self._found[place].action):
+            if action is not None:
                 self._below.call_next(action)
 
     def action_move(self, by: int) -> None:

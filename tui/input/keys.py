@@ -57,17 +57,39 @@ TWELVE: tuple[Key, ...] = (
     Key("follow_write", "f", "f", "Follow write", "Watch one write, step by step."),
     Key("help", "question_mark,f1", "?", "Help", "Explain the keys and the signs.", True),
 )  # fmt: skip
-"""The keys that help teaches first."""
+"""The keys that a list of all begins with."""
+
+FIRST_PAGE = {
+    "Break and mend": {
+        "kill": "Kill or restart the node", "freeze": "Pause or resume the node", "links": "Cut or slow down a link",
+        "partition": "Partition the network", "heal": "Heal all links", "calm": "End all faults",
+        "grow": "Add a node", "add_consumer": "Add a consumer",
+    },
+    "Understand": {
+        "diagram": "Diagram: who said what", "why": "Why did that happen?", "repeat": "Replay it step by step",
+        "overview": "Overview: the run's report", "what_if": "What if: other settings",
+        "follow_write": "Follow one write", "zoom": "Zoom into a tile or node", "events": "Event log",
+    },
+    "Time": {
+        "pause": "Pause or resume", "faster": "Faster", "slower": "Slower", "step": "Step to the next change",
+        "step_back": "Step back", "jump_back": "Back to before the fault",
+    },
+    "Get around": {
+        "forth": "Select a node", "service": "Select the next tile", "console": "Console: type a command",
+        "library": "Lessons and scenarios", "save": "Save the run", "tutor": "Tour",
+    },
+}  # fmt: skip
+"""What help shows before any search: groups of actions, each in a few words. It must fit into 80 by 24 cells."""
 
 FOOTER = (
     "forth", "kill", "links", "partition", "heal", "calm", "grow", "add_consumer", "zoom", "repeat", "what_if",
-    "jump_back", "library", "follow_write", "slower", "faster", "pause", "help", "leave",
+    "overview", "jump_back", "library", "follow_write", "slower", "faster", "pause", "help", "leave",
 )  # fmt: skip
 """The actions that the footer can show, in its order."""
 
 OPTIONAL = (
-    "follow_write", "slower", "faster", "add_consumer", "library", "jump_back", "calm", "zoom", "forth", "grow",
-    "repeat", "links", "partition",
+    "follow_write", "slower", "faster", "add_consumer", "library", "jump_back", "calm", "overview", "zoom", "forth",
+    "grow", "repeat", "links", "partition",
 )  # fmt: skip
 """The footer leaves these out, the first one first, until the others fit into one row."""
 

@@ -1,34 +1,40 @@
-"""Help: the keys, and what the screen shows. Its search is the palette, which finds all that can be done by name.
+"""Help: one page of the main keys. Its search is the palette, which finds every action and every sign by name.
 
-It is made from the tables that the bindings and the console use, so it is complete.
+The search is made from the tables that the bindings and the console use, so it is complete.
 """
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from functools import partial
+from itertools import zip_longest
 from textwrap import wrap
 from typing import Any, NamedTuple
 
 from rich.cells import cell_len
 from rich.style import Style
 from rich.text import Text
+from textual import events
 from textual.content import Content
 from textual.screen import Screen
+from textual.style import Style as TextualStyle
 
 from tui.control.controls import Controls
 from tui.dashboard.picture import machines_of
-from tui.dialogs.finder import Entry, Finder, has_all
+from tui.dialogs.finder import CLOSE, Entry, Finder, has_all
+from tui.dialogs.modal import Lines
 from tui.drawing.glyphs import in_ascii
 from tui.input.completion import TIME_TRAVEL, console_forms
-from tui.input.keys import FOOTER, Key
+from tui.input.keys import FIRST_PAGE, KEYS, Key
 from tui.live.pace import LADDER, Pace
 
 Explained = tuple[str, Style, str]
 """A sign as it is on the screen, its style there, and its meaning."""
 
-FIRST = ("step", "step_back", "freeze", "console", "node_menu", "save")
-"""The most wanted actions among those that the footer never shows."""
+SIGNS, ALL_KEYS = "signs", "keys"
+"""The searches that list what the first page leaves out."""
+COLUMN = 35
+"""Columns for a key and its words on the first page."""
 HEAD = 24
 """Columns for a key and its label."""
 
@@ -49,36 +55,74 @@ class Help(Finder):
         about = f"Esc leaves a window, a zoom or the tour. {controls.key_names['leave']} quits."
         super().__init__(controls.screen, "help", about)
         self._controls, self._part = controls, controls.view.about()
-        self._in_footer = tuple(key for action in FOOTER for key in controls.keys if key.action == action and key.keys)
-        self._first = tuple(key for action in FIRST for key in controls.keys if key.action == action and key.is_listed)
+        self._first: tuple[Key, ...] = ()
+        """What stands above the first page."""
         conclusion = controls.view.still().conclusion
         has_failed = conclusion is not None and conclusion.has_violation
         if controls.run.verdict.violation or has_failed:
-            self._first = (Key("violation", "", "", "Why?", "Explain the check that has failed."), *self._first)
+            self._first = (Key("violation", "", "", "Why?", "Explain the check that has failed."),)
         self._legend = legend_of(controls.screen)
         if controls.config.glyphs == "ascii":
             self._legend = [("".join(map(in_ascii, sign)), style, meaning) for sign, style, meaning in self._legend]
 
     def entries(self, words: str) -> list[Entry]:
         """A search lists a key of that name first, then matches in a title, in a description, and among the signs."""
-        width = self.line_width
-        signs = [Entry(_sign_line(*each, width)) for each in self._legend if has_all(words, f"{each[0]} {each[2]}")]
-        if words:
-            found = [each for each in self._everything() if has_all(words, f"{each.key} {each.title} {each.help}")]
-            found.sort(key=lambda each: (each.key != words, not has_all(words, each.title)))
-            return [*map(self._entry, found), *signs]
-        others = [key for key in self._controls.keys if key.is_listed and key not in (*self._first, *self._in_footer)]
-        return [
-            *self._of_keys(self._first),
-            _heading("Main keys"),
-            *self._of_keys(self._in_footer),
-            _heading(f"On the screen: {self._part.title}"),
-            Entry(Content(self._part.text)),
-            _heading("Signs on the screen"),
-            *signs,
-            _heading("Other keys"),
-            *self._of_keys(others),
+        if not words:
+            return [*self._of_keys(self._first), *map(Entry, self._first_page())]
+        if words == ALL_KEYS:
+            return self._of_keys(key for key in self._controls.keys if key.is_listed)
+        if words == SIGNS:
+            about = _heading(f"On the screen: {self._part.title}"), Content(self._part.text)
+            return [*map(Entry, (*about, _heading("\nSigns on the screen"))), *self._signs("")]
+        found = [each for each in self._everything() if has_all(words, f"{each.key} {each.title} {each.help}")]
+        found.sort(key=lambda each: (each.key != words, not has_all(words, each.title)))
+        return [*map(self._entry, found), *self._signs(words)]
+
+    def _signs(self, words: str) -> list[Entry]:
+        found = (each for each in self._legend if has_all(words, f"{each[0]} {each[2]}"))
+        return [Entry(_sign_line(*each, self.line_width)) for each in found]
+
+    def _first_page(self) -> Iterator[Content]:
+        """Its rows, with two groups side by side if they fit. It leaves out keys that mean something else here."""
+        usual = {(key.action, key.help) for key in KEYS}
+        keys = {key.action: key for key in self._controls.keys if key.is_listed and (key.action, key.help) in usual}
+        groups = [
+            [_heading(title), *(_button(keys[action], words) for action, words in group.items() if action in keys)]
+            for title, group in FIRST_PAGE.items()
         ]
+        across = 2 if self.line_width >= 2 * COLUMN else 1
+        for first in range(0, len(groups), across):
+            if first:
+                yield Content(" ")
+            for row in zip_longest(*groups[first : first + across], fillvalue=Content()):
+                yield Content().join(cell.truncate(self.line_width // across, pad=True) for cell in row)
+
+    def hints(self) -> str:
+        if self.words or self.query_one(Lines).max_scroll_y:
+            return super().hints()
+        return f"[@click=screen.move(1)]Down: all keys[/]  [@click=screen.page(1)]PgDn: signs[/]  {CLOSE}"
+
+    def action_move(self, by: int) -> None:
+        """The mark cannot choose between two columns, so it goes on in the list of all keys."""
+        if self.words or by < 0 or self.query_one(Lines).max_scroll_y:
+            super().action_move(by)
+        else:
+            self.search(ALL_KEYS)
+
+    def action_page(self, pages: int) -> None:
+        """The signs follow the first page."""
+        lines = self.query_one(Lines)
+        if not self.words and pages > 0 and lines.scroll_y >= lines.max_scroll_y:
+            self.search(SIGNS)
+        elif self.words == SIGNS and pages < 0 and not lines.scroll_y:
+            self.search("")
+        else:
+            super().action_page(pages)
+
+    def on_click(self, event: events.Click) -> None:
+        """A click on a key of the first page presses it."""
+        if action := event.style.meta.get("action"):
+            self.leave_for(partial(self._controls.perform, action))
 
     def _of_keys(self, keys: Iterable[Key]) -> list[Entry]:
         return [self._entry(self._named(key)) for key in keys]
@@ -120,8 +164,13 @@ def legend_of(screen: Screen[Any]) -> list[Explained]:
     return list(found.values())
 
 
-def _heading(title: str) -> Entry:
-    return Entry(Content.styled(f"\n{title}", "bold $text-primary"))
+def _heading(title: str) -> Content:
+    return Content.styled(title, "bold $text-primary")
+
+
+def _button(key: Key, words: str) -> Content:
+    line = Content.assemble((f"{key.shown:>6}  ", "bold $accent"), words)
+    return line.stylize(TextualStyle.from_meta({"action": key.action}))
 
 
 def _sign_line(sign: str, style: Style, meaning: str, width: int) -> Content:

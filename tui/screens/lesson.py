@@ -154,7 +154,6 @@ class LessonHelp(Help):
             if key.action == action
         ]
         self._first = (*own, *self._first)
-        self._in_footer = tuple(key for key in self._in_footer if key.action not in ("grow", "zoom", *REFUSED))
         self._terms = terms_of(controls.run.session.spec)
         self._used = terms_in(
             " ".join(f"{each.label} {each.text}" for part in sheet(player) for each in part), self._terms

@@ -49,6 +49,13 @@ def _is_narrow(size: Size) -> bool:
     return size.width < NARROW[0] or size.height < NARROW[1]
 
 
+def _with_diagram(partition: Button, heal: Button, key: str) -> dict[str, Button]:
+    """Puts the diagram in the place of healing. Its neighbour gives up some columns, so that no other key moves."""
+    diagram = Button(key, BY_ACTION["diagram"].label, "diagram")
+    room = len(partition.label) + heal.width - diagram.width
+    return {"partition": partition._replace(label="Split", room=room), "heal": diagram}
+
+
 class MainScreen(SteadyScreen[None]):
     """`heading` says what is shown."""
 
@@ -173,8 +180,8 @@ class MainScreen(SteadyScreen[None]):
         useless = self._useless_actions()
         rounds = {action: number for number, action in enumerate(OPTIONAL, 1)}
         rounds["slower"] = rounds["faster"]  # Neither is shown without the other.
-        return tuple(
-            Button(
+        buttons = {
+            action: Button(
                 shown=names[action],
                 label=labels[action],
                 action=action,
@@ -185,7 +192,10 @@ class MainScreen(SteadyScreen[None]):
             )
             for action in FOOTER
             if action in names and labels[action]
-        )
+        }
+        if "heal" in useless and "diagram" not in useless and {"diagram", "heal", "partition"} <= names.keys():
+            buttons |= _with_diagram(buttons["partition"], buttons["heal"], names["diagram"])
+        return tuple(buttons.values())
 
     def translated(self, label: str) -> str:
         """A key's label in the screen's language."""
@@ -222,6 +232,7 @@ class MainScreen(SteadyScreen[None]):
         is_of_use = {
             "heal": has_bad_links(world, world.names),
             "calm": remedy_for(world, world.names, self.selection.node) is not None,
+            "diagram": has_acted and run.can_go_back,
             "repeat": has_acted and run.following is None and run.can_go_back,
         }
         return [action for action, is_so in is_of_use.items() if not is_so]

@@ -180,7 +180,7 @@ def test_a_page_without_keys_names_none(board):
 
 def test_a_client_that_is_cut_off_is_named_and_gets_help(board):
     board.do("isolate app1", then=3_500 * MS)
-    assert re.search(r"! Requests wait\. n\d still leads\. app1 unserved for 3\.\d s", said(board))
+    assert re.search(r"! n\d still leads.* app1 unserved for 3\.\d s.* wait", said(board))
     assert figures(board)["down"] == "0 s"
     assert "H: heal" in border(board)
 

@@ -75,6 +75,7 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
 
         said = board.result(while_electing)
         assert f"{board.leading} {'still leads' if victim else 'has won'}" in said
+        assert "d: diagram" in board.tour.way_on(board.run, dead)
 
         def while_failing_over(said):
             records = board.session.state("broker").partitions
@@ -82,7 +83,7 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
             assert (f"Writes that need {dead} wait" in said) == any(dead in each.in_sync_replicas for each in records)
 
         board.tour.go_on(board.run)
-        assert f"stopped waiting for {dead}" in board.result(while_failing_over)
+        assert f"goes on without {dead}" in board.result(while_failing_over)
         assert all(each.leader not in ("", dead) for each in board.session.state("broker").partitions)
 
         progress = []

@@ -74,7 +74,7 @@ class Outcome(Record, frozen=True):
         return (*(f"{facts[0]} {wording}" for wording in wordings), *facts)
 
     def _worst_fact(self) -> tuple[str, ...]:
-        """In wordings from long to short; none if the response is the worst."""
+        """In wordings from long to short; none if the response is the worst, or the figures say who waits."""
         if self.harm and self.is_harm_earlier:
             return (f"In this run: {self.harm}.",)
         if self.harm:
@@ -82,9 +82,9 @@ class Outcome(Record, frozen=True):
         if self.response.stage is not Stage.DONE or self.cost is None:
             return ()
         figures = self.cost.figures
-        if self.is_unserved:
-            return ("Requests wait." if self.cost.still_waiting else "Requests have failed.",)
-        if self.is_suffering:
+        if self.is_unserved and not self.cost.still_waiting:
+            return ("Requests have failed.",)
+        if self.is_suffering and not self.is_unserved:
             return ("Consumers are behind.",)
         if not figures.stale_reads:
             return ()
