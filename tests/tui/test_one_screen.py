@@ -79,7 +79,7 @@ async def test_the_enlarged_tile_follows_the_service_and_a_second_enter_gives_it
         tabs = app.main.view.parts[layout.TABS]
         await pilot.click(tabs, offset=place_of(tabs, "service", "paxos"))
         await press(pilot, "v", "enter")
-        assert (" keeper " in shown(app).splitlines()[2], "what happened" in shown(app)) == (True, False)
+        assert (" Keeper " in shown(app).splitlines()[2], "what happened" in shown(app)) == (True, False)
         await press(pilot, "escape", "E", "E")
         assert (" keeper " in shown(app).splitlines()[2], "what happened" in shown(app)) == (True, True)
         await press(pilot, "escape")
@@ -127,8 +127,8 @@ async def test_an_upright_phone_shows_one_tile_at_a_time_and_taps_reach_every_se
         seen = []
         for words in ("✓ ring", "✓ broker", "+2 more", "+2 more"):
             await click_on(pilot, words)
-            seen += re.findall(r"╭ (Hash ring|Broker|Paxos|keeper) ", shown(app))
-        assert seen == ["Hash ring", "Broker", "Paxos", "keeper"]
+            seen += re.findall(r"╭ (Hash ring|Broker|Paxos|Keeper) ", shown(app))
+        assert seen == ["Hash ring", "Broker", "Paxos", "Keeper"]
         for words in ("Partition", "Isolate the leader", "Heal"):
             await click_on(pilot, words)
         assert [each.split()[0] for each in texts(app)] == ["cut", "heal"]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import partial
+from functools import cache, partial
 
 from msgspec.structs import replace
 
@@ -17,6 +17,7 @@ from tui.dashboard.machines import draw_machines
 from tui.dashboard.node import draw_node
 from tui.dashboard.picture import Picture, Viewpoint, machines_of, topology_on_screen
 from tui.dashboard.quotes import quoted
+from tui.dashboard.short_names import ShortNames
 from tui.dashboard.spotlight import draw_spotlight
 from tui.dashboard.tabs import draw_tabs
 from tui.dashboard.telling import draw_telling
@@ -110,6 +111,8 @@ class Board:
         topology = topology_on_screen(run.session, machines)
         specs = {each.name: each for each in spec.services}
         followed = run.following.followed if run.following is not None else None
+        if followed is not None:
+            followed = ShortNames(run, followed.service).in_walk(followed)
         if followed is not None and view.hides_plans:
             followed = replace(followed, ahead=())
 
@@ -160,11 +163,13 @@ class Board:
     def _flights(self, run: LiveRun, service: str) -> list[Flight]:
         world, display = run.session.world, run.log.displays[service]
         kind, flights = display.kind, list[Flight]()
+        names = cache(partial(ShortNames, run, service))
         for due, each in world.in_flight():
             if each.service == service and each.source != each.target:
                 message, lasts = each.message, due - each.sent or 1
                 is_readable = lasts >= READABLE * self._time.stride and not display.is_quiet(message)
                 words = display.words(message) if is_readable and len(flights) < MOST_WORDS else ""
+                words = words and names().in_text(words)
                 progress = (world.now - each.sent) / lasts
                 flights.append(
                     Flight(each.source, each.target, kind(message), progress, False, each.number, words, message)

@@ -13,6 +13,7 @@ from playground.session.events.sentences import in_all, repeats, sentence
 from tui.capture.happenings import SORTS
 from tui.dashboard.layout import EVENTS
 from tui.dashboard.picture import EventPlace, Picture, draw_box, draw_hint
+from tui.dashboard.short_names import ShortNames
 from tui.dashboard.story import NEW
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
@@ -108,8 +109,10 @@ def draw_events(canvas: Canvas, picture: Picture) -> None:
     whose = f"events of {picture.called(shown.service)}" if shown.service else "events"
     title = f'events with "{shown.filter}"' if shown.filter else whose
     draw_box(canvas, title, "" if place.is_following else canvas.colors.gold, view.focus == "events")
+    names = {service: ShortNames(picture.run, service) for service in picture.run.log.services}
     for y, row in enumerate(visible(place, (canvas.width, canvas.height), has_tags), 1):
-        _draw_row(canvas.part(1, y, canvas.width - 3, 1), picture, row, _tag(row.line, has_tags))
+        text = names[row.line.service].in_text(row.text) if row.line.service in names else row.text
+        _draw_row(canvas.part(1, y, canvas.width - 3, 1), picture, replace(row, text=text), _tag(row.line, has_tags))
     if not shown.lines:
         nothing = "No recent event matches." if shown.filter else "Nothing unusual has happened lately."
         canvas.part(2, 1, canvas.width - 4, 1).fitted(0, 0, nothing)

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from playground.io.escaping import visible
 from tui.capture.tree import LABELS, Row, machine_tree, rows_of, without
 from tui.dashboard.picture import Picture, draw_box, draw_hint
+from tui.dashboard.short_names import ShortNames
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
 from tui.drawing.paper import clip
@@ -22,8 +25,10 @@ def draw_node(canvas: Canvas, picture: Picture) -> None:
     room, rows = canvas.height - 2, place.rows
     place.first = max(0, place.cursor + 1 - room, min(place.first, place.cursor, len(rows) - room))
     column = min(canvas.width // 2, max(NAME, *(len(_name(row)) + 2 for row in rows)))
+    names = ShortNames(run, view.service)
     for y, at in enumerate(range(place.first, min(len(rows), place.first + room)), 1):
-        _draw_row(canvas.part(1, y, canvas.width - 2, 1), rows[at], column, at == place.cursor)
+        row = replace(rows[at], path=tuple(map(names.in_text, rows[at].path)), words=names.in_text(rows[at].words))
+        _draw_row(canvas.part(1, y, canvas.width - 2, 1), row, column, at == place.cursor)
         canvas.target(1, y, canvas.width - 2, "row", str(at))
     if view.keys:
         draw_hint(canvas, 0, f"{view.keys['out']}: close", f"{view.keys['zoom']}: open", after=end)

@@ -129,7 +129,9 @@ def groups_of(topology: Topology) -> list[set[str]]:
 def partition_command(session: Session, *sides: set[str], apart: Collection[str] = ()) -> str:
     """The command that puts every other machine on a side of its own. Only the clients `apart` still reach all."""
     names = sorted(session.world.names, key=lambda name: name in session.spec.clients)
-    groups = ([name for name in names if name in side] for side in (*sides, set(names).difference(apart, *sides)))
+    groups = [[name for name in names if name in side] for side in (*sides, set(names).difference(apart, *sides))]
+    if groups[-1] and not apart:
+        groups[-1] = ["*"]  # A report would otherwise name the idle clients, which the screen does not show.
     return "partition " + " | ".join(" ".join(group) for group in groups if group)
 
 

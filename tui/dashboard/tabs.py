@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
+from playground.runs.narration.story.outcome import Sign
 from tui.dashboard.picture import Picture, outcome_badge
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
@@ -9,14 +12,17 @@ from tui.tiles.member import WALL
 
 Names = tuple[str, ...]
 
+HINT = len("  v: 2 more ")
+
 
 def draw_tabs(canvas: Canvas, picture: Picture) -> None:
-    """The machines come first. Of the services, as many as fit around the selected one are named."""
+    """If room is short, the clients give way first, then the services that are well, and the servers last."""
     topology = picture.topology
     sides = [(*side.servers, *side.clients) for side in topology.sides]
     elsewhere = (*topology.shared, *topology.stranded)
     is_one_row = canvas.height == 1
-    if _width(picture, [*sides, elsewhere]) > (canvas.width * 3 // 5 if is_one_row else canvas.width):
+    for_tabs = max(canvas.width * 2 // 5, _width_of_tabs(picture, picture.view.tiles) + HINT) if is_one_row else 0
+    if _width(picture, [*sides, elsewhere]) > canvas.width - for_tabs:
         sides = [tuple(name for name in side if _is_needed(picture, name)) for side in sides]
         elsewhere = tuple(name for name in elsewhere if _is_needed(picture, name))
     least = canvas.width // 5 if is_one_row else 0
@@ -37,6 +43,10 @@ def draw_tabs(canvas: Canvas, picture: Picture) -> None:
         x = canvas.text(x + 1, 0, canvas.look.glyphs.separator) + 1
         x = _machines(canvas, x, picture, elsewhere, is_tight)
     canvas.text(x, 0, _more(left_out))
+
+
+def _width_of_tabs(picture: Picture, services: Sequence[str]) -> int:
+    return sum(len(picture.called(name)) + 4 for name in services)
 
 
 def _more(count: int) -> str:
@@ -88,8 +98,9 @@ def _services(canvas: Canvas, picture: Picture) -> None:
     key = picture.view.keys.get("service") if names_key else None
     hint = f"  {key}: next" if key else ""
     names = list(picture.shown)
-    while len(names) > 1 and sum(len(picture.called(name)) + 4 for name in names) + len(hint) >= canvas.width:
-        names.pop(0 if names[-1] == selected else -1)
+    while len(names) > 1 and _width_of_tabs(picture, names) + len(hint) + 1 >= canvas.width:
+        spare = (name for name in reversed(names) if name != selected)
+        names.remove(min(spare, key=lambda name: list(Sign).index(picture.outcome(name).sign)))
     x = 1
     for name in names:
         (sign, color), start = outcome_badge(canvas, picture, name), x
@@ -105,7 +116,7 @@ def _services(canvas: Canvas, picture: Picture) -> None:
         canvas.target(x, 0, len(more), "service", others[0])
         x = canvas.text(x, 0, more)
     elif others:
-        hint = f"{key}: {len(set(others))} more"
+        hint = f" {key}: {len(set(others))} more"
     if key and x + len(hint) <= canvas.width:
         canvas.target(x, 0, canvas.text(x, 0, hint) - x, "key", key)
         canvas.text(x + hint.index(key), 0, key, colors.gold, bold=True)

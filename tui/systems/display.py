@@ -134,6 +134,8 @@ class Display:
     """Another name by which a lesson may speak of the message; empty if it has none."""
     main_fields: tuple[str, ...] = ()
     """The fields of a server's view that a learner asks for first. The inspector folds the others, if any are named."""
+    short_names: Callable[[Any], Mapping[str, str]] = lambda state: {}
+    """From the service's state: what its picture calls things, by their other names. The event log's come first."""
 
     @property
     def speech(self) -> Speech:

@@ -179,8 +179,8 @@ class LogGrid:
         """One server's log. If its end is not among the newest cells, words say how far behind it is."""
         log = self._logs.copies.get(name)
         if log is None or not log.last:
-            absent = ("not a member", "no log") if row.is_up(name) else ("down",)
-            row.text(0, 0, first_fit(("empty",) if log is not None else absent, row.width))
+            absent = "no log" if row.is_up(name) else "down"
+            row.fitted(0, 0, "empty" if log is not None else absent)
             return
         own = [cell for cell in self._cells if cell.at <= log.last]
         for cell in own:

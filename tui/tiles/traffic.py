@@ -23,7 +23,7 @@ LONGEST_LABEL = 14
 
 MEANINGS = {
     Kind.BEAT: "a heartbeat", Kind.APPEND: "new data for a follower",
-    Kind.ACK: "an acknowledgement", Kind.REFUSAL: "a refusal",
+    Kind.ACK: "an acknowledgement",
     Kind.VOTE_REQUEST: "a request for a vote", Kind.VOTE: "a vote", Kind.NO_VOTE: "a refused vote",
     Kind.PREPARE: "a request for a promise", Kind.PROMISE: "a promise", Kind.ACCEPT: "a proposed value",
     Kind.ACCEPTED: "an acceptance", Kind.NOTIFICATION: "a vote", Kind.SNAPSHOT: "a snapshot",
@@ -174,7 +174,7 @@ def arrow_of(start: Point, end: Point) -> str:
 
 
 def draw_message(canvas: Canvas, x: int, y: int, flight: Flight, scene: Scene) -> None:
-    """One cell in the sender's colour. A click on it selects the message. A calm picture tells only votes apart."""
+    """One cell in the sender's colour. A click selects it. A calm picture and a walk tell only votes apart."""
     glyphs, colors = canvas.look.glyphs, canvas.colors
     is_dimmed = scene.followed is not None
     if flight.lost and flight.progress >= 1:
@@ -183,7 +183,7 @@ def draw_message(canvas: Canvas, x: int, y: int, flight: Flight, scene: Scene) -
         return
     sign = ELECTION_SIGNS.get(flight.kind) or glyphs.kinds[flight.kind]
     meaning = MEANINGS.get(flight.kind, f'a message of the kind "{flight.kind.value}"')
-    if scene.is_calm and flight.kind not in ELECTION_SIGNS:
+    if (scene.is_calm or is_dimmed or flight.kind is Kind.REFUSAL) and flight.kind not in ELECTION_SIGNS:
         sign = DOT
         meaning = MEANINGS[Kind.OTHER]
     color = colors.faint if is_dimmed else canvas.color_of(flight.source)

@@ -22,6 +22,7 @@ from tui.dashboard.layout import CHARTS, EVENTS, NODE, OPENING, RESULT, STORY, T
 from tui.dashboard.narrative import lines_of
 from tui.dashboard.picture import Picture, Viewpoint, gateways_of
 from tui.dashboard.regions import regions
+from tui.dashboard.short_names import ShortNames
 from tui.dashboard.telling import choose_telling
 from tui.drawing.canvas import Canvas, Marks, Target
 from tui.drawing.glyphs import SETS
@@ -410,7 +411,8 @@ class DashboardView:
         if items:
             before = self._selection.chosen.get(service, "")
             item = items[(items.index(before) + distance) % len(items) if before in items else 0]
-            self._voice.say(f"Selected {item} of {self._controls.run.monitor.title(service)}.")
+            run = self._controls.run
+            self._voice.say(f"Selected {ShortNames(run, service).in_text(item)} of {run.monitor.title(service)}.")
             self._choose(service, item)
         return bool(items)
 

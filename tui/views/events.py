@@ -14,6 +14,7 @@ from tui.capture.happenings import Happenings
 from tui.control.controls import Controls
 from tui.dashboard.events import rows_of, visible, whole
 from tui.dashboard.picture import EventPlace
+from tui.dashboard.short_names import ShortNames
 from tui.live.live import LiveRun
 from tui.widgets.part import Part
 
@@ -48,9 +49,11 @@ class EventBrowser:
         """Take the latest lines. The user's place is lost if others are asked for, or if time has gone back."""
         selection, old = self._controls.selection, self._latest
         is_one = self._has_tags and not (selection.everything or selection.filter)
-        new = self._latest = run.log.happenings(
-            selection.filter, selection.service if is_one else "", selection.routine
-        )
+        words = selection.filter
+        for service in run.log.services if words else ():
+            words = ShortNames(run, service).undone(words)
+        found = run.log.happenings(words, selection.service if is_one else "", selection.routine)
+        new = self._latest = replace(found, filter=selection.filter)
         if (old.filter, old.service, old.routine) != (new.filter, new.service, new.routine) or new.total < old.total:
             self.follow()
         if self._place.is_following:

@@ -14,7 +14,7 @@ from algorithms.machine import Ok
 from nodes.world import World
 from playground.session.probe import Probe
 from playground.status.elections import CANDIDATE, ELECTED, FOLLOWER, LEADER, ElectionState, Voter
-from playground.status.state import Member
+from playground.status.state import Heading, Member
 from playground.systems.keeper import lookup
 
 if TYPE_CHECKING:
@@ -38,6 +38,10 @@ class KeeperState(ElectionState):
     term_noun, quorum_noun = "epoch", "quorum"
     outsider = "is an observer, which has no vote"
     can_add_voters = False
+
+    @classmethod
+    def heading_with(cls, settings: Any) -> Heading | None:
+        return Heading("Keeper", "ZooKeeper")
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:

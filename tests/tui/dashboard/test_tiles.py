@@ -108,7 +108,7 @@ def test_entries_of_a_leader_in_the_minority_are_called_uncommitted_until_they_a
 @only("broker")
 def test_a_rebalance_takes_wires_away_and_gives_each_partition_one_reader(board):
     def readers():
-        return re.findall(r" p\d n.*?(c\d|\?)\s*.$", board.text("broker", (27, 14)), re.MULTILINE)
+        return re.findall(r" p\d n.*?(c\d|-)\s*.$", board.text("broker", (27, 14)), re.MULTILINE)
 
     assert readers() == ["c1"] * 3 + ["c2"] * 3
     board.do("add consumer")
@@ -116,7 +116,7 @@ def test_a_rebalance_takes_wires_away_and_gives_each_partition_one_reader(board)
     for _ in range(80):
         board.do(then=20 * MS)
         seen.append(readers())
-    assert any("?" in each for each in seen)
+    assert any("-" in each for each in seen)
     assert seen[-1] == ["c1", "c1", "c2", "c2", "c3", "c3"]
 
 

@@ -241,7 +241,7 @@ def test_the_lag_is_that_of_the_state_even_without_a_consumer(board):
     text = text_of(board, "broker", TILE)
     assert lag > 50
     assert f"0 consumers, lag {lag}" in text
-    assert sum(map(int, re.findall(r"(\d+) ╌\?", text))) == lag
+    assert sum(map(int, re.findall(r"(\d+) -", text))) == lag
 
 
 @pytest.mark.slow

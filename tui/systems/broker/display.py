@@ -5,9 +5,10 @@ from __future__ import annotations
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.view import BrokerView
 from algorithms.machine import Ok, Record
+from playground.systems.broker.state.service import BrokerState
 from tui.systems.broker.questions import questions
 from tui.systems.broker.tile import draw_tile
-from tui.systems.broker.words import MESSAGES, outcome_words
+from tui.systems.broker.words import MESSAGES, outcome_words, place
 from tui.systems.display import NOTHING, Display, Inspection
 
 
@@ -37,6 +38,12 @@ def inspect(view: Record) -> Inspection:
     return Inspection((("leads", " ".join(led) or "none"), ("follows", " ".join(followed) or "none")))
 
 
+def short_names(state: BrokerState) -> dict[str, str]:
+    """What the tile and the story call each partition."""
+    keys = (record.partition for record in state.partitions)
+    return {name: state.names([key]) for key in keys for name in (str(key), place(key))}
+
+
 DISPLAY = Display(
     name="broker",
     help="Producers write to a topic, which is split into logs, its partitions. Each has a leader, followers that copy "
@@ -49,5 +56,6 @@ DISPLAY = Display(
     questions=questions,
     caption=caption,
     inspect=inspect,
+    short_names=short_names,
     main_fields=("controller", "is_fenced", "replicas", "groups", "transactions"),
 )

@@ -24,8 +24,7 @@ from tui.systems.broker.table import UNREAD, label_of
 
 KEY = {
     "■": "below watermark", "□": "not readable", "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
-    "♛": "leader", "~": "out of sync", "+": "arriving", "-": "leaving", "╌?": "no reader",
-    "→": "changes hands",
+    "♛": "leader", "~": "out of sync", "+": "arriving", "-": "leaving", "→": "changes hands",
 }  # fmt: skip
 """The signs that the last row explains, if they are in the picture."""
 WATERMARK = ("■", "□")

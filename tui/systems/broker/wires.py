@@ -15,7 +15,7 @@ from tui.frame.scene import Scene
 from tui.systems.broker.partitions import Partition
 from tui.systems.broker.readers import Group, Reader
 
-REVOKED = "a partition that no consumer reads"
+NO_READER = "-"
 
 FLIGHT = 0.7
 """Seconds for which a record is shown on a wire. In truth it crosses too fast to be seen."""
@@ -104,7 +104,7 @@ def draw_reader(canvas: Canvas, x: int, y: int, group: Group, partition: TopicPa
     """Name the consumer of one partition."""
     reader = group.reader_of(partition)
     if reader is None:
-        canvas.sign(x, y, "╌?", canvas.colors.gold, REVOKED)
+        canvas.text(x, y, NO_READER)
     else:
         canvas.text(x, y, "─" if canvas.is_up(reader.name) else "✕", _color(canvas, reader))
         canvas.name(x + 1, y, reader.name)
@@ -119,7 +119,7 @@ def draw_wires(canvas: Canvas, group: Group, rows: Mapping[TopicPartition, int],
     buses = {each.name: (3 if roomy else 1) + (0 if tidy else place) for place, each in enumerate(group.readers)}
     for partition, y in rows.items():
         if group.reader_of(partition) is None:
-            canvas.sign(0, y, "╌?", canvas.colors.gold, REVOKED)
+            canvas.text(0, y, NO_READER)
     wired: set[int] = set()  # A word in such a row would cut a wire, which would then seem to lead to its consumer.
     for reader in group.readers:
         ys, color = [rows[each] for each in reader.partitions if each in rows], _color(canvas, reader)

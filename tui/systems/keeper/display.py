@@ -23,8 +23,8 @@ def light_view(world: World, node: str, service: str) -> Record | None:
 DISPLAY = Display(
     name="keeper",
     help="The nodes and the clients' sessions, and the tree of the selected node with its watches and locks. Below "
-    "are the logs: a column for each zxid, and the epoch in its cells. Up and down, or a click, choose a znode to be "
-    "shown in full.",
+    "are the logs: a column for each entry, and its epoch in the cells. Each epoch counts its entries anew, and the "
+    "zxid 2_5 is entry 5 of epoch 2. Up and down, or a click, choose a znode to be shown in full.",
     picture=draw_tile,
     view=light_view,
     messages=MESSAGES,

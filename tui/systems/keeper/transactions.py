@@ -5,6 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 
 from algorithms.keeper.machine import KeeperMachine
+from algorithms.keeper.txns import ErrorTxn, Txn
 from algorithms.keeper.zab.log import Log as ZabLog
 from algorithms.keeper.zab.messages import Snapshot, Transaction
 from algorithms.keeper.zab.state import LOG, SNAPSHOT
@@ -14,6 +15,7 @@ from playground.io.escaping import visible
 from playground.systems.keeper.lookup import zxid_words
 from playground.systems.keeper.narration.abbreviations import txn_words
 from tui.drawing.paper import clip
+from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
 from tui.tiles.logs import Entry, Log, Logs, Terms
 
@@ -29,6 +31,12 @@ def logs_of(scene: Scene) -> Logs:
     stored |= {name: (state.log, state.last_committed) for name, state in states.items()}
     txns = {each.zxid.number: each for log, _ in stored.values() for each in log.transactions}
     numbers, leader = sorted(txns), scene.timeline.leader
+    # Only lessons, walks and a chosen znode speak of zxids. Elsewhere, the epoch in the cell is enough.
+    has_zxids = scene.moment.aim.is_staged or scene.followed is not None or bool(scene.chosen)
+
+    def label(index: int) -> str:
+        zxid = txns[numbers[index - 1]].zxid
+        return zxid_words(zxid) if has_zxids else str(zxid.counter)
 
     def rank(zxid: Zxid) -> int:
         return bisect_right(numbers, zxid.number)
@@ -46,10 +54,10 @@ def logs_of(scene: Scene) -> Logs:
     copies = {name: copy_of(log, committed) for name, (log, committed) in stored.items()}
     return Logs(
         copies,
-        TERMS,
+        TERMS if has_zxids else TERMS._replace(place="entry"),
         _words,
         leader,
-        label=lambda index: zxid_words(txns[numbers[index - 1]].zxid),
+        label=label,
         index_of=lambda number: bisect_right(numbers, number) if number in txns else 0,
     )
 
@@ -72,4 +80,7 @@ def _has_skipped(log: ZabLog, zxid: Zxid) -> bool:
 
 def _words(txn: object, room: int) -> str:
     assert isinstance(txn, Record), f"{txn} is no transaction."
-    return clip(visible(txn_words(txn)).replace("session of ", "session "), room)
+    words = visible(txn_words(txn)).replace("session of ", "session ")
+    if isinstance(txn, Txn) and isinstance(txn.body, ErrorTxn):
+        return first_fit(("refused write", "refused", "no-op"), room)
+    return first_fit((words, words.replace("create ", "new ").replace("delete ", "del ")), room) or clip(words, room)

@@ -70,7 +70,7 @@ def _counts(scene: Scene, spread: Spread, is_crowded: bool) -> Wordings:
     is_whole = held == each * len(spread.keys) > each
     copies = copies_of(held)
     if any(name in spread.idle for name in spread.new.nodes):
-        return (keys, copies, "on running nodes"), (copies, "on live nodes"), *shortest
+        return (keys, f"{held:,} of {copies_of(each * len(spread.keys))}", "on running nodes"), *shortest
     if extra:
         return (keys, copies, f"{extra:,} more to delete"), (copies, f"{extra:,} to delete"), *shortest
     if is_whole:

@@ -46,8 +46,7 @@ def draw_stale_row(row: Canvas, read: StaleRead) -> bool:
     wordings = (
         f"{read.client} read {_found(read)} and missed {_missed(read)}",
         f"{read.client} read {_found(read)}, missed {value}",
-        f"{read.client}: {_found(read)}, missed {value}",
-        f"{read.client}: {_found(read)}, {instead}",
+        *([f"{read.client}: {_found(read)}, {instead}"] if read.got else []),
         f"{read.client} missed {_missed(read)}",
     )
     for text in map(visible, wordings):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
 from algorithms.broker.metadata import PartitionRecord
@@ -115,7 +115,8 @@ def _under_way(state: BrokerState, status: Status) -> Response | None:
         takers = _in_order(state, [name for record in moving for name in record.adding])
         if status.episode != "reassignment" or not takers:
             return response_of(status)
-        return working(f"{they(takers, 'copies', 'copy', 3)} {state.listed(moving)}.", "Partitions are moving.")
+        copied = _shared_out(state, takers, {record.partition for record in moving})
+        return working(f"{they(takers, 'copies', 'copy', 3)} {copied}.", "Partitions are moving.")
     if hindered := state.hindered_consumers():
         # Unless links are cut, a consumer that asks the wrong broker soon learns of the right one.
         cuts = (link for link in state.world.network.links() if link.blocked)
@@ -148,7 +149,7 @@ def _difference(state: BrokerState, before: Duties, now: Duties) -> Response | N
         return _new_readers(state, read, now.readers, before.readers)
     if gained := [(name, new) for old, new in pairs for name in new.replicas if name not in old.replicas]:
         takers = _in_order(state, [name for name, _ in gained])
-        partitions = state.names({record.partition for _, record in gained})
+        partitions = _shared_out(state, takers, {record.partition for _, record in gained})
         taken = f"{they(takers, 'has', 'have', 3)} taken over copies"
         return done(f"{taken} of {partitions}.", f"{taken}.", "Copies have moved.")
     if led := [(old, new) for old, new in pairs if old.leader != new.leader]:
@@ -171,14 +172,11 @@ def _as_before(before: Duties, now: Duties) -> Response:
 
 
 def _new_leaders(state: BrokerState, led: Sequence[tuple[PartitionRecord, PartitionRecord]]) -> Response:
-    leaders = _in_order(state, [now.leader for _, now in led])
     former = _in_order(state, [old.leader for old, _ in led])
-    leading = f"{they(leaders, 'leads', 'lead', 3)} {state.listed([now for _, now in led])}"
+    leading = _pairs(state, "lead", {now.partition: now.leader for _, now in led})
     shorter = f"{leading} now.", f"{counted(len(led), 'partition')} changed leader.", "Leaders have changed."
     if len(former) == 1:
         return done(f"{leading} in {former[0]}'s place.", *shorter)
-    if former:
-        return done(f"{leading} in place of {listed(former, 3)}.", *shorter)
     return done(*shorter)
 
 
@@ -192,10 +190,23 @@ def _new_readers(
     taken = [key for key in changed if readers[key] not in before.values()] or changed
     takers = _in_order(state, [readers[key] for key in taken])
     former = _in_order(state, [before[key] for key in taken])
-    reading = f"{they(takers, 'reads', 'read', 3)} {state.names(taken)} now"
-    if {*takers} & {*former}:
+    reading = _pairs(state, "read", {key: readers[key] for key in taken}) + " now"
+    if len(former) > 1 or former[0] in takers:
         return done(f"{reading}.", REBALANCED)
-    return done(f"{reading}, in place of {listed(former, 3)}.", f"{reading}.", REBALANCED)
+    return done(f"{reading}, in place of {former[0]}.", f"{reading}.", REBALANCED)
+
+
+def _pairs(state: BrokerState, verb: str, holders: Mapping[TopicPartition, str]) -> str:
+    """`n3 leads p2 and n1 leads p4`. More pairs than two would not fit into a tile."""
+    names = _in_order(state, list(holders.values()))
+    if len(names) == len(holders) == 2:
+        return " and ".join(f"{name} {verb}s {state.names([key])}" for key, name in sorted(holders.items()))
+    return f"{they(names, f'{verb}s', verb, 3)} {_shared_out(state, names, holders)}"
+
+
+def _shared_out(state: BrokerState, machines: Sequence[str], partitions: Collection[TopicPartition]) -> str:
+    """The partitions of these machines. Two lists would be read as pairs, so the second is then only counted."""
+    return state.names(partitions) if 1 in (len(machines), len(partitions)) else f"{len(partitions)} partitions"
 
 
 def _in_order(state: BrokerState, names: Sequence[str]) -> list[str]:

@@ -283,7 +283,7 @@ def _change(ring: Ring, is_modulo: bool) -> str:
     leaving = [name for name in ring.names if name not in coming]
     changes = [they(joining, "joins", "join")] if joining else []
     if not joining and len(leaving) == 1 and any(member.name in leaving for member in ring.evicted):
-        return f"The operator removes {leaving[0]}{'' if is_modulo else ' from the ring'}"
+        return f"A majority removes {leaving[0]}{'' if is_modulo else ' from the ring'}"
     changes += [they(leaving, "leaves", "leave")] if leaving else []
     if not changes:
         return "The weights of the nodes change"

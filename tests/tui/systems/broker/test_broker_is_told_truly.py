@@ -183,7 +183,7 @@ def test_a_group_without_consumers_stays_in_the_tile_while_it_has_no_coordinator
         board.do("kill n2", then=50 * MS)
         text = board.text("broker", (40, 16))
         assert "group billing: no coordinator" in text
-        assert "╌? no reader" in text
+        assert re.search(r"p0 .* - ", text), "A dash stands for the reader."
 
 
 def test_machines_that_are_added_at_once_get_different_partitions_and_each_move_is_announced():
@@ -239,7 +239,7 @@ def tile_after(*actions):
 def test_the_rows_add_up_to_the_lag_which_does_not_shrink_when_brokers_go_down():
     unread = "kill c1 c2", 1_500, "kill app1 app2", 300
     before, text = tiles_after(unread, ("kill n3 n4 n5", 300))
-    rows = [int(each) for each in re.findall(r" (\d+) ╌", text)]
+    rows = [int(each) for each in re.findall(r" (\d+) -", text)]
     assert len(rows) == 6
     assert all(f"lag {sum(rows)}" in each for each in (before, text))
 
@@ -248,7 +248,7 @@ def test_the_rows_add_up_to_the_lag_which_does_not_shrink_when_brokers_go_down()
 def test_deleted_records_are_no_lag_whoever_is_down(victims):
     deleted = 1_000, "kill c1 c2", 1_500, "kill app1 app2", 300, "delete records orders/0 7", 600
     before, then = tiles_after(deleted, [f"kill {victims}"])
-    assert re.findall(r" (\d+) ╌", then) == re.findall(r" (\d+) ╌", before) != []
+    assert re.findall(r" (\d+) -", then) == re.findall(r" (\d+) -", before) != []
 
 
 def test_what_a_paused_broker_has_of_a_deleted_topic_is_no_lag_in_the_new_one():

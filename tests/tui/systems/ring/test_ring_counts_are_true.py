@@ -48,7 +48,7 @@ def test_a_key_is_deleted_although_a_replica_that_is_down_still_has_it():
         board.do("kill replica(k1, 2)", "delete k1", then=700 * MS)
         text, states = text_of(board, "ring", TILE), state_of(board).states.values()
         assert "19 keys" in text
-        assert f"{sum(key != 'k1' for each in states for key in each.storage.keys)} copies" in text
+        assert f"{sum(key != 'k1' for each in states for key in each.storage.keys)} of {19 * 3} copies" in text
         assert "on running nodes" in text
 
 

@@ -76,7 +76,7 @@ class BrokerReaction(SparingReaction):
             if consumer.group and consumer.state_word != "stable":
                 yield Remark(name, consumer.state_word, "waiting")
             elif consumer.group:
-                yield Remark(name, f"has {counted(consumer.partition_count, 'partition')}")
+                yield Remark(name, f"reads {counted(consumer.partition_count, 'partition')}")
 
     def unfinished(self) -> str:
         of_brokers = waiting.of_brokers(self.trail, self._replicas.failed_over)
