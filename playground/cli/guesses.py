@@ -116,7 +116,7 @@ def _positional(command: click.Command, arguments: Sequence[str]) -> list[str]:
     """The words that are neither options nor their values."""
     context = click.Context(command, resilient_parsing=True)
     values, surplus, _ = command.make_parser(context).parse_args(list(arguments))
-    words = []
+    words: list[str] = []
     for parameter in command.params:
         value = values.get(parameter.name or "")
         if isinstance(parameter, click.Argument) and isinstance(value, str | tuple):

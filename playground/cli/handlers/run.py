@@ -120,8 +120,9 @@ def run_all(
                 as_typed = msgspec.structs.replace(plan, typed=plan.typed + planting())
                 codes.append(_run_one(as_typed, options, outputs, joint))
             else:
-                if options.json != "-":
-                    _say_question(plan.scenarios[0])
+                if options.json != "-" and not (comparing and comparing.each_fault):
+                    is_as_written = not (profile or settings or (comparing and comparing.texts))
+                    _say_question(plan.scenarios[0], with_story=is_as_written)
                 is_exact = bool(options.json or options.junit)
                 is_complete = plan.run(options.json == "-", options.verbose, is_exact)
                 code = plan.report(outputs, options.json == "-", options.verbose)
@@ -131,10 +132,12 @@ def run_all(
     return max(codes, key=BY_GRAVITY.index)
 
 
-def _say_question(scenario: Scenario) -> None:
+def _say_question(scenario: Scenario, with_story: bool) -> None:
     """Print what a script asks, if it does, so that it can be read while the runs of a comparison take their time."""
     if scenario.question:
-        story = wrap(scenario.story, width_of_tables(), initial_indent="  ", subsequent_indent="  ")
+        story = wrap(
+            scenario.story if with_story else "", width_of_tables(), initial_indent="  ", subsequent_indent="  "
+        )
         say("\n".join((scenario.question, *story, "")))
 
 
