@@ -16,14 +16,14 @@ if TYPE_CHECKING:
 
 NARROWEST = 36
 BESIDE = 112
-"""From so many columns on, the timeline stands beside the table and the bars."""
+"""From so many columns on, the timeline stands beside the table."""
 TABLE = 64
-"""The least columns that those get then."""
+"""The least columns that the table gets then."""
 GAP = 3
 
 
 def draw_charts(canvas: Canvas, picture: Picture) -> None:
-    """The strips are on top. A wide screen has the timeline beside the table and the bars, and a narrow one above."""
+    """The strips are on top, with the bars of what was rebalanced. A wide screen has the timeline beside the table."""
     # The first screen needs nothing of the reports.
     from tui.dashboard.report_so_far import Widths, report_so_far
     from tui.dashboard.share_bars import draw_bars, rows_of_bars
@@ -36,21 +36,25 @@ def draw_charts(canvas: Canvas, picture: Picture) -> None:
     report = report_so_far(run, _in_report(picture), Widths(width, width - column - GAP if is_wide else width, column))
 
     below_strips = len(report.headline) + len(report.faults) + len(report.strips) + 2
-    below_timeline = below_strips + len(report.timeline)
-    table_top = below_strips if is_wide else below_timeline + 1
-    bars_top = table_top + len(report.table)
-    height = max(below_timeline, bars_top + rows_of_bars(report.holdings, column))
+    rebalanced = [each for each in report.holdings if each.is_rebalanced]
+    others = [each for each in report.holdings if not each.is_rebalanced]
+    top = below_strips + rows_of_bars(rebalanced, width)
+    below_timeline = top + len(report.timeline)
+    table_top = top if is_wide else below_timeline + 1
+    bottom = max(below_timeline, table_top + len(report.table))
+    height = bottom + rows_of_bars(others, width)
     page = Canvas.blank(width, height, canvas.look, canvas.machines)
     right = page.part(width - column, 0, column, page.height)
 
     draw_report_lines(page, report.headline)
     _strips(page.part(0, len(report.headline), width, height), report)
-    draw_report_lines(page, report.timeline, below_strips)
-    for y in range(below_strips, page.height) if is_wide else ():
+    draw_report_lines(page, report.timeline, top)
+    for y in range(top, bottom) if is_wide else ():
         page.text(width - column - 2, y, "│", canvas.colors.line)
     draw_report_lines(right, report.table, table_top)
     color_names(page.page, picture.scene(picture.view.service).moment.servers, canvas.look)
-    draw_bars(right.part(0, bars_top, column, height), report.holdings)
+    draw_bars(page.part(0, below_strips - 1, width, height), rebalanced)
+    draw_bars(page.part(0, bottom, width, height), others)
     draw_scrolled(canvas, page, page.height, picture.view, "charts")
 
 

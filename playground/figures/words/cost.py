@@ -15,7 +15,7 @@ from playground.figures.measure.moves import added_up, by_holding
 from playground.figures.record import Cost, Outage, ServiceFigures
 from playground.figures.words.outages import extent_of, what_is_down
 from playground.status.backlog import LONG_UNREAD, Unread
-from playground.status.words import in_tenths, listed
+from playground.status.words import in_tenths, lasting, listed
 
 TENTH = SECOND // 10
 
@@ -93,8 +93,8 @@ def _down(cost: Cost) -> Figure:
 
 
 def outage_time(time: Outage | Unread) -> str:
-    """Its length in tenths of a second. One that has not ended is rounded down, as in a report."""
-    return in_tenths(time.length - time.length % TENTH if time.is_open else time.length)
+    """Its length as in a report. While it grows, it is rounded down to tenths of a second, and so keeps its unit."""
+    return in_tenths(time.length - time.length % TENTH) if time.is_open else lasting(time.length)
 
 
 def _partial_extent(figures: ServiceFigures) -> Outage | None:
@@ -128,7 +128,7 @@ def further_figures(cost: Cost) -> Iterator[Figure]:
     """What the main ones would hide: further outages, clients that fared worse, waiting requests, and lag."""
     figures = cost.figures
     if figures.total_outage and (count := figures.outage_count or 0) > 1:
-        time = in_tenths(figures.total_outage)
+        time = lasting(figures.total_outage)
         yield Figure(Weight.SOME, (f"{count:,} outages ({time} in all)", f"{count:,} outages"))
     if figures.cut_off:
         yield _unserved(figures.cut_off)
@@ -140,10 +140,15 @@ def further_figures(cost: Cost) -> Iterator[Figure]:
         time = in_tenths(cost.behind_by)
         yield Figure(Weight.SOME, (f"consumers are {time} behind", f"consumers lag {time}"))
     elif figures.unread_for is not None and figures.unread_for >= LONG_UNREAD:
-        time = in_tenths(figures.unread_for)
+        time = lasting(figures.unread_for)
         yield Figure(Weight.SOME, (f"consumers were {time} behind", f"consumers lagged {time}"))
-    if figures.slow and not (figures.total_outage or figures.cut_off):  # Either says already that requests waited.
+    if are_only_late(figures):
         yield Figure(Weight.SOME, (counted(figures.slow, "slow request"), f"{figures.slow:,} slow"))
+
+
+def are_only_late(figures: ServiceFigures) -> bool:
+    """Whether slow requests are worth counting: all were served, which would seem to deny that any had to wait."""
+    return bool(figures.slow) and figures.served == figures.requests
 
 
 def _unserved(cut_off: dict[str, Outage]) -> Figure:

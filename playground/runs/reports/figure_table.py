@@ -11,6 +11,7 @@ from typing import Any
 
 from algorithms.machine import counted
 from playground.figures.record import ServiceFigures
+from playground.figures.words.cost import are_only_late
 from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
 from playground.figures.words.outages import extent_of
 from playground.runs.playing.overview import Overview
@@ -76,7 +77,7 @@ def _served(figures: ServiceFigures) -> Cell:
     if not figures.requests:
         return ("no requests",)
     counts = {"failed": figures.failed, "wait": figures.waiting}
-    if figures.served == figures.requests:  # Otherwise 100% would seem to deny that any had to wait.
+    if are_only_late(figures):
         counts["slow"] = figures.slow
     others = (f"{count:,} {what}" for what, count in counts.items() if count)
     return (f"{value_of(figures, 'availability')} of {figures.requests:,}", *others)

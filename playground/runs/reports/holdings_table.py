@@ -34,6 +34,11 @@ class Development(NamedTuple):
         return list(self.before.counts | self.after.counts)
 
     @property
+    def is_rebalanced(self) -> bool:
+        """Whether its members have changed. A mere fail-over keeps them."""
+        return self.before.counts.keys() != self.after.counts.keys()
+
+    @property
     def has_changed(self) -> bool:
         return self.before.counts != self.after.counts or self.after.kind is Held.JOBS
 

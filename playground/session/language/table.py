@@ -285,7 +285,7 @@ STEPS: tuple[Form, ...] = (
     Form(
         "show",
         'show holdings ["LABEL"]',
-        "add a table to the report: how much of the ring each node holds",
+        "add to the report how much each node holds now",
         "show holdings",
     ),
     Form(
