@@ -135,6 +135,9 @@ MOVE_LEADERSHIPS = Rule(
 ELECT = Rule(
     "broker.kip-631.elect", "KIP-631", "Controller[|s] @ change[s] {partition}'s leader from {previous} to {leader}."
 )
+ELECT_PREFERRED = ELECT.worded(
+    "Controller[|s] @ change[s] {partition}'s leader from {previous} to {leader}, its preferred leader."
+)
 ELECT_FOR_OFFLINE = ELECT.worded("Controller[|s] @ make[s] {leader} the leader of the offline partition {partition}.")
 OFFLINE = Rule(
     "broker.kip-631.offline",

@@ -161,10 +161,12 @@ SUSPECTED = Rule(
     "@ suspect[s] that {peer} is down: probes get no answer in time, even when sent through other nodes.",
 )
 """Neither a direct nor an indirect probe of a node was answered."""
+SUSPECTED_BY_RUMOUR = SUSPECTED.worded("@ hear[s] that {peer} is suspected, and suspect[s] it too.")
 DEAD = Rule(
     "ring.swim.4.2.dead", "SWIM 4.2", "@ declare[s] the suspect {peer} dead, after waiting in vain for a sign of life."
 )
 """A suspected node has not refuted the suspicion in time."""
+DEAD_BY_RUMOUR = DEAD.worded("@ hear[s] a rumour that {peer} is dead, and believe[s] it.")
 DEAD_BY_SHUTDOWN = DEAD.worded("@ take[s] {peer} for dead, because it has announced its shutdown.")
 DEAD_SINCE_START = DEAD.worded("@ take[s] {peer} for dead: it has not answered since [its|their] own restart.")
 ALIVE = Rule("ring.swim.4.2.alive", "SWIM 4.2", "@ no longer suspect[s] {peer}.")

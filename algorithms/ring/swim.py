@@ -24,6 +24,7 @@ from algorithms.ring.table import names_of
 
 SEVERITY = {ALIVE: 0, SUSPECTED: 1, DEAD: 2}
 RULES = {ALIVE: rules.ALIVE, SUSPECTED: rules.SUSPECTED, DEAD: rules.DEAD}
+RUMOURS = {ALIVE: rules.ALIVE, SUSPECTED: rules.SUSPECTED_BY_RUMOUR, DEAD: rules.DEAD_BY_RUMOUR}
 MAX_NEWS = 6
 """The most news that one message carries."""
 
@@ -123,14 +124,14 @@ def ack(state: State, source: str, message: Ack) -> None:
 # ---------------------------------------------------------------- news: 4.1 and 4.2
 
 
-def learn(state: State, status: Status) -> None:
+def learn(state: State, status: Status, is_rumour: bool = False) -> None:
     """Take a piece of news if it overrides what is known: by a higher incarnation, or a worse status of the same."""
     if status.node == state.name:
         _refute(state, status)
         return
     known = state.membership.standing.get(status.node)
     if known is None or (status.incarnation, SEVERITY[status.status]) > (known.incarnation, SEVERITY[known.status]):
-        _believe(state, status)
+        _believe(state, status, is_rumour)
 
 
 def suspicion_timed_out(state: State, node: str) -> None:
@@ -140,7 +141,7 @@ def suspicion_timed_out(state: State, node: str) -> None:
         _believe(state, Status(node, DEAD, known.incarnation))
 
 
-def _believe(state: State, status: Status) -> None:
+def _believe(state: State, status: Status, is_rumour: bool = False) -> None:
     before = state.membership.status(status.node)
     state.membership.believe(status)
     state.membership.news.publish(status)
@@ -149,12 +150,13 @@ def _believe(state: State, status: Status) -> None:
     elif before == SUSPECTED:
         state.cancel_timer(f"suspicion {status.node}")
     if status.status != before:
-        _explain_status(state, before, status)
+        _explain_status(state, before, status, is_rumour)
 
 
-def _explain_status(state: State, before: str, status: Status) -> None:
+def _explain_status(state: State, before: str, status: Status, is_rumour: bool = False) -> None:
     is_back = before == DEAD and status.status == ALIVE
-    state.explain(rules.ALIVE_AGAIN if is_back else RULES[status.status], peer=status.node)
+    rule = (RUMOURS if is_rumour else RULES)[status.status]
+    state.explain(rules.ALIVE_AGAIN if is_back else rule, peer=status.node)
 
 
 def _refute(state: State, status: Status) -> None:
@@ -200,7 +202,7 @@ def _learn_all(state: State, news: tuple[Status, ...]) -> None:
     for status in news:
         # Nearly all news has been heard before.
         if standing.get(status.node) is not status and state.believes(status.node, status.status):
-            learn(state, status)
+            learn(state, status, is_rumour=True)
 
 
 # ---------------------------------------------------------------- the ring's epoch travels along

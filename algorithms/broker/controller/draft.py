@@ -50,7 +50,9 @@ class Draft:
             )
         )
         if moved:
-            rule = rules.ELECT if before.leader else rules.ELECT_FOR_OFFLINE
+            is_given_back = after.leader == after.replicas[0] and before.leader in after.in_sync_replicas
+            rule = rules.ELECT_PREFERRED if is_given_back else rules.ELECT
+            rule = rule if before.leader else rules.ELECT_FOR_OFFLINE
             rule = rule if after.leader else rules.OFFLINE
             self.explain(rule, partition=after.partition, leader=after.leader, previous=before.leader)
 

@@ -90,6 +90,7 @@ TEXTS = {
     rules.DECIDE: "commits the transaction of {transactional_id} on {partitions}",
     rules.DECIDE_TO_ABORT: "aborts the transaction of {transactional_id} on {partitions}",
     rules.ELECT: "{partition}: {leader} leads instead of {previous}",
+    rules.ELECT_PREFERRED: "{partition}: {leader} leads instead of {previous}",
     rules.ELECT_FOR_OFFLINE: "{partition}: {leader} leads instead of nobody",
     rules.OFFLINE: "{partition}: nobody leads instead of {previous}",
 }

@@ -43,6 +43,8 @@ TEXTS = {
     rules.STRAYS_ERASED: "erased {count:,} stray(s), which all homes have on disk now",
     rules.SUSPECTED: "suspects {peer}: it answers neither directly nor through others",
     rules.DEAD: "counts {peer} as dead: it has not refuted the suspicion",
+    rules.SUSPECTED_BY_RUMOUR: "suspects {peer}: it answers neither directly nor through others",
+    rules.DEAD_BY_RUMOUR: "counts {peer} as dead: it has not refuted the suspicion",
     rules.ALIVE: "{peer} is alive after all",
     rules.ALIVE_AGAIN: "{peer} is alive again",
 }

@@ -276,10 +276,10 @@ def test_news_that_is_known_does_not_prolong_a_suspicion():
     ("before", "after", "rule", "ends_suspicion"),
     [
         ("suspected", "alive", rules.ALIVE, True),
-        ("suspected", "dead", rules.DEAD, True),
-        ("alive", "dead", rules.DEAD, False),
+        ("suspected", "dead", rules.DEAD_BY_RUMOUR, True),
+        ("alive", "dead", rules.DEAD_BY_RUMOUR, False),
         ("dead", "alive", rules.ALIVE_AGAIN, False),
-        ("dead", "suspected", rules.SUSPECTED, False),
+        ("dead", "suspected", rules.SUSPECTED_BY_RUMOUR, False),
     ],
 )
 def test_a_change_of_status_is_noted_once_and_passed_on(before, after, rule, ends_suspicion):
