@@ -118,7 +118,7 @@ def blame(
 @click.command(epilog=RUN)
 @click.argument("run")
 @another_seed
-@click.option("--since", default="0s", metavar="TIME", help="Begin at this time; by default at the start.")
+@click.option("--since", metavar="TIME", help="Begin at this time; by default at the start, or at the first fault.")
 @click.option("--until", metavar="TIME", help="End at this time; by default at the end.")
 @click.option("--only", default="", metavar="WORDS", help="Services, nodes, messages or keys, as in raft,n3,-Ping.")
 @click.option("--format", "form", type=click.Choice(TRACE_FORMATS), help="By default from --output, or svg.")
@@ -132,7 +132,7 @@ def blame(
 def trace(
     run: str,
     seed: int | None,
-    since: str,
+    since: str | None,
     until: str | None,
     only: str,
     form: str | None,
@@ -142,8 +142,8 @@ def trace(
 ) -> int:
     """Draw a run's messages as a space-time or sequence diagram.
 
-    The formats text and mermaid are sequence diagrams, for a wiki or a post-mortem. It can also export the messages for
-    ShiViz or Perfetto.
+    The formats text and mermaid are sequence diagrams, for a wiki or a post-mortem. By default they draw the reaction
+    to the faults; --since 0s draws the whole run. It can also export the messages for ShiViz or Perfetto.
     """
     from playground.cli.handlers.causes import traced
     from playground.cli.handlers.opening import opened

@@ -280,3 +280,36 @@ async def test_keys_trace_further_back_and_run_all_checks(monkeypatch: pytest.Mo
         assert "Only the live checks" in pilot.app.screen.canvas.plain
         await pilot.press("c")
         assert "Only the live checks" not in pilot.app.screen.canvas.plain
+
+
+@pytest.mark.parametrize("fault", ["kill", "pause"])
+async def test_why_on_a_stopped_or_unchanged_server_explains_the_new_leader(fault: str) -> None:
+    main = screen()
+    async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
+        typed(main, "go 1s")
+        old = main.run.session.leader("raft")
+        typed(main, f"{fault} {old}", "go 2s")
+        new = main.run.session.leader("raft")
+        follower = max({*main.run.session.spec.nodes} - {old, new})
+        for node in (old, follower):
+            main.selection.select(node)
+            await pilot.press("w")
+            assert f"{new} wins the election" in pilot.app.screen.answer.heading
+            assert f"hears nothing more from {old}" in pilot.app.screen.canvas.plain
+            await pilot.press("escape")
+        typed(main, f"{fault} {follower}", "go 2500ms")
+        await pilot.press("w")
+        assert "No major change in Raft has followed the last action" in pilot.app.screen.answer.heading
+
+
+async def test_the_diagram_has_help_and_goes_on_to_the_next_system() -> None:
+    main = main_screen(fresh(side_by_side(), 1, Pace(1.0), paused=True), Config())
+    async with PlaygroundApp(main).run_test(size=(80, 24)) as pilot:
+        typed(main, "go 400ms")
+        first = main.selection.service
+        await pilot.press("d", "question_mark")
+        sheet = pilot.app.screen
+        assert "next system" in " ".join(sheet.canvas.plain.split())
+        await pilot.press("escape", "v")
+        assert "esc Out" in sheet.canvas.plain
+        assert sheet.diagram.services == [main.selection.service] != [first]

@@ -13,7 +13,7 @@ from playground.debug.causes.graph import Graph, Point, clocks
 from playground.debug.causes.stretch import explained
 from playground.debug.causes.why import Explanation
 from playground.debug.sequence.arranging import arranged, everything
-from playground.debug.sequence.reaction import RECENT, last_action, reaction_in
+from playground.debug.sequence.reaction import RECENT, last_action, latest_reaction, reaction_in
 from playground.debug.sequence.reasons import of_answer
 from playground.debug.sequence.rows import Choice, Excerpt, Fold, Messages, Row, Stretch, services_in
 from playground.debug.sequence.wording import details_of, seconds
@@ -30,6 +30,11 @@ USUAL_SPAN = 2_000_000
 """So much more of the run is traced when the reader goes past an end of the diagram (us)."""
 STEPS = {**dict.fromkeys(("up", "k", "left", "h"), -1), **dict.fromkeys(("down", "j", "right", "l"), 1)}
 TRACING = "tracing the run"
+HELP = (
+    "Each node has a column, and time goes down. An arrow is a message, drawn where it arrives. Routine is folded.",
+    "↑ ↓: select a row. w: why did it happen? Enter: go to its moment, or unfold it. Tab: more details.",
+    "+ -: unfold or fold all. /: filter, as in n3 -Ping. PgUp, PgDn: earlier, later. v: next system.",
+)
 MOST_CLOCKED = 5_000
 """Logical clocks are counted over up to this many turns. Beyond, they are large numbers that take long to find."""
 
@@ -38,7 +43,7 @@ class Causes(Sheet):
     """Draws the `excerpt`, or else the `answer`, or else the last moments of the graph.
 
     An answer is told in a few sentences first, and one key further with all its reasons. `proof` has the lines of a
-    violation, which come before them.
+    violation, which come before them. A `heading` replaces that of the first answer.
     """
 
     def __init__(
@@ -48,9 +53,11 @@ class Causes(Sheet):
         answer: Explanation | None = None,
         proof: str = "",
         excerpt: Excerpt | None = None,
+        heading: str = "",
     ) -> None:
         super().__init__(controls)
-        self.answer = answer
+        self.answer = answer._replace(heading=f"{heading} {answer.cut}".strip()) if answer and heading else answer
+        self._shows_help = False
         self._proof = proof.splitlines()
         self._is_short = answer is not None and bool(answer.story)
         self._is_unfolded = False
@@ -113,7 +120,12 @@ class Causes(Sheet):
 
     def draw(self, canvas: Canvas) -> None:
         colors = canvas.colors
+        lines = [
+            line for each in (HELP if self._shows_help else self._details()) for line in wrap(each, canvas.width - 2)
+        ]
         room = canvas.height // 2 if self._has_more_details else max(2, min(6, canvas.height // 7))
+        if self._shows_help:
+            room = min(len(lines), canvas.height - 3)
         top = canvas.height - room - 1
         self.rows.draw(canvas.part(0, 0, canvas.width, top))
         more = f" ↓ {counted(self.rows.below, 'more row')} " if self.rows.below else ""
@@ -122,7 +134,6 @@ class Causes(Sheet):
 
         panel = canvas.part(0, top + 1, canvas.width, room)
         panel.ground = colors.bar
-        lines = [line for each in self._details() for line in wrap(each, canvas.width - 2)]
         for y in range(room):
             panel.text(0, y, " " * canvas.width)
         for y, line in enumerate(lines):
@@ -167,18 +178,32 @@ class Causes(Sheet):
                 keys["b"] = "Further back"
         else:
             keys |= {"-": "Fold"} if self._is_unfolded or self._unfolded.flights else {"+": "Unfold all"}
-        return keys | {"/": "Filter", "esc": "Out", "pgup pgdn": "Earlier, later"}
+            if self.diagram.graph.recording.spec.services[1:]:
+                keys["v"] = "System"
+        return keys | {"?": "Help", "esc": "Out", "/": "Filter", "pgup pgdn": "Earlier, later"}
 
     # ------------------------------------------------------------ keys and the mouse
 
     def press(self, key: str) -> None:
-        row = self.rows.selected
-        at = row.at if row else None
+        had_help, self._shows_help = self._shows_help, False
         match key:
             case _ if self._is_typing:
                 self._type(key)
+            case "?" | "escape" if had_help:
+                pass
+            case "?":
+                self._shows_help = True
+            case "v":
+                self._next_service()
             case "escape" | "q":
                 self.dismiss()
+            case _:
+                self._press_in_rows(key)
+
+    def _press_in_rows(self, key: str) -> None:
+        row = self.rows.selected
+        at = row.at if row else None
+        match key:
             case _ if key in STEPS:
                 self.rows.move(STEPS[key])
             case "pageup" | "pagedown" | "home" | "end":
@@ -255,14 +280,22 @@ class Causes(Sheet):
 
     def _trace(self, service: str, since: int, until: int, at: int | None = None) -> None:
         run = self.controls.run
-
-        def show(excerpt: Excerpt) -> None:
-            self.answer = None
-            self._proof = []
-            self._show(at, excerpt)
-
         work = partial(reaction_in, run.session.recording(), run.branches.keyframes, service, since, until)
-        self.work_out(TRACING, work, show)
+        self.work_out(TRACING, work, partial(self._show_reaction, at))
+
+    def _next_service(self) -> None:
+        """Select the next service, and draw its reaction to the last action."""
+        run = self.controls.run
+        names = [each.name for each in run.session.spec.services]
+        service = names[(names.index(self._service) + 1) % len(names)]
+        self.controls.selection.look_at(service)
+        work = partial(latest_reaction, run.session.recording(), run.branches.keyframes, service)
+        self.work_out(TRACING, work, partial(self._show_reaction, None))
+
+    def _show_reaction(self, at: int | None, excerpt: Excerpt) -> None:
+        self.answer = None
+        self._proof = []
+        self._show(at, excerpt)
 
     def _tell_more(self, answer: Explanation, at: int | None) -> None:
         """After the story come all reasons, and after those all messages."""

@@ -6,10 +6,14 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING
 
+from textual.screen import Screen
+
 from playground.checks.verdict import CheckResult
+from playground.debug.causes.latest_change import latest_change
 from playground.debug.travel.journal import past_of
 from playground.io.errors import BadInput, NothingFails
 from playground.session.events.sentences import in_all
+from playground.session.timelines import title_of
 from tui.control.background import Background
 from tui.control.controls import Controls
 
@@ -17,6 +21,12 @@ if TYPE_CHECKING:
     from tui.screens.answers import Answer, Answers
 
 TRACING, CHECKING = "tracing the run", "checking the run"
+
+
+def _with_heading(heading: str, answer: Answer) -> Answer:
+    """For an answer whose subject the user has not picked: the heading says why it is this one."""
+    window: Callable[..., Screen[None]] = answer[0]
+    return partial(window, heading=heading.strip()), heading.strip()
 
 
 class Inquiry:
@@ -66,15 +76,40 @@ class Inquiry:
         return self._ask(TRACING, lambda answers: answers.why(subject))
 
     def action_why(self) -> None:
-        """Explain the selected event; elsewhere, a server's role, or else the last thing that a node did."""
+        """Explain the selected event; elsewhere, a server's role or its service's change, or a client's last step."""
         session, node, service = self._controls.run.session, self._selection.node, self._selection.service
         if (line := self._controls.view.picked_event()) is not None:
             self._attempt(TRACING, lambda answers: answers.event(line))
+        elif node in session.spec.clients:
+            self._attempt(TRACING, lambda answers: answers.why(node))
         else:
-            inspection = session.system(service).inspection
-            roles = (inspection.current_role(session.world, service, each) for each in session.spec.nodes)
-            has_role = node not in session.spec.clients and inspection.roles and any(roles)
-            self._attempt(TRACING, lambda answers: answers.why(f"role({node}, {service})" if has_role else node))
+            self._attempt(TRACING, self._about_server(node, service))
+
+    def _about_server(self, node: str, service: str) -> Callable[[Answers], Answer]:
+        """Its role if it leads or if that is news, and else the latest change of the service."""
+        self._controls.playback.stand_still()
+        session = self._controls.run.session
+        world, inspection = session.world, session.system(service).inspection
+        has_roles = inspection.roles and any(inspection.current_role(world, service, it) for it in session.spec.nodes)
+        held = past_of(session).roles.get((node, service))
+        change = latest_change(self._controls.run.log.lines, service, node)
+        state = ""
+        if world.machine(node, service) is None:
+            state = f"{node} does not run {service}." if world.node(node).up else f"{node} is down."
+        elif world.node(node).paused:
+            state = f"{node} is paused."
+        elif change is not None and has_roles:
+            if held is None or held.since > change.after or session.timelines[service].leader == node:
+                change = None
+            elif held.role:
+                state = f"{node}'s role is {held.role.replace('_', '-')}."
+        title = title_of(session.spec, service)
+        if change is not None:
+            return lambda answers: _with_heading(f"{state} {change.words(title)}", answers.event(change.line))
+        if has_roles:
+            return lambda answers: answers.why(f"role({node}, {service})")
+        heading = f"{state} The event log has no major change in {title}. This is the latest event of {node}."
+        return lambda answers: _with_heading(heading, answers.why(node))
 
     def action_diagram(self) -> None:
         """Open the sequence diagram of the selected service."""

@@ -22,7 +22,7 @@ class SequenceList:
         """By line of the canvas, as last drawn: the place of the row there."""
         self.below = len(diagram.rows)
         """How many rows were out of sight at the bottom."""
-        self._preface = preface
+        self._preface = [*preface, *diagram.preface]
         self._skipped = 0
         """The lines of the preface that have scrolled away."""
         self._hides_first_row = False

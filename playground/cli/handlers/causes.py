@@ -18,7 +18,7 @@ from playground.debug.causes.summary import Reason
 from playground.debug.causes.why import Explanation, of_violation, why
 from playground.debug.sequence.arranging import arranged, everything
 from playground.debug.sequence.formats import as_mermaid, as_text
-from playground.debug.sequence.reaction import reaction_in
+from playground.debug.sequence.reaction import before_settling, first_fault, reaction_in
 from playground.debug.sequence.rows import SequenceDiagram, Stretch, services_in
 from playground.debug.travel.keyframes import Keyframes
 from playground.debug.travel.sharing import moment_of
@@ -73,14 +73,17 @@ def _place(reason: Reason) -> dict[str, object]:
 def traced(
     run: Recording | Scenario,
     form: str,
-    since: str,
+    since: str | None,
     until: str | None,
     only: str,
     notice: str = "",
     unfolds: bool = False,
 ) -> str:
-    """The diagram in one of the `FORMATS` or `SEQUENCE_FORMATS`, with a `notice` in it. Raises BadInput."""
-    first, recording = read_duration(since), moment_of(run, until)
+    """The diagram in one of the `FORMATS` or `SEQUENCE_FORMATS`, with a `notice` in it. Raises BadInput.
+
+    Without `since`, a sequence diagram that is neither unfolded nor searched has only the reaction to the faults.
+    """
+    first, recording = read_duration("0s" if since is None else since), moment_of(run, until)
     if not recording.until:
         cause = "the run ends at 0s" if until is None else f"--until is {until}"
         raise BadInput(f"there is nothing to draw, because {cause}")
@@ -88,7 +91,10 @@ def traced(
         raise BadInput(f"--since must be between 0s and {write_duration(recording.until)}, not {since}")
     no_match = BadInput(f'nothing in this stretch fits "{only}"; --only takes services, nodes, messages and keys')
     if form in SEQUENCE_FORMATS:
-        diagrams = list(_sequence_diagrams(recording, first, only, unfolds))
+        services, words = services_in(only, recording.spec)
+        is_whole = since is not None or unfolds or words
+        diagrams = [] if is_whole else _reactions(recording, services, has_end=until is not None)
+        diagrams = diagrams or list(_sequence_diagrams(recording, first, only, unfolds))
         if not diagrams:
             raise no_match
         return SEQUENCE_FORMATS[form](diagrams, notice)
@@ -96,6 +102,16 @@ def traced(
     if only and not diagram.flights and not any(each.turn for each in diagram.points):
         raise no_match
     return FORMATS[form](diagram)
+
+
+def _reactions(recording: Recording, services: list[str], has_end: bool) -> list[SequenceDiagram]:
+    """From the first fault until each service has reacted to the last action; none if the run has no fault."""
+    recording = recording if has_end else before_settling(recording)
+    since = first_fault(recording)
+    if since is None:
+        return []
+    until = recording.until if has_end else None
+    return [arranged(*reaction_in(recording, Keyframes(), each, since, until)) for each in services]
 
 
 def _sequence_diagrams(recording: Recording, since: int, only: str, unfolds: bool) -> Iterator[SequenceDiagram]:

@@ -10,6 +10,7 @@ from nodes.agenda import is_of_kind
 from nodes.losses import LOSING, NO_CONNECTION
 from nodes.tcp.recovery import RTO_MAX, RTO_MIN
 from playground.debug.causes.graph import Flight, Graph, Point
+from playground.debug.causes.in_force import is_needless
 from playground.debug.causes.roles import DOWN, PAUSED
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
@@ -40,37 +41,87 @@ def setter(point: Point) -> tuple[Point | None, int]:
     return found, repeats
 
 
+def first_of_series(point: Point) -> Point:
+    """The first of the timeouts that this one only repeats, as a node does that is cut off; else the point itself."""
+    while point.timer and point.notes and point.cause is not None:
+        if (point.cause.timer, point.cause.notes) != (point.timer, point.notes):
+            break
+        point = point.cause
+    return point
+
+
 def absences(graph: Graph, point: Point) -> Iterator[Absence]:
     """For a timer that ran out: the messages that its machine was waiting for, and what became of them."""
     origin, repeats = setter(point)
     kinds = graph.resets.get((point.service, point.timer.partition(" ")[0]), {})
     if not point.notes and (repeats or not kinds):
         return  # It is a heartbeat or a pause, and waits for nothing.
-    if origin is not None and origin.received is not None and origin.received.kind in kinds:
-        peer = origin.received.sender.node
-        found = list(_silence(graph, point, peer, origin.received.sender, origin.received.kind))
+    named = _named_peers(graph, point)
+    heard = origin.received if origin is not None else None
+    # A rumour sets a timer going that waits for its subject, and not for its bearer.
+    if heard is not None and heard.kind in kinds and (not named or heard.sender.node in named):
+        found = list(_silence(graph, point, heard.sender.node, heard.sender, heard.kind))
         # A check that has run many times does not wait for the message that once set it going.
         if found and (not repeats or any(each.fault for each in found)):
             yield from found
             return
-    for peer in _missed_peers(graph, point):
-        last = point
-        for last in point.earlier():
-            if last.received and last.received.sender.node == peer:
-                last = last.received.sender
-                break
-        yield from _silence(graph, point, peer, last)
+    peers = _missed_peers(graph, point)
+    if named or not peers[1:]:
+        follows_timeout = origin is not None and origin.timer not in ("", point.timer) and not repeats
+        for peer in peers:
+            yield from _silence(graph, point, peer, _last_heard(point, peer), has_asked=follows_timeout)
+    else:
+        yield from _missing_quorum(graph, point, peers)
+
+
+def _last_heard(point: Point, peer: str) -> Point:
+    """The peer's turn that sent the last message which the point's machine has taken; else its own first turn."""
+    last = point
+    for last in point.earlier():
+        if last.received and last.received.sender.node == peer:
+            return last.received.sender
+    return last
+
+
+def _missing_quorum(graph: Graph, point: Point, peers: list[str]) -> Iterator[Absence]:
+    """No single peer is needed, so only the fault that has tipped the balance is named. A repetition has none."""
+    found = [it for peer in peers for it in _silence(graph, point, peer, _last_heard(point, peer), has_asked=True)]
+    times = [each.fault.at for each in found if each.fault] if first_of_series(point) is point else []
+    set_at = point.cause.at if point.cause else point.at
+    tipped_at = max((at for at in times if at <= set_at), default=min(times, default=None))
+    return (each if each.fault and each.fault.at == tipped_at else each._replace(fault=None, said="") for each in found)
+
+
+def resignation(graph: Graph, point: Point) -> Point | None:
+    """The turn in which the peer that a timer has waited for took another role, and so ceased to send."""
+    heard = point.cause.received if point.cause else None
+    if heard is None or heard.kind not in graph.resets.get((point.service, point.timer.partition(" ")[0]), {}):
+        return None
+    machine = heard.sender.node, point.service
+    times = [at for at, _ in graph.roles.changes.get(machine, [])[1:] if heard.sender.at < at < point.at]
+    turns = (each for at in times[:1] for each in graph.between(at, at) if (each.node, each.service) == machine)
+    return next((each for each in turns if each.notes), None)
 
 
 def _missed_peers(graph: Graph, point: Point) -> list[str]:
     """A periodic check says whom it misses, and the timeout of a request misses those that were asked."""
-    words = words_in(" ".join(point.actions))
     asked = [each.target for each in point.cause.sent] if point.cause else []
-    peers = [each for each in graph.nodes if each in words and each != point.node] or [*dict.fromkeys(asked)]
+    named = _named_peers(graph, point)
+    peers = [each for each in named if each in asked] or named or [*dict.fromkeys(asked)]
     if not peers and any(since == point.at for since, _, _ in graph.bands(point.node, point.service)):
         # A leader that steps down names nobody, and misses any of the servers.
         peers = [each for each in graph.nodes if each not in (point.node, *graph.recording.spec.clients)]
     return peers
+
+
+def _named_peers(graph: Graph, point: Point) -> list[str]:
+    """Those in the first kind of note that names any. Later notes draw conclusions, and may name a successor."""
+    by_rule = ([each.text for each in point.notes if each.rule == note.rule] for note in point.notes)
+    for texts in (*by_rule, point.actions):
+        words = words_in(" ".join(texts))
+        if peers := [each for each in graph.nodes if each in words and each != point.node]:
+            return peers
+    return []
 
 
 def has_older_silence(graph: Graph, point: Point) -> bool:
@@ -80,8 +131,13 @@ def has_older_silence(graph: Graph, point: Point) -> bool:
     return not all(graph.roles.is_stopped(peer, point.service, point.at) for peer in silent)
 
 
-def _silence(graph: Graph, point: Point, peer: str, last: Point, kind: str = "") -> Iterator[Absence]:
-    """What became of the messages of `peer` after its turn `last`; else of those that it was to answer."""
+def _silence(
+    graph: Graph, point: Point, peer: str, last: Point, kind: str = "", has_asked: bool = False
+) -> Iterator[Absence]:
+    """What became of the messages of `peer` after its turn `last`; else of those that it was to answer.
+
+    If the node `has_asked`, its lost questions come first, since the peer's lost messages are then about other things.
+    """
     turns = [each for each in graph.points[last.number + 1 : point.number] if each.service == point.service]
     missing = [
         flight
@@ -91,8 +147,9 @@ def _silence(graph: Graph, point: Point, peer: str, last: Point, kind: str = "")
     ]
     coming = [each for each in missing if (each.sender.node, each.target) == (peer, point.node)]
     found = list(fates(graph, [each for each in coming if kind in ("", each.kind)], point.at))
+    is_late = any(each.fault and not each.flights[0].loss for each in found)  # Further messages would be late too.
     for since, until, state in graph.bands(peer, point.service):
-        if state in (DOWN, PAUSED) and since <= point.at and until > last.at:
+        if state in (DOWN, PAUSED) and since <= point.at and until > last.at and not is_late:
             fault = stopped_by(graph, peer, since, state, point.service)
             text = f"{peer} sent {f'no further {kind}' if kind else 'nothing more'}: it was {state}"
             is_stopped = fault is not None and any(type(each) is faults.StopService for each in fault.faults)
@@ -104,7 +161,15 @@ def _silence(graph: Graph, point: Point, peer: str, last: Point, kind: str = "")
             found.append(Absence(text, fault or last, fault, said=said))
             break
     going = [each for each in missing if (each.sender.node, each.target) == (point.node, peer)]
-    yield from found or (each for each in fates(graph, going, point.at) if each.fault)
+    found = [it for it in found if not (it.fault and is_needless(graph, it.fault, peer, point.node, point.at))]
+    unheard = [
+        it
+        for it in fates(graph, going, point.at)
+        if it.fault and not is_needless(graph, it.fault, point.node, peer, point.at)
+    ]
+    if has_asked and unheard and all(each.flights for each in found):
+        found = unheard
+    yield from found or unheard
 
 
 def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:

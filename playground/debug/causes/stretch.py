@@ -69,8 +69,9 @@ class Question(NamedTuple):
             return self.answer(wanted, spare_turns - added_turns)
         is_cut = needed or any(each.is_cut for each in found.reasons)
         limit = "the chain goes further back than" if is_cut else "not traced before"
-        heading = f"{found.heading} ({limit} {start.at / 1e6:.1f} s)".lstrip()
-        return found._replace(heading=heading, further_back=partial(self.answer, earlier))
+        limit = f"({limit} {start.at / 1e6:.1f} s)"
+        heading = f"{found.heading} {limit}".lstrip()
+        return found._replace(heading=heading, further_back=partial(self.answer, earlier), cut=limit if is_cut else "")
 
 
 def explained(graph: Graph, keyframes: Keyframes, subject: Point | Flight) -> Explanation:

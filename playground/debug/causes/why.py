@@ -25,8 +25,10 @@ from playground.debug.causes.absence import (
     Absence,
     absences,
     delayed_by,
+    first_of_series,
     has_older_silence,
     lost_by,
+    resignation,
     setter,
     stalled_by,
 )
@@ -89,6 +91,8 @@ class Explanation(NamedTuple):
     reasons: list[Reason]
     further_back: Callable[[], Explanation] | None = None
     """Answers again from a longer stretch of the run, if `graph` is only a part of it."""
+    cut: str = ""
+    """The end of the heading, if that warns that the chain begins before `graph`."""
 
     @property
     def story(self) -> list[Reason]:
@@ -242,7 +246,10 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
     weight = Weight.PASSING if point.node in graph.recording.spec.clients else Weight.DECISION
     reasons += [_absence(each, weight) for each in missed]
     faults += [each.fault for each in missed]
-    return None if is_explained else origin
+    if is_explained:
+        return None
+    first = first_of_series(point)
+    return first if first is not point else resignation(graph, point) or origin
 
 
 def _with_limits(reason: Reason, graph: Graph, timeout: Point, is_explained: bool) -> Reason:

@@ -25,6 +25,7 @@ from playground.debug.sequence.rows import (
     Stretch,
     phrase_of,
 )
+from playground.io.escaping import visible
 
 TOGETHER = 20_000
 """What shares a row has happened within this time (us)."""
@@ -86,7 +87,7 @@ def arranged(stretch: Stretch, choice: Choice, has_folds: bool = True) -> Sequen
             builder.fold(event)
     builder.end_fold(stretch.until)
     _set_orders(builder.rows)
-    return SequenceDiagram(stretch, builder.rows)
+    return SequenceDiagram(stretch, builder.rows, tuple(map(visible, choice.preface)))
 
 
 def _place_in_run(event: Arrow | Mark) -> tuple[int, float, int]:

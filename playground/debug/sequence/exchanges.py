@@ -6,10 +6,11 @@ from collections.abc import Iterable, Iterator
 from itertools import pairwise
 
 from algorithms.machine import Answer, Asked
-from playground.debug.causes.absence import absences, delayed_by
+from playground.debug.causes.absence import absences, delayed_by, lost_by
 from playground.debug.causes.evidence import evidence
 from playground.debug.causes.graph import Flight, Point
-from playground.debug.sequence.rows import Choice, Mark, Stretch, speech_of
+from playground.debug.causes.in_force import is_needless
+from playground.debug.sequence.rows import Choice, Mark, Stretch, example_of, speech_of
 from playground.debug.sequence.wording import SLOW
 from playground.session.language.names import words_in
 
@@ -41,9 +42,10 @@ def around(stretch: Stretch, marks: list[Mark]) -> Choice:
     for turns in decisions.values():
         for point, following in pairwise(turns):
             choice.flights.update(_answers(choice.flights.intersection(point.sent), by=following))
-    is_explained = explained or any(each.loss or each.setbacks or _is_slow(stretch, each) for each in choice.flights)
-    if not is_explained:
-        choice.flights.update(_struck(stretch))
+    if not explained:
+        decided_at = min((turns[0].at for turns in decisions.values()), default=stretch.until)
+        if not any(each.at <= decided_at and _is_struck(stretch, each) for each in choice.flights):
+            choice.flights.update(_struck(stretch))
     return choice
 
 
@@ -96,7 +98,7 @@ def _add_silence(stretch: Stretch, point: Point, choice: Choice, is_first: bool)
         return True
     missed = [each for each in absences(stretch.graph, point) if each.said] if is_first else []
     for each in missed:
-        choice.flights.update(each.flights[:1])
+        choice.flights.update(example_of(each.flights))
         if not any(flight.loss for flight in each.flights):
             choice.marks.append(Mark(point, each.said, is_remark=True))
     return bool(missed)
@@ -155,11 +157,21 @@ def _behind(answered: Point) -> Iterator[Flight]:
 
 
 def _struck(stretch: Stretch) -> list[Flight]:
-    """The first messages that a fault has lost or delayed, one of each kind."""
+    """The first messages that the stretch's faults have lost or delayed, one of each kind."""
     first: dict[str, Flight] = {}
     for each in stretch.flights:
-        if each.kind not in first and len(first) < MOST_STRUCK and each.sender.node != each.target:
-            is_delayed = _is_slow(stretch, each) and delayed_by(stretch.graph, each, stretch.until) is not None
-            if each.loss or each.setbacks or is_delayed:
-                first[each.kind] = each
+        if each.kind not in first and len(first) < MOST_STRUCK and _is_struck(stretch, each):
+            first[each.kind] = each
     return list(first.values())
+
+
+def _is_struck(stretch: Stretch, flight: Flight) -> bool:
+    """What an earlier fault does to a message would be taken for the work of the action above it."""
+    graph, source = stretch.graph, flight.sender.node
+    if source == flight.target or not (flight.loss or flight.setbacks or _is_slow(stretch, flight)):
+        return False
+    ended_at = flight.receiver.at if flight.receiver else stretch.until
+    fault = lost_by(graph, flight) if flight.loss else delayed_by(graph, flight, ended_at)
+    if fault is None or fault.at < stretch.since:
+        return False
+    return not is_needless(graph, fault, source, flight.target, max(flight.at, fault.at))

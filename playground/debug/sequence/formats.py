@@ -18,6 +18,8 @@ WIDTH = 120
 INDENT = "    "
 LONGEST_MERMAID = 49_000
 """Characters. Unless a wiki allows more, Mermaid refuses a text of over 50,000."""
+WRAPPING = '%%{init:{"sequence":{"wrap":true}}}%%'
+"""Without it, the longest sentence sets the distance between columns, and a wiki shrinks the text to fit its page."""
 HEADS = {Fate.ARRIVED: ">>", Fate.LOST: "x", Fate.HELD_UP: "x", Fate.UNDER_WAY: ")"}
 MARKUP = re.compile(r"[^\w .,?!'()/=+-]|(?<![^\W_])_|_(?![^\W_])")
 """What Mermaid, HTML or Markdown might read as more than text. An underscore within a word is harmless."""
@@ -33,7 +35,8 @@ def as_text(diagrams: Sequence[SequenceDiagram], notice: str = "") -> str:
     parts = []
     for diagram in diagrams:
         layout = Layout(diagram, WIDTH)
-        parts += [SEQUENCE_HEADING + _title(diagram), visible(notice), layout.text(), layout.legend(diagram.rows)]
+        parts += [SEQUENCE_HEADING + _title(diagram), visible(notice), "\n".join(diagram.preface)]
+        parts += [layout.text(), layout.legend(diagram.rows)]
     return "\n\n".join(filter(None, parts)) + "\n"
 
 
@@ -43,12 +46,14 @@ def as_mermaid(diagrams: Sequence[SequenceDiagram], notice: str = "") -> str:
     drawn = {node for each in diagrams for node in each.nodes} or {everyone[0]}
     # A node may be called "end" or "note", which are keywords.
     ids = {node: f"p{number}" for number, node in enumerate(everyone, 1) if node in drawn}
-    lines = [f"participant {name} as {_escaped(node)}" for node, name in ids.items()]
+    lines = [WRAPPING, *(f"participant {name} as {_escaped(node)}" for node, name in ids.items())]
     if notice:
         lines.append(_note(list(ids.values()), visible(notice)))
     for diagram in diagrams:
-        lines.append(_note(list(ids.values()), _title(diagram)))
+        lines += [_note(list(ids.values()), each) for each in (_title(diagram), *diagram.preface)]
         lines += [line for row in diagram.rows for line in _statements(row, ids)]
+    if any(arrow.order is not Order.AS_DRAWN for each in diagrams for arrow in each.arrows()):
+        lines.append(_note(list(ids.values()), "A dashed arrow was sent earlier, and is drawn where it arrives."))
     lines = [f"{INDENT}{each}\n" for each in lines]
     fitting = bisect_right(list(accumulate(map(len, lines))), LONGEST_MERMAID)
     if rest := len(lines) - fitting:

@@ -12,24 +12,30 @@ from itertools import chain
 
 from algorithms.machine import Note
 from algorithms.units import SECOND
+from playground.debug.causes.absence import first_of_series
 from playground.debug.causes.graph import Graph, Point
+from playground.debug.causes.in_force import in_force
 from playground.debug.causes.stretch import graph_of
 from playground.debug.causes.summary import is_routine
 from playground.debug.sequence.arranging import TOGETHER, actions_in, everything
 from playground.debug.sequence.exchanges import around
+from playground.debug.sequence.preface import idle_commands, other_faults
 from playground.debug.sequence.rows import Excerpt, Mark, Stretch
 from playground.debug.travel.keyframes import Keyframes
 from playground.runs.commands.add_and_remove_nodes import changes_nodes
 from playground.runs.narration.following.action import ActionFollower
-from playground.runs.narration.following.ending import LONGEST, PATIENCE, SHORTEST_WHILE_HINDERED
+from playground.runs.narration.following.ending import LONGEST, PATIENCE, SHORTEST, SHORTEST_WHILE_HINDERED
 from playground.session.events.happening import QUIET
 from playground.session.events.sentences import log_of
-from playground.session.language import Ask, parse
+from playground.session.language import Ask, faults_of, parse, write
+from playground.session.language.values import Calm
 from playground.session.production import longest_reaction
 from playground.session.recording import Intervention, Recording
 
 RECENT = 300_000
 """So much of a run without actions is drawn (us)."""
+LEAD_IN = 400_000
+"""After earlier faults, so much is traced before an action, to know the timeouts that were repeating already (us)."""
 GRID = 20_000
 """The walk is asked this often whether it is over (us)."""
 NEARBY = SECOND // 10
@@ -58,6 +64,19 @@ def last_action(recording: Recording, service: str, before: int) -> int | None:
     return times[-1] if times else None
 
 
+def first_fault(recording: Recording) -> int | None:
+    """The instant of the first command that is no ordinary request; None if there is none."""
+    return next((each.at for each in actions_for(recording, service="")), None)
+
+
+def before_settling(recording: Recording) -> Recording:
+    """The run before its settle phase, which begins with the last `calm`, unless a fault would be left out."""
+    commands = [each for each in recording.interventions if not each.is_request and faults_of(parse(each.text))]
+    if not commands or commands[-1].text != write(Calm()) or any(each.at == commands[-1].at for each in commands[:-1]):
+        return recording
+    return recording.up_to(commands[-1].at - 1)
+
+
 def latest_reaction(recording: Recording, keyframes: Keyframes, service: str) -> Excerpt:
     """The reaction to the last action, until it is over. Without an action, the last moments of the run."""
     since = last_action(recording, service, recording.until + 1)
@@ -70,21 +89,47 @@ def reaction_in(
     recording: Recording, keyframes: Keyframes, service: str, since: int, until: int | None = None
 ) -> Excerpt:
     """What the service does from `since` to `until`, or else until it has reacted to the last action."""
-    graph = graph_of(recording, keyframes, since, recording.until if until is None else until, service)
+    is_disturbed = any(each.at < since and not each.is_request for each in recording.interventions)
+    traced_from = since - LEAD_IN if is_disturbed else since
+    graph = graph_of(recording, keyframes, traced_from, recording.until if until is None else until, service)
     follower = _follow(graph, service, since, stops_when_over=until is None)
     stretch = Stretch(graph, since, graph.recording.until, service)
     decisions = list(_Decisions(stretch, follower).marks())
     actions = list(actions_in(stretch))
     choice = around(stretch, [*actions, *decisions])
-    if not decisions and (not choice.flights or any(each.is_own for each in choice.flights)):
+    idle = list(idle_commands(stretch))
+    has_fault = idle or any(each.point.turn is None for each in actions)
+    if not decisions and (not (has_fault or choice.flights) or any(each.is_own for each in stretch.flights)):
         choice = everything(stretch)  # Nothing stands out, as in users' code that writes no notes.
-    elif actions and (last := _last_word(follower, stretch)) and all(each.at <= last.at for each in decisions):
-        choice.marks.append(last)
+    else:
+        last = _last_word(follower, stretch) if actions or idle else None
+        if not decisions and not any(each.point.turn for each in actions):
+            choice.marks += _no_reaction(stretch, follower.is_over)
+        if last and all(each.at <= last.at for each in decisions):
+            choice.marks.append(last)
+    choice.preface = [*other_faults(graph, since), *idle]
     return Excerpt(stretch, choice)
 
 
-def _last_word(follower: ActionFollower, stretch: Stretch) -> Mark | None:
-    """How things stand, if the walk has ended by saying so."""
+class _Walk(ActionFollower):
+    """A walk tells only once what it waits for, and further steps may follow. A diagram ends with that."""
+
+    def awaited(self) -> str:
+        return self._reaction.unfinished() if self._awaited else ""
+
+
+def _no_reaction(stretch: Stretch, is_over: bool) -> Iterator[Mark]:
+    """The sentence for a fault without consequences, unless no time has passed."""
+    words = "Nothing reacted" if is_over else "Nothing has reacted so far"
+    for point in stretch.points[-1:]:
+        if point.at > stretch.since:
+            yield Mark(point, f"{words}: no server made a new decision.", is_remark=True)
+
+
+def _last_word(follower: _Walk, stretch: Stretch) -> Mark | None:
+    """How things stand, if the walk has ended by saying so, or waits for something."""
+    if stretch.points and (awaited := follower.awaited()):
+        return Mark(stretch.points[-1], awaited, is_remark=True)
     place = len(follower.steps) - 1
     if place < 0 or place in follower.turns or follower.steps[place].nodes:
         return None
@@ -95,14 +140,16 @@ def _last_word(follower: ActionFollower, stretch: Stretch) -> Mark | None:
     return Mark(point, step.text, is_remark=True)
 
 
-def _follow(graph: Graph, service: str, since: int, stops_when_over: bool) -> ActionFollower:
+def _follow(graph: Graph, service: str, since: int, stops_when_over: bool) -> _Walk:
     """Play the graph, and walk through the service's steps from `since` on."""
     recording, session = graph.recording, graph.session
     if since > session.world.now:
         _play_until(graph, recording, since - 1)
-    follower = ActionFollower(session, service)
+    follower = _Walk(session, service)
     acted_at = max([since, *(each.at for each in actions_for(recording, service))])
     slowest = longest_reaction(recording.spec)
+    # The walk may take an earlier fault's timeout for the reaction, and end before the real one.
+    shortest = SHORTEST + slowest if in_force(graph, since - 1) or acted_at > since + NEARBY else 0
     for now in chain(range(since, recording.until, GRID), [recording.until]):
         _play_until(graph, recording, now)
         follower.look()
@@ -110,7 +157,7 @@ def _follow(graph: Graph, service: str, since: int, stops_when_over: bool) -> Ac
         is_over = follower.is_over or quiet_for > PATIENCE + slowest or now - acted_at > LONGEST + slowest
         if stops_when_over and is_over:
             is_hindered = any(each.is_disturbed and not each.blocked for each in session.world.network.links())
-            if now > acted_at + (SHORTEST_WHILE_HINDERED if is_hindered else 0):
+            if now > acted_at + (SHORTEST_WHILE_HINDERED if is_hindered else shortest):
                 break
     follower.close()
     return follower
@@ -175,6 +222,8 @@ class _Decisions:
         kind = _kind(note)
         is_loud = any(rule.id == note.rule and sort not in QUIET for rule, sort in log_of(point.system).notes.items())
         has_new_role = (point.node, point.service, point.at) in self._new_roles
+        if first_of_series(point).at < self._stretch.since and not has_new_role:
+            return False
         if words in self._first:
             if not (has_new_role or is_step or point.at - self._first[words] <= TOGETHER):
                 return False

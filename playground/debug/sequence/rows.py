@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import NamedTuple
@@ -23,6 +23,15 @@ def speech_of(flight: Flight) -> Speech:
 def phrase_of(flight: Flight) -> str:
     """What the message says."""
     return speech_of(flight).phrase(flight.message)
+
+
+def example_of(flights: Sequence[Flight]) -> Sequence[Flight]:
+    """The first of the messages, if any. Among lost ones it is the first heartbeat, since timers wait for those."""
+    for each in flights:
+        speech = speech_of(each)
+        if each.loss and speech.is_routine(each.message) and speech.expects_answer(each.message):
+            return [each]
+    return flights[:1]
 
 
 class Stretch(Diagram):
@@ -177,11 +186,14 @@ class Choice:
 
     flights: set[Flight] = field(default_factory=set)
     marks: list[Mark] = field(default_factory=list)
+    preface: list[str] = field(default_factory=list)
+    """Sentences that stand above the rows."""
 
     def add(self, other: Choice) -> None:
         """Also draw what the other has. A turn that is told in other words keeps those."""
         told = {each.point for each in self.marks if each.note is None and not each.is_remark}
         known = {(each.point, id(each.note)) for each in self.marks if each.note is not None}
+        self.preface += other.preface
         self.flights |= other.flights
         self.marks += [it for it in other.marks if it.point not in told and (it.point, id(it.note)) not in known]
 
@@ -198,6 +210,7 @@ class SequenceDiagram(NamedTuple):
 
     stretch: Stretch
     rows: list[Row]
+    preface: tuple[str, ...] = ()
 
     @property
     def nodes(self) -> list[str]:

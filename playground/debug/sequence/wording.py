@@ -56,15 +56,21 @@ def remark_on(arrows: list[Arrow], has_times: bool = True) -> str:
     if arrows[0].is_duplicate:
         remarks.append("duplicate")
     for order, words in ORDERS.items():
-        if early := [each for each in arrows if each.order is order]:
+        if early := [each for each in arrows if each.order is order and (not has_times or _is_notable(each))]:
             whose = f"{early[0].source}'s " if len({each.source for each in arrows}) > 1 else ""
-            when = seconds(early[0].flight.at) if has_times else "earlier"
+            when = f"at {seconds(early[0].flight.at)}" if has_times else "earlier"
+            words = "sent" if has_times and order is Order.CROSSED else words
             remarks.append(f"{whose}{words} {when}")
             break
     times = [each.at - each.flight.at for each in arrows if each.fate is Fate.ARRIVED]
     if times and min(times) >= SLOW:
         remarks.append(f"took {lasting(min(times))}")
     return f"({', '.join(remarks)})" if remarks else ""
+
+
+def _is_notable(arrow: Arrow) -> bool:
+    """Quick messages pass each other all the time. Dashes are enough for that."""
+    return arrow.order is Order.OVERTAKEN or arrow.at - arrow.flight.at >= SLOW
 
 
 def details_of(row: Row) -> Iterator[str]:
@@ -96,4 +102,5 @@ def _way_of(arrow: Arrow) -> str:
         Fate.HELD_UP: f"is held up by {counted(len(flight.setbacks), 'lost packet')}",
         Fate.UNDER_WAY: "has not arrived by the end of the diagram",
     }
-    return f"#{flight.number} from {arrow.source} to {arrow.target} {ends[arrow.fate]}."
+    order = f" ({ORDERS[arrow.order]} at {flight.at / 1e6:.4f})" if arrow.order in ORDERS else ""
+    return f"#{flight.number} from {arrow.source} to {arrow.target}{order} {ends[arrow.fate]}."

@@ -1,0 +1,53 @@
+"""Finds what to explain when "why?" is asked about a server that is down, or whose role has not changed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from playground.session.events.happening import Happening, Sort
+from playground.session.events.sentences import sentence
+
+RESULTS = (Sort.LEADER, Sort.EPOCH, Sort.TROUBLE)
+"""The causes of such a line include the timeouts and suspicions before it."""
+
+
+class Change(NamedTuple):
+    """A line of the event log. It follows the fault or repair of the instant `after` (us), or the start at 0."""
+
+    line: Happening
+    after: int
+    follows_last_fault: bool
+
+    def words(self, title: str) -> str:
+        """A heading for its causes. `title` is the service's."""
+        event = f"at {self.line.at / 1e6:.3f} s: {sentence(self.line)}"
+        if self.follows_last_fault:
+            return f"What changed in {title}, {event}"
+        return f"No major change in {title} has followed the last action. Earlier, {event}"
+
+
+def latest_change(lines: Iterable[Happening], service: str, node: str) -> Change | None:
+    """The weightiest change of the service after the last fault that was followed by any; None if the log has none."""
+    changes: dict[int, dict[str, Happening]] = {}
+    latest: dict[str, str] = {}
+    fault_at = 0
+    for line in lines:
+        if line.loud and not line.service:
+            fault_at = line.at
+        elif line.loud and line.service == service:
+            nodes = line.node.split()
+            if any(latest.get(each) != line.text for each in nodes):
+                # Those who say the same later have often only heard of it.
+                changes.setdefault(fault_at, {}).setdefault(line.text, line)
+            latest |= dict.fromkeys(nodes, line.text)
+    if not changes:
+        return None
+    after = max(changes)
+    return Change(max(changes[after].values(), key=lambda line: _weight(line, node)), after, after == fault_at)
+
+
+def _weight(line: Happening, node: str) -> tuple[int, ...]:
+    """Results come first, then what is said of the node or by it, and then the newest."""
+    is_named = line.words is not None and node in line.words.values.values()
+    return line.sort in RESULTS, is_named, node in line.node.split(), line.at

@@ -1,0 +1,48 @@
+"""The sentences above a diagram, on what its rows cannot show."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from algorithms.machine import counted
+from playground.debug.causes.graph import Graph, Point
+from playground.debug.causes.in_force import in_force, parts_of
+from playground.debug.causes.summary import fault_words
+from playground.debug.causes.why import is_repair
+from playground.debug.sequence.rows import Stretch
+from playground.debug.sequence.wording import seconds
+from playground.io.escaping import brief
+from playground.session.language import faults_of, parse
+
+MOST_FAULTS = 3
+
+
+def other_faults(graph: Graph, at: int, drawn: Collection[Point] = ()) -> Iterator[str]:
+    """The faults that are in force as the instant `at` begins (us), without those that have a row."""
+    earlier = [each for each in dict.fromkeys(in_force(graph, at - 1).values()) if each not in drawn]
+    left = in_force(graph, at)
+    if older := sum(each in left.values() for each in earlier[:-MOST_FAULTS]):
+        yield f"Still in force: {counted(older, 'older fault')}."
+    for point in earlier[-MOST_FAULTS:]:
+        words = fault_words(point, graph.recording.spec.nodes)
+        if point not in left.values():
+            yield f"From {seconds(point.at)} s to {seconds(at)} s: {words}"
+        else:
+            how = "Still" if all(each in left for each in parts_of(graph, point)) else "Partly"
+            yield f"{how} in force from {seconds(point.at)} s: {words}"
+
+
+def last_repair(graph: Graph, at: int, drawn: Collection[Point]) -> Iterator[str]:
+    """The last action up to the instant `at` (us), if it is a repair without a row. No message leads to one."""
+    for point in [each for each in graph.faults if each.at <= at][-1:]:
+        if is_repair(point) and point not in drawn:
+            yield f"Before that, at {seconds(point.at)} s: {fault_words(point, graph.recording.spec.nodes)}"
+
+
+def idle_commands(stretch: Stretch) -> Iterator[str]:
+    """A fault that changes nothing has no row, so the diagram would seem to begin for no reason."""
+    graph = stretch.graph
+    effective = [each.command for each in graph.faults if each.at == stretch.since]
+    for each in graph.recording.interventions:
+        if each.at == stretch.since and each.text not in effective and faults_of(parse(each.text)):
+            yield f'"{brief(each.text)}" at {seconds(each.at)} s changed nothing.'
