@@ -25,4 +25,4 @@ def load_lines(spec: Spec, service: str) -> tuple[str, ...]:
     except BadInput:
         return ()
     rate, *others = (f"set {setting}" for setting in settings)
-    return (f"{rate}  # a second, from each client", *others)
+    return (f"{rate}  # per client", *others)
