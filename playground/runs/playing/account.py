@@ -13,8 +13,9 @@ from algorithms.units import SECOND
 from playground.io.wording import listed
 from playground.runs.commands.fault_spans import FaultSpan, has_span, span_of
 from playground.runs.commands.given_commands import Given
-from playground.runs.conditions.evaluation import UNITS, calls_in
+from playground.runs.conditions.evaluation import calls_in
 from playground.runs.conditions.inquiry import Nodes, Value, tell
+from playground.runs.conditions.unit_mistakes import UNITS
 from playground.runs.narration.captions.answers import answer_words
 from playground.runs.narration.captions.conditions import condition_clause
 from playground.runs.narration.captions.naming import Naming

@@ -47,6 +47,8 @@ class Reaction(NamedTuple):
     """False if the screen has forgotten some, so that they cannot be counted."""
     is_harmed_already: bool = False
     """Whether an outage, a stoppage or a backlog of an earlier step goes on."""
+    has_older_waits: bool = False
+    """Whether a request that became slow in an earlier step still waits."""
 
     @property
     def unexplained(self) -> int:
@@ -206,10 +208,11 @@ def _reactions(
     outside: list[Request] = []
     for request in experience.requests:
         (inside if request.is_troubled(patience) and _meets(request, outages) else outside).append(request)
-    otherwise = experience._replace(requests=outside)
+    waits = [range(it.began + patience, it.ended - patience) for it in experience.requests if it.is_troubled(patience)]
+    without_outages = experience._replace(requests=outside)
     reactions = [
         Reaction(
-            figures=otherwise.summary(window.start, window.stop),
+            figures=without_outages.summary(window.start, window.stop),
             failed_in_outages=[],
             # A command follows the turns of its instant.
             lost=[at for at in lost_at if time.start < at <= time.stop],
@@ -219,6 +222,7 @@ def _reactions(
             held_back=[each for each in held_back if each.since in time],
             has_requests=time.start >= experience.forgotten_until,
             is_harmed_already=any(time.start + patience in each for each in harmed),
+            has_older_waits=any(time.start in each for each in waits),
         )
         for time, window in zip(times, windows, strict=True)
     ]

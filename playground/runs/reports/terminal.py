@@ -170,7 +170,8 @@ def width_of_tables(console: Console | None = None) -> int:
 
 def _print_sentence(sentence: str, result: RunResult, console: Console) -> None:
     """Beside a table, which is wrapped in a file too, one long line would stick out."""
-    for line in wrapped(sentence, width_of_tables(console)) if result.overview else [sentence]:
+    is_wrapped = result.overview is not None and not result.overview.is_sparse
+    for line in wrapped(sentence, width_of_tables(console)) if is_wrapped else [sentence]:
         _print_line(line, console)
 
 

@@ -220,7 +220,8 @@ def _without_news(step: Step) -> str:
     if any(each.is_harmed_already for each in reactions):
         return "no new outage"
     if any(each.figures.requests for each in reactions):
-        return "requests are served promptly"
+        which = "new requests" if any(each.has_older_waits for each in reactions) else "requests"
+        return f"{which} are served promptly"
     return "no client sends a request" if len(step.time) >= SILENCE else ""
 
 
