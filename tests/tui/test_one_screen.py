@@ -81,7 +81,7 @@ async def test_the_enlarged_tile_follows_the_service_and_a_second_enter_gives_it
         await press(pilot, "v", "enter")
         assert (" Keeper " in shown(app).splitlines()[2], "what happened" in shown(app)) == (True, False)
         await press(pilot, "escape", "E", "E")
-        assert (" keeper " in shown(app).splitlines()[2], "what happened" in shown(app)) == (True, True)
+        assert (" Keeper " in shown(app).splitlines()[2], "what happened" in shown(app)) == (True, True)
         await press(pilot, "escape")
         assert app.main.run.watched == ("ring", "raft", "keeper")
 

@@ -109,7 +109,7 @@ async def test_the_user_chooses_tiles_a_consumer_to_kill_the_load_and_a_key():
         assert f"◉ {app.main.selection.chosen['ring']} " in shown(app)
         await press(pilot, "O", "1", "O", "5")
         assert view.viewpoint.tiles == ("raft", "broker", "keeper")
-        assert " keeper " in shown(app).splitlines()[5]
+        assert " Keeper " in shown(app).splitlines()[5]
 
 
 @pytest.mark.slow
