@@ -9,6 +9,7 @@ from playground.runs.playing.run import played
 from playground.runs.scenarios.compared_designs import designs_of
 from playground.runs.scenarios.scenario import load
 from playground.runs.scenarios.what_if import edited
+from playground.status.holdings import Held
 
 pytestmark = pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 6)))
 
@@ -110,3 +111,46 @@ def test_a_lock_survives_only_a_short_pause(seed):
 def test_policies_that_look_at_queues_avoid_a_slow_worker(seed):
     round_robin, *others = compared("slow-worker", "balancer", seed)
     assert all(2 * each.latency_p99 < round_robin.latency_p99 for each in others)
+
+
+def test_a_sixth_node_takes_a_sixth_of_the_data_and_no_vote(seed):
+    figures = result_of("add-node", seed).figures
+    for name in ("ring", "broker"):
+        assert figures[name].moved_share == pytest.approx(100 / 6, abs=5)
+    assert figures["raft"].moves == ()
+
+
+def test_more_nodes_spread_the_work_of_all_but_raft(seed):
+    three, nine = (result.figures for result in designs("more-nodes", seed))
+    for name in ("ring", "broker"):
+        assert nine[name].busiest_share < 0.75 * three[name].busiest_share
+    assert three["raft"].busiest_share == nine["raft"].busiest_share == 100
+
+
+def test_a_ring_moves_a_sixth_and_mod_n_the_other_five(seed):
+    moved = [each.moved_share for each in compared("hash-mod-n", "ring", seed)]
+    assert moved == pytest.approx([100 / 6, 500 / 6], abs=5)
+
+
+def test_more_tokens_spread_the_keys_more_evenly(seed):
+    one, some, many = (each.imbalance for each in compared("virtual-nodes", "ring", seed))
+    assert one > some > many
+
+
+def test_a_replica_of_a_hot_key_works_on_every_request(seed):
+    hot, spread = (each.busiest_share for each in compared("hot-key", "ring", seed))
+    assert hot == 100
+    assert spread < 2 * 100 * 3 / 9  # Twice the mean, with three replicas on nine nodes.
+
+
+def test_an_eager_rebalance_stops_all_six_partitions_and_a_cooperative_one_a_third(seed):
+    def stopped(figures):
+        return {each.item for move in figures.moves if move.kind is Held.PARTITIONS for each in move.hand_overs}
+
+    assert [len(stopped(each)) for each in compared("add-consumer", "broker", seed)] == [6, 2]
+
+
+def test_a_rolling_restart_loses_nothing_and_leaves_the_last_broker_without_leaders(seed):
+    figures = result_of("rolling-restart", seed).figures["broker"]
+    assert figures.lost_writes == figures.failed == 0
+    assert [each.idle for each in figures.holdings if each.kind is Held.LEADERS] == [["n3"]]
