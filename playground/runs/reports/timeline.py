@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -99,7 +99,7 @@ def timeline_of(
     placed = []
     told: set[int] = set()
     for step in shown:
-        places = [place for place, moment in enumerate(moments) if _is_told_by(step, moment)]
+        places = list(_places_of(step, moments, told))
         told.update(places)
         entry = wording.entry(step, [moments[place] for place in places])
         if entry.lines or entry.outcome or not step.is_start:
@@ -123,10 +123,15 @@ def _after_requests(moments: Sequence[Moment]) -> Iterator[FaultSpan]:
             is_separated = moment.span is None
 
 
-def _is_told_by(step: Step, moment: Moment) -> bool:
-    if moment.kind is Kind.REPAIR:
-        return any(each.until == moment.at for each in step.ended)
-    return moment.span in step.faults
+def _places_of(step: Step, moments: Sequence[Moment], told: Collection[int]) -> Iterator[int]:
+    """Where the step's commands are among the moments. One command can be given twice at one instant."""
+    faults = list(step.faults)
+    for place, moment in enumerate(moments):
+        if moment.kind is Kind.REPAIR and any(each.until == moment.at for each in step.ended):
+            yield place
+        elif moment.span in faults and place not in told:
+            faults.remove(moment.span)
+            yield place
 
 
 def _is_eventful(start: Step) -> bool:

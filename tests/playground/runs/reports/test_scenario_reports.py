@@ -56,6 +56,11 @@ def test_the_steps_of_one_instant_keep_their_order():
     assert lines == ["✓ n1 is up", "kill n1", "alive: false", "restart n1", "✓ n1 is up", "kill n2"]
 
 
+def test_a_command_that_is_given_twice_at_one_instant_stands_at_both_places():
+    result = result_of(toml_scenario("wait 1s\nrestart n1\nexpect up(n2)\nrestart n1\n", ""))
+    assert first_lines(result) == ["restart n1", "✓ n2 is up", "restart n1"]
+
+
 def test_a_run_that_fails_confirms_nothing_false_and_closes_with_the_line():
     result = result_of(toml_scenario('expect not up(n1)\nshow up(n1) "all went well: {}"\n', ""))
     assert "✓" not in report(result)
