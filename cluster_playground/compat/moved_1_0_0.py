@@ -165,5 +165,6 @@ OF_1_0_0 = {
         "playground.figures.words.sentences playground.figures.words.labels playground.figures.words.outages"
     ),
     "playground.systems.broker.lookup:queued_commands": "playground.checks.calls",
+    "tui.systems.ring.questions:COPIED": "tui.systems.questions:MOVED_COPIES",
     "playground.status.faults:absences": "cluster_playground.compat.earlier_figures",
 }

@@ -5,7 +5,6 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import Counter, deque
 from collections.abc import Iterable, Mapping, Sequence
-from itertools import chain
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
@@ -13,7 +12,7 @@ from msgspec.structs import replace
 from nodes.observation import Observation
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.figures.measure.history import HistoryRecorder, RequestHistory
-from playground.figures.measure.intervals import Interval, covered, joined, times_of
+from playground.figures.measure.intervals import Interval, covered
 from playground.figures.measure.requests import Kind, Request
 from playground.figures.measure.summary import OutageLog, summary
 from playground.figures.meter import ServiceMeter
@@ -81,13 +80,6 @@ class Experience(NamedTuple):
         last = bisect_left(self.requests, until, key=lambda each: each.began)
         near = self.requests[first:last]
         return [each for each in near if since <= min(each.ended, each.began + self.patience) < until]
-
-    def troubled_outside_outages(self, since: int, until: int) -> int:
-        """How many requests of this window were slow or not served, and met no time in which anything was down."""
-        intervals = chain(self.outages, *self.client_outages.values())
-        times = joined(times_of(each for each in intervals if each.overlap(since, until)))
-        troubled = (each for each in self._requests_in(since, until) if each.is_troubled(self.patience))
-        return sum(not any(time.start <= each.ended and each.began <= time.stop for time in times) for each in troubled)
 
     def times_behind(self) -> list[Unread]:
         """Each time in which a group left records unread for long, unless their shard was down then."""

@@ -92,6 +92,10 @@ class Period(Record, frozen=True):
     """The one that was not served, if others were."""
     is_asked: bool = True
     """Whether any request met it."""
+    pauses: int = 0
+    """If it stands for a series of outages with late answers between them: how many those were."""
+    slow_shards: int = 0
+    """How many further shards kept its client waiting."""
 
 
 class GroupFigures(Record, frozen=True):

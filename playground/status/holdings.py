@@ -28,7 +28,7 @@ class Held(StrEnum):
     """Of Kafka's partitions."""
     LEADERS = "leaders"
     PARTITIONS = "partitions"
-    """Those that the members of one consumer group read."""
+    """The partitions that the members of one consumer group read."""
     VOTES = "votes"
     SESSIONS = "sessions"
     LOCKS = "locks"

@@ -51,10 +51,9 @@ class _Entry(NamedTuple):
 
 
 def description_of(scenario: Scenario) -> str:
-    """Its story or else its title, with each paragraph in one line."""
-    return "\n\n".join(
-        " ".join(each.split()) for each in re.split(r"\n\s*\n", (scenario.story or scenario.title).strip())
-    )
+    """Its story or else its title, with each paragraph in one line. A script's question comes before its story."""
+    text = f"{scenario.title}\n\n{scenario.story}" if scenario.question else scenario.story or scenario.title
+    return "\n\n".join(" ".join(each.split()) for each in re.split(r"\n\s*\n", text.strip()))
 
 
 def paragraphs(description: str, width: int) -> list[str]:

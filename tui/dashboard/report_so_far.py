@@ -10,8 +10,9 @@ from rich.text import Text
 from playground.debug.travel.keyframes import progress_of
 from playground.figures.measure.history import RequestHistory
 from playground.runs.reports.figure_table import run_rows
+from playground.runs.reports.headline import headline_so_far
 from playground.runs.reports.holdings_table import Development, developments
-from playground.runs.reports.layout import headed_table, timeline_lines
+from playground.runs.reports.layout import headed_table, timeline_lines, wrapped
 from playground.runs.reports.so_far import overview_so_far
 from playground.runs.reports.strips import Strips, histories_of, names_of_strips
 from playground.runs.reports.timeline import timeline_of
@@ -68,6 +69,6 @@ def _report(run: LiveRun, services: tuple[str, ...], widths: Widths) -> ReportSo
         margin=strips.margin,
         timeline=list(timeline_lines(timeline_of(overview, verbose=True), widths.timeline)),
         table=headed_table(run_rows(overview), widths.table),
-        headline=[],
+        headline=[Text(line, "bold") for line in wrapped(headline_so_far(overview), widths.strips)],
         holdings=developments(overview.figures, only_changed=False),
     )

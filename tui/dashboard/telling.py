@@ -32,16 +32,21 @@ def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> No
     if run.following is not None and run.following.shown:
         view.telling, view.telling_rows = REQUEST, min(STEPS_ROWS, max(3, height // 4 + 1))
     elif (
-        finale is not None and run.now == finale.opening.at and run.paused and view.description and not _is_script(run)
+        finale is not None
+        and run.now == finale.opening.at
+        and run.paused
+        and view.description
+        and not _is_bare_script(run)
     ):
         view.telling = OPENING
     elif run.is_at_the_end:
         view.telling = RESULT
 
 
-def _is_script(run: LiveRun) -> bool:
-    """All that describes a chaos script is its file's name, which the header has."""
-    return run.branches.scenario is not None and run.branches.scenario.is_script
+def _is_bare_script(run: LiveRun) -> bool:
+    """All that describes a chaos script without a question is its file's name, which the header has."""
+    scenario = run.branches.scenario
+    return scenario is not None and scenario.is_script and not scenario.question
 
 
 def draw_telling(canvas: Canvas, picture: Picture) -> None:

@@ -19,7 +19,7 @@ from playground.figures.words.outages import what_is_down
 from playground.status.backlog import Unread
 from playground.status.words import lasting
 from tui.live.effects import Effect
-from tui.systems.questions import FULLEST, STOPPED, Count
+from tui.systems.questions import FULLEST, MOVED_COPIES, STOPPED, STOPPED_PARTITIONS, Count
 
 LEAST_OUTAGE = 100 * MS
 LEAST_UNREAD = 300 * MS
@@ -56,8 +56,10 @@ def differences(old: Effect, new: Effect, count: Count | None = None) -> list[Di
     others = (
         each for kind in old.figures.recovery for each in _recovery(old, new, Count(kind, measure_of(kind).label))
     )
+    of_clients = (*_harm(old, new), *_waiting(old, new), *_reading(old, new), *_latency(old, new))
+    moved = (each for kind in (MOVED_COPIES, STOPPED_PARTITIONS) for each in _recovery(old, new, kind))
     found: dict[Topic, Difference] = {}
-    for each in (*asked, *_harm(old, new), *_waiting(old, new), *_reading(old, new), *_latency(old, new), *others):
+    for each in (*asked, *of_clients, *moved, *others):
         found.setdefault(each.topic, each)
     return list(found.values())
 

@@ -68,6 +68,11 @@ class Count(Struct, frozen=True):
     verb: str = "are needed"
 
 
+MOVED_COPIES = Count(MOVED, "copies", "move")
+STOPPED_PARTITIONS = Count(STOPPED, "partitions", "stop")
+"""To compare assignors by their times would be unfair, because only eager members pay `revoke_time`."""
+
+
 class SeenEpisode(Struct, frozen=True):
     """What a service's tile shows of the latest episode. That began with `fault`, and lasts to the end of `history`."""
 

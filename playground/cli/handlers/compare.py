@@ -8,6 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
+from textwrap import wrap
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
@@ -75,6 +76,9 @@ class Comparison:
         self._seeds = _seeds(str(self.usual_seeds) if request.seeds is None else request.seeds, seed, scenario.seed)
         self.scenarios = [_under(scenario, settings, design) for design in designs]
         self._results: dict[str, dict[int, SeedResult]] = {each.typed: {} for each in self.scenarios}
+        is_as_written = not (settings or request.texts or scenario.chaos)
+        self._question = f"{scenario.question} {scenario.story if is_as_written else ''}" if scenario.question else ""
+        """What a script asks, with its comment unless other settings may have made that false."""
         self._said = 0
         """How many lines of the report were printed ahead of it."""
 
@@ -158,7 +162,7 @@ class Comparison:
 
     def _say(self, lines: Sequence[str]) -> None:
         """Print those lines of the report that have not been printed yet."""
-        indented = [lines[0], *(f"  {line}" for line in lines[1:])]
+        indented = [lines[0], *(f"  {line}".rstrip() for line in lines[1:])]
         say("\n".join(indented[self._said :]))
         self._said = len(lines)
 
@@ -175,8 +179,9 @@ class Comparison:
         notes = [*(self._shortcuts() if table.verbose else ()), *self._assumed()]
         if len(table.seeds) == 1 and not table.has_one_design:
             notes.insert(0, "One seed only; the differences may be chance.")
-        lines = [headline, *table.lines(width_of_tables()), *notes]
-        return Presentation(headline, lines, partial(as_page, table, notes=notes))
+        question = wrap(self._question, width_of_tables(), break_on_hyphens=False)
+        lines = [headline, *question, *[""] * bool(question), *table.lines(width_of_tables()), *notes]
+        return Presentation(headline, lines, partial(as_page, table, notes=[*filter(None, [self._question]), *notes]))
 
     def _assumed(self) -> list[str]:
         """The cluster that all designs have, if they do. Otherwise the table's headings say how they differ."""

@@ -6,7 +6,6 @@ import contextlib
 import os
 import time
 from collections.abc import Callable, Sequence
-from textwrap import wrap
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -31,7 +30,7 @@ from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.playing.suspects import with_suspects_tested
 from playground.runs.reports.json_report import as_json
-from playground.runs.reports.terminal import print_report, width_of_tables
+from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.built_in import is_built_in, source_of
 from playground.runs.scenarios.compared_designs import designs_of, first_design, read_alternatives, undecided
 from playground.runs.scenarios.scenario import Scenario, load, name_for_ci
@@ -120,9 +119,6 @@ def run_all(
                 as_typed = msgspec.structs.replace(plan, typed=plan.typed + planting())
                 codes.append(_run_one(as_typed, options, outputs, joint))
             else:
-                if options.json != "-" and not (comparing and comparing.each_fault):
-                    is_as_written = not (profile or settings or (comparing and comparing.texts))
-                    _say_question(plan.scenarios[0], with_story=is_as_written)
                 is_exact = bool(options.json or options.junit)
                 is_complete = plan.run(options.json == "-", options.verbose, is_exact)
                 code = plan.report(outputs, options.json == "-", options.verbose)
@@ -130,15 +126,6 @@ def run_all(
             if codes[-1] == INTERRUPTED:
                 break
     return max(codes, key=BY_GRAVITY.index)
-
-
-def _say_question(scenario: Scenario, with_story: bool) -> None:
-    """Print what a script asks, if it does, so that it can be read while the runs of a comparison take their time."""
-    if scenario.question:
-        story = wrap(
-            scenario.story if with_story else "", width_of_tables(), initial_indent="  ", subsequent_indent="  "
-        )
-        say("\n".join((scenario.question, *story, "")))
 
 
 def print_script(names: Sequence[str]) -> int:

@@ -8,6 +8,7 @@ from playground.debug.reports.latency_plot import HEIGHT, LEFT, RIGHT, TITLE, WI
 from playground.io.amounts import time_ticks
 from playground.io.svg import Svg, element, picture
 from playground.runs.reports.holdings_table import Development
+from playground.status.holdings import Held
 
 TALL = HEIGHT * 3 // 2
 LINE = 13
@@ -36,7 +37,8 @@ def holdings_plot(found: Sequence[Development], end: int) -> Svg:
 
 def _samples(each: Development, end: int) -> Iterator[Sample]:
     """The counts at the beginning and the end of each move. Moves of one plan share their beginning."""
-    yield 0, each.moves[0].before.counts
+    if each.after.kind is not Held.COPIES:  # Keys come and go without a move, so they were not counted then.
+        yield 0, each.moves[0].before.counts
     latest = 0
     for move in each.moves:
         yield max(latest, move.since), move.before.counts
@@ -57,7 +59,7 @@ def _bands(samples: Sequence[Sample], colours: Mapping[str, str], top: int, end:
         corners = (*zip(xs, upper, strict=True), *zip(xs[::-1], lower[::-1], strict=True))
         points = " ".join(f"{x:.0f},{y:.1f}" for x, y in corners)
         yield element("polygon", element("title", f"{name}: {held[0]:,} to {held[-1]:,}"), points=points, fill=colour)
-        for place, x, anchor in ((0, LEFT + 4, "start"), (-1, LEFT + WIDTH - 4, "end")):
+        for place, x, anchor in ((0, xs[0] + 4, "start"), (-1, LEFT + WIDTH - 4, "end")):
             if lower[place] - upper[place] >= LINE:
                 middle = (upper[place] + lower[place]) / 2
                 yield element("text", f"{name}: {held[place]:,}", x=x, y=middle + 4, text_anchor=anchor)

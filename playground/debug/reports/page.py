@@ -17,6 +17,7 @@ from playground.debug.causes.diagram import Diagram, as_svg
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_violation
 from playground.debug.event_report import first_violation, trouble_behind, unmet_calls
+from playground.debug.reports.holdings_plot import holdings_plot
 from playground.debug.reports.latency_plot import LatencyPlot, fault_lanes
 from playground.debug.reports.trace import Excerpt, RunTrace, traced
 from playground.debug.stored.saving import Notes, origin_of
@@ -27,6 +28,7 @@ from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run, played
 from playground.runs.reports.figure_table import as_texts, run_rows, sweep_rows
 from playground.runs.reports.headline import headline, own_words
+from playground.runs.reports.holdings_table import developments, holdings_tables, token_notes
 from playground.runs.reports.sentences import (
     caveat,
     check_lines,
@@ -37,7 +39,7 @@ from playground.runs.reports.sentences import (
     summary_lines,
     why_lines,
 )
-from playground.runs.reports.terminal import MARKS
+from playground.runs.reports.terminal import MARKS, WIDEST
 from playground.runs.reports.timeline import timeline_of_run
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.events.explanation import explanation
@@ -68,6 +70,8 @@ def chapter(
     """Describe a run. `repeat` replaces the usual command. A run that `is_replayable` gets a line to share."""
     recording = running.recording
     result = running.with_overview(result)
+    changed = developments(result.figures)
+    moved = [each for each in developments(result.figures, only_changed=False) if each.moves]
     check, finding = first_violation(result.checks) or (None, Finding(""))
     service, focus = _focus(running, result, check, finding)
     overview, spans = result.overview, running.fault_spans()[:MOST_COMMANDS]
@@ -99,6 +103,9 @@ def chapter(
             *filter(None, [result.cluster_line or result.short_timeouts]),
         ],
         plot=LatencyPlot(overview).svg() if overview and overview.has_load else "",
+        holdings=list(holdings_tables(changed, WIDEST)),
+        holdings_plot=holdings_plot(moved, overview.until) if overview and moved else "",
+        token_notes=token_notes(changed),
         story=running.scenario.story,
         summary=summary_lines(replace(result, drawn=())),
         checks=[(each, *_worded(each)) for each in sorted(result.checks, key=lambda each: each.verdict)],

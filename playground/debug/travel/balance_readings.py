@@ -25,7 +25,7 @@ LABELS = {
     "partitions_stopped": "partitions that stopped",
 }
 """The rows that are no declared figures, by their names in JSON."""
-ROWS = ("moved_share", "imbalance", *LABELS, "under_replicated_for", BUSIEST)
+ROWS = ("moved_share", BUSIEST, "imbalance", *LABELS, "under_replicated_for")
 """All of them, in the order of a table."""
 
 

@@ -83,7 +83,7 @@ class RunFigures(NamedTuple):
     starting: tuple[str, ...] = ()
     """The services whose longest outage is their start, and no reaction to a fault."""
     idle_checks: tuple[str, ...] = ()
-    """Those that pass only because they had nothing to check."""
+    """The checks that pass only because they had nothing to check."""
     shown: Mapping[str, ReportBlock] = {}
     """The answer of each `show` line, by its label."""
     shows_holdings: bool = False

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from msgspec.structs import asdict
+from msgspec.structs import replace
 
 from playground.figures.explain.causes import phases_of
 from playground.figures.measure.intervals import Interval, joined, times_of
@@ -17,15 +17,6 @@ from playground.figures.measure.summary import OutageLog
 from playground.figures.measure.witness import SEVERAL
 from playground.figures.record import Period
 from playground.status.patience import SILENCE
-
-
-class LatePeriod(Period, frozen=True):
-    """A period with what was counted of the late answers in it."""
-
-    pauses: int = 0
-    """If it stands for a series of outages with answers between them: how many those were."""
-    slow_shards: int = 0
-    """How many further shards kept its client waiting."""
 
 
 def series_in(
@@ -50,15 +41,15 @@ def series_in(
 
 
 def with_pauses(period: Period, series: Sequence[Interval]) -> Period:
-    return LatePeriod(**asdict(period), pauses=len(joined(times_of(series))))
+    return replace(period, pauses=len(joined(times_of(series))))
 
 
 def with_slow_shards(period: Period, requests: Sequence[Request], log: OutageLog) -> Period:
     """A client's outage of some shards must not suggest that the others serve it well."""
-    if not period.client or not period.shards or period.phases or period.is_earlier or isinstance(period, LatePeriod):
+    if not period.client or not period.shards or period.phases or period.is_earlier or period.pauses:
         return period
     own = (each for each in requests if each.client == period.client and period.since <= each.began < period.until)
     slow = {shard for each in own if each.took >= log.witness.patience for shard in each.shards}
     outages = (*log.outages, *log.of_clients[period.client])
     down = {each.shard for each in outages if each.meets(period.since, period.until)}
-    return LatePeriod(**asdict(period), slow_shards=len(slow - down))
+    return replace(period, slow_shards=len(slow - down))

@@ -159,11 +159,11 @@ def _leaders(moves: Sequence[Move], time: range) -> Iterator[str]:
     changed = [each for each in net_hand_overs(move) if each.new not in ("", each.old)]
     if len(changed) > FEW:
         takers = [name for name in move.after.counts if any(each.new == name for each in changed)]
-        yield f"{they(takers, 'takes', 'take')} the lead of {counted(len(changed), 'partition')}."
+        yield f"{they(takers, 'takes', 'take')} the lead of {len(changed):,} partitions by {instant(move.until)}."
     elif changed:
         items = {taker.new: [each.item for each in changed if each.new == taker.new] for taker in changed}
         clauses = [f"{node} leads {listed(own)}" for node, own in items.items()]
-        yield f"Now {', and '.join(clauses) if len(clauses) < FEW else wording.listed(clauses)}."
+        yield f"From {instant(move.until)}, {', and '.join(clauses) if len(clauses) < FEW else wording.listed(clauses)}."
     elif move.gained:
         first_leaders = {each.item: each.old for each in net_hand_overs(move)}
         away = [each for each in move.hand_overs if each.new not in ("", first_leaders[each.item])]

@@ -8,7 +8,6 @@ from itertools import islice
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.figures.explain.causes import LEAST_SHARE
-from playground.figures.explain.lateness import LatePeriod
 from playground.figures.record import CausePhase, Outage, Period
 from playground.io.escaping import visible
 from playground.status.cause_words import in_words
@@ -56,19 +55,19 @@ def of_period(period: Period, noun: str, window: range | None = None, known: Seq
 
     In the `window` of a step, a beginning with that step goes without saying, and so do the causes that are `known`.
     """
-    if isinstance(period, LatePeriod) and period.pauses:
+    if period.pauses:
         return _of_series(period, noun)
     what = _subject(period, noun)
     with_start = window is None or not -PATIENCE < period.since - window.start < NOTICEABLE
     remark = "" if period.is_asked else ", though no client asks"
-    if isinstance(period, LatePeriod) and period.slow_shards:
+    if period.slow_shards:
         remark = f", and are slow on {period.slow_shards:,} more"
     window = window or range(period.since, period.until)
     time = range(window.start if period.is_earlier else period.since, min(window.stop, period.until))
     return f"{what}{_time(period, with_start)}{remark}{_why(period, time, known)}"
 
 
-def _of_series(period: LatePeriod, noun: str) -> str:
+def _of_series(period: Period, noun: str) -> str:
     answers = f"{period.client}'s answers" if period.client else "answers"
     if period.shards:
         answers += f" from {len(period.shards):,} of {counted(period.shard_count, noun)}"

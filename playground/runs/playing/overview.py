@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from msgspec import field
+
 from algorithms.machine import Record
 from playground.figures.experience import Experience
 from playground.figures.record import ServiceFigures
@@ -24,6 +26,8 @@ class Overview(Record, frozen=True):
     """Whether advice must be lines of a chaos script, and not of TOML."""
     is_sparse: bool = False
     """Whether its only service has had too few requests to sum them up."""
+    load_lines: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    """For each idle service without a workload: the lines of a script that give it one."""
 
     @property
     def has_load(self) -> bool:

@@ -22,6 +22,7 @@ from playground.checks.verdict import CheckResult
 from playground.figures.experience import Experience
 from playground.figures.record import ServiceFigures
 from playground.io.errors import BadInput, nearest
+from playground.runs.advice.for_load import load_lines
 from playground.runs.chaos.drawing import AT_THE_BUDGET
 from playground.runs.checking.checked_service import CheckedService
 from playground.runs.checking.checked_session import LOOK as LOOK
@@ -358,7 +359,9 @@ class Run(CheckedSession):
     def _overview(self, experiences: dict[str, Experience], figures: dict[str, ServiceFigures]) -> Overview:
         quiet = (service for service in self._services if self.scenario.spec.work(service.name) is None)
         unloaded = {service.name: service.kind.workloads.prerequisite for service in quiet}
-        return Overview(self._healed_at, self.fault_spans(), experiences, figures, unloaded, self.scenario.is_script)
+        whole = Overview(self._healed_at, self.fault_spans(), experiences, figures, unloaded, self.scenario.is_script)
+        advised = [name for name in whole.idle if whole.is_script and name in unloaded]
+        return replace(whole, load_lines={name: load_lines(self.scenario.spec, name) for name in advised})
 
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
         """What the steps, the checkers and the random faults hope to see in some runs, and whether this one had it."""

@@ -8,6 +8,7 @@
     moments        the lines between them: typed requests, and what the scenario confirmed
     sentences      its other sentences
     figure_table   its table, with a column for each service
+    holdings_table its table of who holds what
     strips         its picture of faults and outages over time
     json_report    the report for programs
     so_far         the overview of a run that is on the screen

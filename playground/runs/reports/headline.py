@@ -8,6 +8,7 @@ from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.figures.record import ServiceFigures
+from playground.figures.words.moves import moved_sentence
 from playground.figures.words.outages import extent_of
 from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
@@ -33,19 +34,26 @@ def headline(result: RunResult) -> str:
     lasting_part = lasting_harm(result)
     harm = f"{_overload(result)} {lasting_part}".lstrip() if lasting_part else ""
     ending = harm or (_recovery(overview) if overview and not overview.is_sparse else "")
+    moved = moved_sentence(result.figures.values())
     if result.outcome != "pass" or result.interrupted:
-        return ending
+        return f"{ending} {moved}".strip()
     stale = _stale_reads(result)
     if broken := broken_checks(result):
         verb = "expects" if any(check.expected == "fail" for check in broken) else "allows"
-        sentences = [harm, stale, f"A guarantee was broken, as the scenario {verb}."]
+        sentences = [harm, stale, moved, f"A guarantee was broken, as the scenario {verb}."]
     elif result.excused:
-        sentences = [ending, _nothing_lost(result), f"The run passes: {_allowed(result)} by design."]
-    elif ending or stale:
-        sentences = [harm, stale, "" if harm else ending, "No guarantee was broken."]
+        sentences = [ending, moved, _nothing_lost(result), f"The run passes: {_allowed(result)} by design."]
+    elif ending or stale or moved:
+        sentences = [harm, stale, "" if harm else ending, moved, "No guarantee was broken."]
     else:
         sentences = []
     return " ".join(filter(None, sentences))
+
+
+def headline_so_far(overview: Overview) -> str:
+    """The same for a run that goes on, and so has no verdict yet."""
+    services = list(overview.figures.values())
+    return f"{_harm(services) or _recovery(overview)} {moved_sentence(services)}".strip()
 
 
 def own_words(result: RunResult) -> list[str]:
@@ -119,8 +127,11 @@ def _allowed(result: RunResult) -> str:
 
 def lasting_harm(result: RunResult) -> str:
     """The data that is lost or blocked, and what was down or behind at the last step; empty if there is neither."""
-    services = list(result.figures.values())
-    clauses = [*_losses(services), *_stuck_consumers(result)]
+    return _harm(list(result.figures.values()), list(_stuck_consumers(result)))
+
+
+def _harm(services: Sequence[ServiceFigures], found_by_checks: Sequence[str] = ()) -> str:
+    clauses = [*_losses(services), *found_by_checks]
     if at_the_end := [*_down(services), *_unserved(services), *_behind(services)]:
         clauses.append(f"at the end, {together(at_the_end)}")
     return _sentence("; ".join(clauses)) if clauses else ""
@@ -215,7 +226,11 @@ def _recovery(overview: Overview) -> str:
         text += when
     others = []
     if clients := sorted({client for each in services for client in each.cut_off}):
-        others.append(f"{they(clients, 'was', 'were')} not served for a time")
+        own = [period for each in services for period in each.periods if period.client]
+        if own and all(period.pauses for period in own):
+            others.append(f"{few_listed(clients)} got late answers")
+        else:
+            others.append(f"{they(clients, 'was', 'were')} not served for a time")
     if failed := sum(each.failed for each in services):
         others.append(f"{counted(failed, 'request')} failed")
     if waiting := sum(each.waiting for each in services):
@@ -236,9 +251,8 @@ def _longest_outage(overview: Overview, service: str) -> tuple[int, str]:
         later = max(each.overlap(started, overview.until) for each in overview.experiences[service].outages)
         return later if later >= PATIENCE else 0, ""
     peak = figures.peak
-    return figures.longest_outage or 0, extent_of(peak, figures.shard_noun) if peak and (
-        peak.shards or peak.only
-    ) else ""
+    extent = extent_of(peak, figures.shard_noun) if peak and (peak.shards or peak.only) else ""
+    return figures.longest_outage or 0, extent
 
 
 def _had_unasked_outage(figures: ServiceFigures) -> bool:

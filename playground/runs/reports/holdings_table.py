@@ -44,7 +44,7 @@ class Development(NamedTuple):
 
 
 def developments(services: Mapping[str, ServiceFigures], only_changed: bool = True) -> list[Development]:
-    """Those that a table or a plot can show."""
+    """The holdings that a table or a plot can show."""
     found = (
         Development(service, [move for move in figures.moves if move.after.name == shares.name], shares)
         for service, figures in services.items()
@@ -101,6 +101,10 @@ def change_of(each: Development, node: str) -> str:
 
 def _change(before: int, after: int) -> str:
     return f"{after:,}" if before == after else f"{before:,}→{after:,}"
+
+
+def token_notes(found: Iterable[Development]) -> list[str]:
+    return [by_hand_words(each.service) for each in found if each.after.placed_by_hand]
 
 
 def by_hand_words(service: str, where: str = "") -> str:

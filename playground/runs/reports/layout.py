@@ -15,6 +15,7 @@ from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.scoreboard import traffic_rows
 from playground.runs.reports.figure_table import GLUE, Row, run_rows, table_lines
+from playground.runs.reports.holdings_table import developments, holdings_tables, token_notes
 from playground.runs.reports.sentences import design_lines, idle_lines, shortfall_lines, why_lines
 from playground.runs.reports.strips import LONGEST_NAME, Strips
 from playground.runs.reports.timeline import Timeline, timeline_of_run
@@ -34,10 +35,20 @@ def middle_of(result: RunResult, overview: Overview, width: int, verbose: bool) 
         yield from (*Strips(overview, width).lines(), Text())
     if timeline := list(timeline_lines(timeline_of_run(result, verbose), width)):
         yield from (*timeline, Text())
+    if holdings := list(holdings_lines(overview, width, verbose)):
+        yield from (*holdings, Text())
     if overview.has_load or traffic_rows(result.shown):
         rows = [*run_rows(overview), *traffic_rows(result.shown)]
         yield from (*_figure_lines(rows, width), Text())
     yield from remarks_of(result, width, verbose)
+
+
+def holdings_lines(overview: Overview, width: int, verbose: bool = False) -> Iterator[Text]:
+    """The tables of who holds what. Without `verbose`, they have only what has changed."""
+    found = developments(overview.figures, only_changed=not verbose)
+    for rows in holdings_tables(found, width):
+        yield from headed_table(rows, width)
+    yield from (Text(line, "dim") for note in token_notes(found) for line in wrapped(note, width))
 
 
 def _figure_lines(rows: Sequence[Row], width: int) -> list[Text]:

@@ -114,14 +114,13 @@ def idle_lines(overview: Overview) -> Iterator[str]:
         when = "under the faults" if overview.faults else "before the last step"
         yield f"idle: no client was sending to {listed(idle)} {when}."
         unloaded = {name: overview.unloaded[name] for name in idle if name in overview.unloaded}
-        yield from _load_in_script(unloaded) if overview.is_script else _load_in_toml(unloaded)
+        yield from _load_in_script(overview) if overview.is_script else _load_in_toml(unloaded)
 
 
-def _load_in_script(prerequisites: dict[str, str]) -> Iterator[str]:
-    for name, prerequisite in prerequisites.items():
-        yield f"  For load, add: set workload.{name}.rate=5"
-        if prerequisite:
-            yield f"  Also add: set {name}.{prerequisite}"
+def _load_in_script(overview: Overview) -> Iterator[str]:
+    for name in overview.idle:
+        for place, line in enumerate(overview.load_lines.get(name, ())):
+            yield f"  {'Also add' if place else 'For load, add'}: {line}"
 
 
 def _load_in_toml(prerequisites: dict[str, str]) -> Iterator[str]:

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.figures.measure.witness import SEVERAL
 from playground.figures.record import Period
+from playground.figures.words.moves import move_sentences
 from playground.figures.words.outages import NOTICEABLE, instant, main_phases, of_period
 from playground.figures.words.sentences import (
     LONGEST_ERROR,
@@ -158,14 +159,17 @@ class _Wording:
         """The entry of the next step. Only the services to which something happens get a line."""
         end = self._overview.until
         lines = [("", sentence) for sentence in _events(step.events, end)]
+        has_harm = bool(lines)
         for name, reaction in step.reactions.items():
-            sentences = self._sentences(name, reaction, step.time)
+            sentences = list(self._sentences(name, reaction, step.time))
+            has_harm |= bool(sentences)
+            sentences += move_sentences(self._overview.figures[name], step.time, self._verbose)
             lines += (("" if number else name, sentence) for number, sentence in enumerate(sentences))
             self._causes[name] = [phase.cause for period in reaction.figures.periods for phase in main_phases(period)]
         self._told_until = step.time.stop
         heading = _heading(step, end)
         outcome = "; ".join(filter(None, map(refusal, commands)))
-        if lines:
+        if has_harm:
             heading += _in_force(step.earlier)
         elif self._overview.has_load:
             outcome = outcome or _without_news(step)

@@ -68,8 +68,9 @@ def test_a_terminal_lists_only_the_examples_unless_all_are_asked_for(capsys, mon
 
 @pytest.mark.parametrize("options", cases(slow=["--nodes 3", "--seeds 1 --jobs 1"]))
 def test_a_report_and_a_comparison_begin_with_the_question(options):
-    top = playground("run", "three-or-five", *options.split()).out.splitlines()[0]
-    assert load("three-or-five").question in top
+    first, second, *_ = playground("run", "three-or-five", *options.split()).out.splitlines()
+    assert first.startswith("✓ three-or-five")
+    assert load("three-or-five").question in first + second
 
 
 @pytest.mark.parametrize(

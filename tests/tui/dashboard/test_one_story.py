@@ -58,7 +58,8 @@ def assert_same_on_tiles(run, overview):
         cost = watched.outcome().cost
         told = experience.summary(cost.since, (run.monitor.episode.until or run.now) + 1)
         assert counted(cost.figures) == counted(told)
-        down = float(main_figures(cost)[0].cells[0].removesuffix(" s"))
+        amount, unit = main_figures(cost)[0].cells[0].split()
+        down = float(amount) / {"s": 1, "ms": 1_000}[unit]
         assert down == pytest.approx(told.longest_outage / 1e6, abs=0.1)
         assert (cost.figures.stale_reads or 0) == (told.stale_reads or 0)
 

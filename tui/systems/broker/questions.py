@@ -9,11 +9,9 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.units import SECOND
 from playground.session.language import write_duration
 from playground.status.words import lasting
-from tui.systems.questions import STOPPED, Count, FaultKind, Question, Situation
+from tui.systems.questions import STOPPED_PARTITIONS, FaultKind, Question, Situation
 
 LONG_SESSION = 2 * SECOND
-STOPPED_PARTITIONS = Count(STOPPED, "partitions", "stop")
-"""Times would be unfair, because only eager members pay `revoke_time`."""
 
 
 def questions(situation: Situation) -> Iterator[Question]:

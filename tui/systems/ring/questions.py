@@ -6,9 +6,8 @@ from collections.abc import Iterator
 
 from algorithms.machine import counted
 from algorithms.ring.settings import RingSettings
-from tui.systems.questions import FULLEST, MOVED, Count, FaultKind, Question, Situation
+from tui.systems.questions import FULLEST, MOVED_COPIES, Count, FaultKind, Question, Situation
 
-COPIED = Count(MOVED, "copies", "move")
 MANY_TOKENS = 128
 
 
@@ -69,7 +68,7 @@ def _modulo(situation: Situation) -> Question:
         words=f"keys were placed by hash mod n instead of on {situation.title}",
         settings=(f"{name}.placement=modulo", f"{name}.initial_tokens=[]"),
         values=("ring", "hash mod n"),
-        count=COPIED,
+        count=MOVED_COPIES,
     )
 
 
@@ -94,7 +93,7 @@ def _one_copy(situation: Situation) -> Question:
         words=f"{situation.title} kept only one copy of each key",
         settings=(f"{name}.n=1", f"{name}.r=1", f"{name}.w=1"),
         values=(f"{_settings(situation).n} copies", "1 copy"),
-        count=COPIED,
+        count=MOVED_COPIES,
     )
 
 
@@ -104,7 +103,7 @@ def _more_copies(situation: Situation) -> Question:
         words=f"{situation.title} kept {copies + 2} copies of each key",
         settings=(f"{situation.service.name}.n={copies + 2}",),
         values=(f"{copies} copies", f"{copies + 2} copies"),
-        count=COPIED,
+        count=MOVED_COPIES,
     )
 
 

@@ -19,7 +19,14 @@ from playground.runs.playing.scoreboard import COLUMNS
 from playground.runs.playing.suspects import with_suspects_tested
 from playground.runs.reports.figure_table import run_rows
 from playground.runs.reports.headline import broken_checks, headline, lasting_harm
-from playground.runs.reports.layout import assumption_lines, headed_table, remarks_of, timeline_lines, wrapped
+from playground.runs.reports.layout import (
+    assumption_lines,
+    headed_table,
+    holdings_lines,
+    remarks_of,
+    timeline_lines,
+    wrapped,
+)
 from playground.runs.reports.on_screen.ending import Cell, Ending, as_sentence
 from playground.runs.reports.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
 from playground.runs.reports.timeline import timeline_of_run
@@ -65,6 +72,7 @@ class Conclusion:
                 yield from headed_table(run_rows(result.overview), width)
             yield Text()
             yield from timeline_lines(timeline_of_run(result, verbose=True), width)
+            yield from holdings_lines(result.overview, width)
             yield from remarks_of(result, width, verbose=True)
         # The sections describe the servers after the final healing, which the picture does not show.
         yield from _paragraphs(brief_lines(replace(result, sections=()), with_faults=False), width)

@@ -139,7 +139,8 @@ class Findings:
         if self.lost:
             findings = tuple(map(self._finding, self.lost[:MOST]))
             detail = f"{self._tell(self.lost)}; {size} [{GUARANTEE}]"
-            return CheckResult(ACKNOWLEDGED_WRITES, "fail", detail, findings, total=len(self.lost))
+            began_at = tuple(each.acked_at for each in self.lost if each.acked_at)
+            return CheckResult(ACKNOWLEDGED_WRITES, "fail", detail, findings, total=len(self.lost), began_at=began_at)
         if self.under_way:
             return CheckResult(ACKNOWLEDGED_WRITES, "unknown", f"{self._tell(self.under_way)}; {size}")
         return CheckResult(ACKNOWLEDGED_WRITES, "pass", size)

@@ -73,7 +73,7 @@ def test_the_json_report_has_what_was_shown() -> None:
     report = json.loads(as_json(run(scenario(GROWING)), 1.0))
     assert [each["label"] for each in report["shown"]][:2] == ["three nodes", "four nodes"]
     assert report["shown"][0]["rows"][0][0] == "A"
-    assert set(report["shown"][0]) == {"at", "label", "columns", "rows", "lines"}
+    assert set(report["shown"][0]) == {"at", "label", "columns", "rows", "lines", "answer", "number", "is_of_holdings"}
 
 
 def test_without_a_ring_there_are_no_holdings() -> None:
