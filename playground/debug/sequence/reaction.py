@@ -65,8 +65,12 @@ def last_action(recording: Recording, service: str, before: int) -> int | None:
 
 
 def first_fault(recording: Recording) -> int | None:
-    """The instant of the first command that is no ordinary request; None if there is none."""
-    return next((each.at for each in actions_for(recording, service="")), None)
+    """The instant of the first fault, or of the first change of the nodes; None if there is neither."""
+    for each in recording.interventions:
+        command = parse(each.text)
+        if changes_nodes(command) if isinstance(command, Ask) else faults_of(command) and command != Calm():
+            return each.at
+    return None
 
 
 def before_settling(recording: Recording) -> Recording:
