@@ -92,6 +92,12 @@ def _missing_quorum(graph: Graph, point: Point, peers: list[str]) -> Iterator[Ab
     return (each if each.fault and each.fault.at == tipped_at else each._replace(fault=None, said="") for each in found)
 
 
+def is_about_others(graph: Graph, point: Point, origin: Point) -> bool:
+    """Whether an earlier round of the same periodic check has dealt with other peers, and so is no cause."""
+    ours, theirs = _named_peers(graph, point), _named_peers(graph, origin)
+    return origin.timer == point.timer and bool(ours and theirs) and not {*ours} & {*theirs}
+
+
 def resignation(graph: Graph, point: Point) -> Point | None:
     """The turn in which the peer that a timer has waited for took another role, and so ceased to send."""
     heard = point.cause.received if point.cause else None
@@ -115,7 +121,7 @@ def _missed_peers(graph: Graph, point: Point) -> list[str]:
 
 
 def _named_peers(graph: Graph, point: Point) -> list[str]:
-    """Those in the first kind of note that names any. Later notes draw conclusions, and may name a successor."""
+    """The peers in the first kind of note that names any. Later notes draw conclusions, and may name a successor."""
     by_rule = ([each.text for each in point.notes if each.rule == note.rule] for note in point.notes)
     for texts in (*by_rule, point.actions):
         words = words_in(" ".join(texts))

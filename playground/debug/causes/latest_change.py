@@ -44,7 +44,10 @@ def latest_change(lines: Iterable[Happening], service: str, node: str) -> Change
     if not changes:
         return None
     after = max(changes)
-    return Change(max(changes[after].values(), key=lambda line: _weight(line, node)), after, after == fault_at)
+    best = max(changes[after].values(), key=lambda line: _weight(line, node))
+    # An answer tells only the first notes of a turn.
+    first = next(it for it in changes[after].values() if (it.at, it.node, it.sort) == (best.at, best.node, best.sort))
+    return Change(first, after, after == fault_at)
 
 
 def _weight(line: Happening, node: str) -> tuple[int, ...]:

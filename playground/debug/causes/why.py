@@ -27,6 +27,7 @@ from playground.debug.causes.absence import (
     delayed_by,
     first_of_series,
     has_older_silence,
+    is_about_others,
     lost_by,
     resignation,
     setter,
@@ -188,7 +189,7 @@ def _reliances(graph: Graph, point: Point, reasons: list[Reason], faults: list[P
         reasons.append(Reason(setting, f"it relied on {names}, set by: {setting}", "", True, (), said, weight))
         origin = setter(setting)[0] if setting.timer and setting.notes else None
         if origin is not None and origin.notes:
-            said = decision_words(origin)
+            said = "" if is_about_others(graph, setting, origin) else decision_words(origin)
             reasons.append(Reason(origin, f"that timer was set by: {origin}", "", True, (), said, weight))
             missed = [each for each in absences(graph, setting) if each.fault]
             reasons += [_absence(each, Weight.DECISION) for each in missed]
@@ -231,7 +232,7 @@ def _turn(graph: Graph, point: Point, is_asked_about: bool) -> Iterator[Reason]:
 
 
 def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Point | None]) -> Point | None:
-    """Add why a timer ran out. Returns where the chain goes on; None if a fault explains it."""
+    """Add why a timer ran out. Returns where the chain goes on; None if a fault explains it, or nothing."""
     forced = FireTimer(point.node, point.service, point.timer)
     if fired := next((each for each in graph.faults if each.at == point.at and forced in each.faults), None):
         return fired
@@ -246,7 +247,7 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
     weight = Weight.PASSING if point.node in graph.recording.spec.clients else Weight.DECISION
     reasons += [_absence(each, weight) for each in missed]
     faults += [each.fault for each in missed]
-    if is_explained:
+    if is_explained or (repeats and origin is not None and is_about_others(graph, point, origin)):
         return None
     first = first_of_series(point)
     return first if first is not point else resignation(graph, point) or origin

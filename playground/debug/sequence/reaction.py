@@ -108,7 +108,7 @@ def reaction_in(
     else:
         last = _last_word(follower, stretch) if actions or idle else None
         if not decisions and not any(each.point.turn for each in actions):
-            choice.marks += _no_reaction(stretch, follower.is_over)
+            choice.marks += _no_reaction(stretch, last, follower.is_over)
         if last and all(each.at <= last.at for each in decisions):
             choice.marks.append(last)
     choice.preface = [*other_faults(graph, since), *idle]
@@ -122,10 +122,10 @@ class _Walk(ActionFollower):
         return self._reaction.unfinished() if self._awaited else ""
 
 
-def _no_reaction(stretch: Stretch, is_over: bool) -> Iterator[Mark]:
+def _no_reaction(stretch: Stretch, last_word: Mark | None, is_over: bool) -> Iterator[Mark]:
     """The sentence for a fault without consequences, unless no time has passed."""
     words = "Nothing reacted" if is_over else "Nothing has reacted so far"
-    for point in stretch.points[-1:]:
+    for point in [last_word.point] if last_word and last_word.at > stretch.since else stretch.points[-1:]:
         if point.at > stretch.since:
             yield Mark(point, f"{words}: no server made a new decision.", is_remark=True)
 
