@@ -192,6 +192,8 @@ class Shortage(Record, frozen=True):
     """The most items that were counted at once; while it `is_open`, how many they are now."""
     nodes: tuple[str, ...]
     """Whose copies those lacked."""
+    widened_at: int
+    """When the last of these nodes was first missed."""
     is_open: bool = False
     replaced_after: int = 0
     """For how long a node must count as dead until the service replaces its copies; 0 if it never does."""

@@ -21,6 +21,8 @@ class Shortages:
         self.longest_ended = 0
         self._open: Shortage | None = None
         self._items: list[str] = []
+        self._missed_since: dict[str, int] = {}
+        """By node whose copies lacked at the last count."""
 
     def look(self, now: int) -> None:
         if not self._source.may_lack(has_lacked=self._open is not None):
@@ -33,6 +35,7 @@ class Shortages:
     def count(self, now: int) -> None:
         lacking = list(self._source.lacking())
         self._items = list(dict.fromkeys(item for item, _ in lacking))
+        self._missed_since = {node: self._missed_since.get(node, now) for _, node in lacking}
         if lacking and (self._open is None or len(self._items) > self._open.count):
             self._open = self._shortage(lacking, now)
         elif self._open is not None and not lacking:
@@ -49,12 +52,14 @@ class Shortages:
         return *self._ended, last
 
     def _shortage(self, lacking: Sequence[tuple[str, str]], now: int) -> Shortage:
+        since = self._open.since if self._open else now
         return Shortage(
             kind=self._source.data,
-            since=self._open.since if self._open else now,
+            since=since,
             until=now,
             count=len({item for item, _ in lacking}),
             nodes=tuple(sorted({node for _, node in lacking}, key=lambda name: (len(name), name))),
+            widened_at=max(self._missed_since.get(node, since) for _, node in lacking),
             is_open=True,
             replaced_after=self._source.replaced_after,
         )

@@ -28,7 +28,7 @@ def move_sentences(figures: ServiceFigures, time: range, verbose: bool = False) 
         name = moves[-1].after.name
         if moves[-1] is next(move for move in reversed(figures.moves) if move.after.name == name):
             yield from map(visible, _left_uneven(moves[-1]))
-    shortages = [each for each in figures.shortages if each.since in time]
+    shortages = [each for each in figures.shortages if (each.widened_at if each.is_open else each.since) in time]
     told = [each for each in shortages if verbose or each.is_open or _has_ended_by_move(each, figures.moves)]
     yield from (_shortage(each, figures) for each in told[-FEW:])
 
@@ -163,7 +163,8 @@ def _leaders(moves: Sequence[Move], time: range) -> Iterator[str]:
     elif changed:
         items = {taker.new: [each.item for each in changed if each.new == taker.new] for taker in changed}
         clauses = [f"{node} leads {listed(own)}" for node, own in items.items()]
-        yield f"From {instant(move.until)}, {', and '.join(clauses) if len(clauses) < FEW else wording.listed(clauses)}."
+        text = ", and ".join(clauses) if len(clauses) < FEW else wording.listed(clauses)
+        yield f"From {instant(move.until)}, {text}."
     elif move.gained:
         first_leaders = {each.item: each.old for each in net_hand_overs(move)}
         away = [each for each in move.hand_overs if each.new not in ("", first_leaders[each.item])]

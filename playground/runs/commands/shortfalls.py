@@ -28,6 +28,8 @@ from playground.status.servers import hindrance
 from playground.status.words import listed, they
 
 MOST_NAMED = 12
+NOT_ADDED = "not added"
+"""The kind of remark on a new node that a service does not use."""
 ASSUMED, UNTESTED = "assumed", "untested"
 """The kinds of remark that qualify a run's answer, and so stand beside it."""
 
@@ -245,7 +247,7 @@ def _left_outside(session: Session) -> Iterator[Shortfall]:
         inspection = session.system(service.name).inspection
         text, remedy = inspection.left_outside(session.world, service.name, added, removed)
         if text:
-            kind = ASSUMED if session.spec.production else "not added"
+            kind = ASSUMED if session.spec.production else NOT_ADDED
             purpose = 'change that, put after the last "add node"'
             yield Shortfall(0, session.world.now, kind, text, purpose, remedy, topic="no-vote", service=service.name)
 

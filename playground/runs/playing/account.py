@@ -116,7 +116,8 @@ def _commands(script: Script, commands: Sequence[Given], end: int, is_random: bo
         if has_span(given):
             span = span_of(given, end)
             is_own = not is_random or ids.get(given.place) in typed
-            yield given.place, Moment(at, Kind.FAULT, span.command, span, reply=reply if is_own else None)
+            verb = verb_of(ask.request) if isinstance(ask := asks.get(given), Ask) else ""
+            yield given.place, Moment(at, Kind.FAULT, span.command, span, verb, reply=reply if is_own else None)
         elif is_random and ids.get(given.place) not in typed:
             continue
         elif isinstance(ask := asks.get(given), Ask):

@@ -238,6 +238,8 @@ def _recovery(overview: Overview) -> str:
     unread = max(each.unread_for or 0 for each in services)
     if unread - longest >= LONG_UNREAD:
         others.append(f"records lay unread for {lasting(unread)}")
+    if any(shortage.is_open for each in services for shortage in each.shortages):
+        others.append("some data still lacks a copy")
     if not others:
         return f"{text}."
     return f"{text}. Also, {together(others)}." if longest else f"{text}, but {together(others)}."

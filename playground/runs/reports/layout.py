@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import zip_longest
 from textwrap import wrap
 
+from msgspec.structs import replace
 from rich.text import Text
 
 from playground.io.escaping import visible
@@ -18,7 +19,7 @@ from playground.runs.reports.figure_table import GLUE, Row, run_rows, table_line
 from playground.runs.reports.holdings_table import developments, holdings_tables, token_notes
 from playground.runs.reports.sentences import design_lines, idle_lines, shortfall_lines, why_lines
 from playground.runs.reports.strips import LONGEST_NAME, Strips
-from playground.runs.reports.timeline import Timeline, timeline_of_run
+from playground.runs.reports.timeline import Timeline, timeline_of_run, unused_nodes
 from playground.status.words import fitted
 
 INDENT = "  "
@@ -76,7 +77,8 @@ def remarks_of(result: RunResult, width: int, verbose: bool) -> Iterator[Text]:
     """What stands below the table."""
     yield from (Text(line) for sentence in why_lines(result) for line in wrapped(sentence, width))
     by_design = design_lines(result, accepted=True)
-    yield from (Text(line, "yellow") for line in _in_few_lines([*by_design, *shortfall_lines(result, verbose)], width))
+    untold = replace(result, shortfalls=tuple(each for each in result.shortfalls if each not in unused_nodes(result)))
+    yield from (Text(line, "yellow") for line in _in_few_lines([*by_design, *shortfall_lines(untold, verbose)], width))
     yield from (Text(line, "dim") for line in wrapped(result.cluster_line or result.short_timeouts, width))
 
 

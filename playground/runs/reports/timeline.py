@@ -22,12 +22,14 @@ from playground.figures.words.sentences import (
 )
 from playground.io.escaping import brief, visible
 from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.commands.shortfalls import NOT_ADDED, Shortfall
 from playground.runs.playing.account import Kind, Moment
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.weaknesses import HARMS, LOST
 from playground.runs.reports.incident import Reaction, Step, steps_of
 from playground.runs.reports.moments import asides, refusal
+from playground.session.language.validity import ADD_NODE
 from playground.status.causes import Cause, Reason
 from playground.status.patience import PATIENCE, SILENCE
 from playground.status.words import lasting, listed
@@ -74,7 +76,15 @@ def timeline_of_run(result: RunResult, verbose: bool) -> Timeline:
         for check in result.checks
         if HARMS.get(check.name.rpartition(":")[2]) == LOST
     }
-    return timeline_of(result.overview, verbose, result.account.moments if result.account else (), lost_at)
+    moments = result.account.moments if result.account else ()
+    return timeline_of(result.overview, verbose, moments, lost_at, unused_nodes(result))
+
+
+def unused_nodes(result: RunResult) -> list[Shortfall]:
+    """The remarks that stand under the last `add node`; none if the timeline may leave that step out."""
+    if result.overview is None or result.account is None or len(result.overview.faults) > MOST_STEPS:
+        return []
+    return [each for each in result.shortfalls if each.kind == NOT_ADDED]
 
 
 def timeline_of(
@@ -82,6 +92,7 @@ def timeline_of(
     verbose: bool,
     moments: Sequence[Moment] = (),
     lost_at: Mapping[str, Sequence[int]] | None = None,
+    unused: Sequence[Shortfall] = (),
 ) -> Timeline:
     """The steps, with the `moments` between them. `lost_at` says, by service, when lost writes were acknowledged."""
     steps = steps_of(overview, set(_after_requests(moments)), lost_at)
@@ -97,12 +108,16 @@ def timeline_of(
         others = sum(len(step.faults) for step in steps) - sum(len(step.faults) for step in shown)
         left_out = f"These are the {len(shown)} worst times; -v adds the other {counted(others, 'fault')}."
         moments = [each for each in moments if each.kind is not Kind.REPAIR]
+    last_added = max((place for place, each in enumerate(moments) if each.verb == ADD_NODE), default=None)
     placed = []
     told: set[int] = set()
     for step in shown:
         places = list(_places_of(step, moments, told))
         told.update(places)
         entry = wording.entry(step, [moments[place] for place in places])
+        if last_added in places:
+            remarks = ((each.service, f"{each.text}. To change that: {each.remedy}") for each in unused)
+            entry = entry._replace(lines=[*entry.lines, *remarks])
         if entry.lines or entry.outcome or not step.is_start:
             placed.append((step.time.start, min(places, default=-1), entry))
     between = list(asides(moments, told, verbose))
