@@ -5,6 +5,7 @@ A system has a table with a `Saying` for each type of message. A message without
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable, Mapping
 from functools import cache
 from importlib import import_module
@@ -22,6 +23,8 @@ LONGEST_DETAILS = 300
 """In characters."""
 MOST_ITEMS = 5
 """How many items of a tuple the details show."""
+PADDED = re.compile(r"v?\d+\.{2,}")
+"""A value that a workload has filled up to its size. The details still show the dots."""
 
 Text = str | Callable[[Any], str]
 """A function of the message, or a template that names its fields: `Vote for me in term {term}.`"""
@@ -165,6 +168,8 @@ def shown(name: str) -> str:
 
 def literal(value: object) -> str:
     """A user's value. A text has quotation marks, or it would be read as a part of the sentence."""
+    if isinstance(value, str) and PADDED.fullmatch(value):
+        value = value.rstrip(".")
     return shown(value_words(value))
 
 

@@ -97,28 +97,25 @@ def _change(request: ring.ChangeRequest) -> str:
 
 
 def _table(table: Ring) -> str:
-    """`ring 2: n3 will leave`."""
+    """`ring epoch 2: n3 will leave`."""
     if not table.coming:
-        return f"ring {table.epoch}, with {counted(len(table.members), 'member')}"
+        return f"ring epoch {table.epoch}, with {counted(len(table.members), 'member')}"
     moves = {
         "leave": [name for name in table.names if name not in names_of(table.coming)],
         "join": [name for name in names_of(table.coming) if name not in table.names],
     }
     changes = [f"{few(names, 'node')} will {verb}" for verb, names in moves.items() if names]
-    return f"ring {table.epoch}: {', '.join(changes) or 'the shares change'}"
-
-
-def _ballot(ballot: ring.Ballot) -> str:
-    return f"ballot {ballot.round}.{ballot.proposer}"
+    return f"ring epoch {table.epoch}: {', '.join(changes) or 'the shares change'}"
 
 
 def _vote(answer: ring.Promise | ring.Accepted) -> str:
     if not answer.granted:
-        return f"No: I promised {_ballot(answer.promised)}."
+        return f"No: I promised {answer.promised.proposer}."
     if isinstance(answer, ring.Accepted):
-        return f"I accept ring {answer.epoch} in {_ballot(answer.ballot)}."
-    earlier = f" I accepted {_ballot(answer.accepted_ballot)}." if answer.accepted and answer.accepted_ballot else ""
-    return f"I promise {_ballot(answer.ballot)}.{earlier}"
+        return f"I accept ring epoch {answer.epoch}."
+    if answer.accepted and answer.accepted_ballot:
+        return f"Yes, but I accepted {answer.accepted_ballot.proposer}'s proposal."
+    return "Yes. I will refuse older proposals."
 
 
 def _gossip(news: tuple[ring.Status, ...]) -> str:
@@ -154,17 +151,17 @@ SAYINGS: Sayings = {
     ring.KeysFetched: Saying(_keys_fetched, answers=True),
     ring.MayForget: Saying(lambda it: f"May I drop {counted(len(it.keys), 'tombstone')}?", asks=True),
     ring.StillKept: Saying(_still_kept, answers=True),
-    ring.WhichRing: Saying("I have ring {epoch}. Send me yours.", asks=True),
+    ring.WhichRing: Saying("I have ring epoch {epoch}. Send me yours.", asks=True),
     ring.RingIs: Saying(lambda it: f"Use {_table(it.ring)}.", answers=True),
-    ring.Prepare: Saying(lambda it: f"Promise me {_ballot(it.ballot)} for ring {it.epoch}.", asks=True),
+    ring.Prepare: Saying("May I propose ring epoch {epoch}?", asks=True),
     ring.Promise: Saying(_vote, answers=True),
     ring.Accept: Saying(lambda it: f"Accept {_table(it.ring)}.", asks=True),
     ring.Accepted: Saying(_vote, answers=True),
-    ring.RangesHeld: Saying("I have all my new keys for ring {epoch}."),
+    ring.RangesHeld: Saying("I have all my new keys for epoch {epoch}."),
     ring.HintsKept: Saying("Wait: I still have hints to deliver."),
     ring.Ping: Saying(lambda it: f"Are you alive?{_gossip(it.news)}", asks=True, routine=True),
     # The helper answers only if the target does, and then with the same message. So that cannot say "I".
-    ring.PingRequest: Saying("{target} does not answer. Ping it for me."),
+    ring.PingRequest: Saying(lambda it: f"Ping {it.target} for me.{_gossip(it.news)}"),
     ring.Ack: Saying(lambda it: f"Yes, alive.{_gossip(it.news)}", answers=True, routine=True),
     ring.WhoIsDead: Saying("Whom do you take for dead?", asks=True),
     ring.DeadNodes: Saying(lambda it: f"I take {few(sorted(it.nodes), 'node', 3)} for dead.", answers=True),

@@ -3,8 +3,8 @@
 import re
 
 import pytest
-
 from helpers.measured import report, script
+
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.reports.page import chapter
 from playground.debug.travel.differences import SHOWN, Column, RunFigures
@@ -53,7 +53,7 @@ def test_replicas_that_stay_missing_stand_under_the_kill_that_they_are_missing_f
 
 
 def test_a_lock_moves_when_its_holders_session_expires():
-    _, result = script("lock /l on app1\nat 1.5s lock /l on app2\npause app1\nwait 2s", 'services=["keeper"]')
+    _, result = script('set services=["keeper"]\nlock /l on app1\nat 1.5s lock /l on app2\npause app1\nwait 2s')
     told = r"session of app1 expires at (\S+) s\. The lock /l passes from app1 to app2 at \1 s"
     assert re.search(told, " ".join(steps_in(result)))
 

@@ -50,7 +50,7 @@ def _append(asked: AppendEntries) -> str:
     records.sort(key=lambda each: isinstance(each, metadata.PartitionRecord))
     if records:
         more = f", and {counted(len(records) - 1, 'other change')}" if len(records) > 1 else ""
-        return f"Record: {_fact(records[0])}{more}."
+        return f"Store that {_fact(records[0])}{more}."
     return f"Store metadata {numbered(asked.prev_log_index + 1, len(asked.entries), 'entry', 'entries')}."
 
 
