@@ -41,7 +41,7 @@ def test_the_header_counts_the_time_in_which_the_screen_has_stalled(pace, words,
         run = board.run
         run.pace, run.paused = pace, False
         frames = driver.Driver(run, clock)
-        for _ in range(15):
+        for _ in range(driver.FIRST_FRAMES + 8):
             clock.now += 2 * driver.LONGEST_FRAME
             frames.frame()
             run.work(600)

@@ -26,6 +26,9 @@ SHARE = 0.7
 LONGEST_FRAME = 0.1
 """Real seconds; after a pause of the whole process the world does not catch up."""
 
+FIRST_FRAMES = 20
+"""These wait for imports, so they say nothing about the speed."""
+
 
 class Driver:
     """Call `frame` at the start of each frame. It schedules the slices itself."""
@@ -35,6 +38,7 @@ class Driver:
         self._loop = loop
         self._last = perf_counter()
         self._left = 0.0
+        self._frames = 0
         self._planned = False
 
     def begin(self) -> None:
@@ -46,7 +50,9 @@ class Driver:
         now = perf_counter()
         seconds = min(now - self._last, LONGEST_FRAME)
         if not self.run.is_keeping:  # The world gets the time of these frames when the keyframe is done.
-            self.run.note_speed(now - self._last)
+            self._frames += 1
+            if self._frames > FIRST_FRAMES:
+                self.run.note_speed(now - self._last)
             self._last = now
             self.run.advance(seconds)
         self._left = SHARE * seconds
