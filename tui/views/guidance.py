@@ -41,7 +41,7 @@ ABOUTS = {
             layout.CHARTS,
             "the run so far",
             'What "playground run" would report if the run ended now: the faults, what each system did after them, '
-            "and the figures of the whole run. A system without a tile has only its charts until you select it.",
+            "and the figures of the whole run. A system without a tile is left out until you select it.",
         ),
         About(
             layout.EVENTS,
