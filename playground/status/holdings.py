@@ -60,7 +60,7 @@ class Shares(Record, frozen=True):
     group: str = ""
     """The consumer group, for `PARTITIONS`."""
     down: tuple[str, ...] = ()
-    """The members that do not run. What they hold still counts."""
+    """The members that do not run. The data on their disks still counts."""
     unheld: tuple[str, ...] = ()
     """The items that nobody holds."""
     unpreferred: int = 0
@@ -233,9 +233,12 @@ class Holders:
         """Each item, of these or of all, with each holder whose copy is out of reach or has not caught up."""
         return iter(())
 
-    def may_lack(self, has_lacked: bool) -> bool:
-        """Whether `lacking` is worth asking again, although there was no fault and nothing was noticed."""
-        return False
+    def suspects(self, lacked: Sequence[str]) -> Iterable[str] | None:
+        """The items to examine at a routine look, given those that have `lacked` a copy at the last.
+
+        None if only a fault, or a turn that it `notices`, can change what is `lacking`.
+        """
+        return None
 
     def workers_in(self, turn: Turn) -> Collection[str]:
         """The servers to which a server hands a client's request in this turn."""

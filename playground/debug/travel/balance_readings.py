@@ -42,7 +42,8 @@ def balance_of(figures: ServiceFigures) -> Iterator[Value]:
             yield Value(name, number, value_of(figures, name), measure_of(name).label)
     for shares in figures.holdings:
         yield from _of_servers(shares)
-    if counts := [count for shares in figures.holdings if shares.group for count in shares.counts.values()]:
+    groups = (shares for shares in figures.holdings if shares.group)
+    if counts := [count for shares in groups for name, count in shares.counts.items() if name not in shares.down]:
         moves = [added_up(own) for own in by_holding(move for move in figures.moves if move.after.group)]
         yield _span("most_partitions", counts)
         yield _count("idle_consumers", counts.count(0))

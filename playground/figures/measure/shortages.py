@@ -13,7 +13,7 @@ MOST_SHORTAGES = 100
 
 
 class Shortages:
-    """A count reads all data. So a routine `look` only sees whether an item of the last count still lacks its copy."""
+    """A count reads all data. So a routine `look` examines a few items, and counts when a shortage begins or ends."""
 
     def __init__(self, source: Holders) -> None:
         self._source = source
@@ -25,12 +25,13 @@ class Shortages:
         """By node whose copies lacked at the last count."""
 
     def look(self, now: int) -> None:
-        if not self._source.may_lack(has_lacked=self._open is not None):
+        if (suspects := self._source.suspects(self._items)) is None:
             return
-        if still := next(self._source.lacking(self._items), None):
-            del self._items[: self._items.index(still[0])]
-        else:
+        found = next(self._source.lacking(suspects), None)
+        if (found is None) != (self._open is None):
             self.count(now)
+        elif found is not None and found[0] in self._items:
+            del self._items[: self._items.index(found[0])]
 
     def count(self, now: int) -> None:
         lacking = list(self._source.lacking())

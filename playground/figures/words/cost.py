@@ -58,7 +58,11 @@ def moved_figures(cost: Cost) -> tuple[Figure, ...]:
     if cost.figures.cut_off or any(each.weight is not Weight.NOTHING for each in main_figures(cost)):
         return ()
     moves = [added_up(own) for own in by_holding(cost.figures.moves)]
-    shown = (move for move in moves if (move.kind.is_data and move.gained) or (move.after.group and move.after.total))
+    shown = (
+        move
+        for move in moves
+        if (move.kind.is_data and move.gained) or (move.after.group and move.after.total and not move.after.unheld)
+    )
     if (move := max(shown, key=lambda each: each.until, default=None)) is None:
         return ()
     share = f"{move.moved:,} of {move.total:,}" if move.moved <= move.total else f"{move.moved:,}"
@@ -68,7 +72,7 @@ def moved_figures(cost: Cost) -> tuple[Figure, ...]:
         ratio = f"{move.after.imbalance}%"
         phrases = (f"the fullest node has {ratio} of the mean", f"fullest {ratio} of mean")
         return moved, Figure(Weight.NEWS, phrases, "fullest node", (f"{ratio} of the mean", ratio))
-    counts = move.after.counts.values()
+    counts = [count for name, count in move.after.counts.items() if name not in move.after.down]
     span = " to ".join(dict.fromkeys(f"{count:,}" for count in (min(counts), max(counts))))
     return moved, Figure(
         Weight.NEWS, (f"each consumer reads {span}", f"{span} each"), "each consumer", (f"reads {span}",)
@@ -121,7 +125,7 @@ def partial_outage(cost: Cost) -> Iterator[Figure]:
     """What was down, unless all was. The cell of the time down has no room for that."""
     if outage := _partial_extent(cost.figures):
         extent = extent_of(outage, cost.figures.shard_noun)
-        yield Figure(Weight.SOME, (f"the outage hit {extent}", f"it hit {extent}", "was partly down"))
+        yield Figure(Weight.SOME, (f"the outage hit {extent}", f"outage hit {extent}", "was partly down"))
 
 
 def further_figures(cost: Cost) -> Iterator[Figure]:

@@ -20,14 +20,16 @@ AT_ONCE = 300_000
 """A move that begins so soon after its step needs no time of its own."""
 
 
-def move_sentences(figures: ServiceFigures, time: range, verbose: bool = False) -> Iterator[str]:
-    """The moves and the shortages that began in this time. Only `verbose` has shortages that merely pass."""
-    for moves in by_holding(move for move in figures.moves if move.since in time):
+def move_sentences(
+    figures: ServiceFigures, of_step: Sequence[Move], time: range, verbose: bool = False
+) -> Iterator[str]:
+    """A step's moves, and the shortages of its time. Only `verbose` has shortages that merely pass."""
+    for moves in by_holding(of_step):
         if words := _BY_KIND.get(moves[0].kind):
             yield from map(visible, words(moves, time))
         name = moves[-1].after.name
         if moves[-1] is next(move for move in reversed(figures.moves) if move.after.name == name):
-            yield from map(visible, _left_uneven(moves[-1]))
+            yield from map(visible, _left_uneven(moves[-1], any(each.is_open for each in figures.shortages)))
     shortages = [each for each in figures.shortages if (each.widened_at if each.is_open else each.since) in time]
     told = [each for each in shortages if verbose or each.is_open or _has_ended_by_move(each, figures.moves)]
     yield from (_shortage(each, figures) for each in told[-FEW:])
@@ -45,12 +47,14 @@ def _shortage(shortage: Shortage, figures: ServiceFigures) -> str:
     lack = f"{'lacks its' if shortage.count == 1 else 'lack their'} {copy} on {where}"
     if not shortage.is_open:
         return f"{subject} {lack} for {lasting(shortage.length)}."
-    text = f"At the end, {subject} {lack}"
+    text = f"{subject} still {lack}"
     down = figures.spread.down if figures.spread else ()
     if not any(name in down for name in shortage.nodes) or any(move.is_open for move in figures.moves):
         return f"{text}."
     if shortage.replaced_after:
         return f"{text}; a node is not replaced until it has counted as dead for {lasting(shortage.replaced_after)}."
+    if shortage.kind is Held.REPLICAS:
+        return f"{text}: Kafka replaces none."
     return f"{text}; none is replaced unless you remove the node."
 
 
@@ -164,13 +168,13 @@ def _leaders(moves: Sequence[Move], time: range) -> Iterator[str]:
         items = {taker.new: [each.item for each in changed if each.new == taker.new] for taker in changed}
         clauses = [f"{node} leads {listed(own)}" for node, own in items.items()]
         text = ", and ".join(clauses) if len(clauses) < FEW else wording.listed(clauses)
-        yield f"From {instant(move.until)}, {text}."
+        yield f"By {instant(move.until)}, {text}."
     elif move.gained:
         first_leaders = {each.item: each.old for each in net_hand_overs(move)}
         away = [each for each in move.hand_overs if each.new not in ("", first_leaders[each.item])]
-        who = they(list(dict.fromkeys(each.new for each in away)), "leads", "lead")
-        former = listed(list(dict.fromkeys(first_leaders[each.item] for each in away)))
-        yield f"{who} in place of {former} until {instant(move.until)}."
+        who = they(list(dict.fromkeys(each.new for each in away)), "takes", "take")
+        former = they(list(dict.fromkeys(first_leaders[each.item] for each in away)), "leads", "lead")
+        yield f"{who} over as leader; {former} again from {instant(move.until)}."
 
 
 def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:
@@ -180,11 +184,13 @@ def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:
     verb = "gets" if moved == 1 else "get"
     text = f"{moved:,} of {counted(move.total, 'partition')} {verb} a new consumer" if moved else "no partition moves"
     if stopped := len(stopped_items(move)):
-        length = "" if move.after.unheld else f" for up to {lasting(_longest_stop(moves))}"
+        is_over = all(each.new for each in net_hand_overs(move))
+        length = f" for up to {lasting(_longest_stop(moves))}" if is_over else ""
         text += f", {'and' if moved else 'but'} reading stops on {stopped:,}{length}"
-    if opening := next(_members(move, group), ""):
+    changes = [each for each in moves if each.joined or each.left]
+    if changes and (opening := next(_members(added_up(changes), group), "")):
         yield f"{opening}: {text}."
-    elif moved or stopped:
+    elif moved:
         yield f"In {group}, {text}."
 
 
@@ -200,21 +206,21 @@ def _longest_stop(moves: Sequence[Move]) -> int:
     return longest
 
 
-def _left_uneven(last: Move) -> Iterator[str]:
-    """What the last move of a holding has left undone."""
+def _left_uneven(last: Move, lacks_replicas: bool) -> Iterator[str]:
+    """What the last move of a holding has left undone. Missing replicas say already that leaders are amiss."""
     shares = last.after
     unused = [name for name in last.joined if name in shares.idle]
-    if shares.kind is Held.LEADERS and shares.unpreferred and not shares.down:
+    if shares.kind is Held.LEADERS and shares.unpreferred and not lacks_replicas:
         lack = "lacks its" if shares.unpreferred == 1 else "lack their"
-        idle = f", and {they(shares.idle, 'leads', 'lead')} none" if shares.idle else ""
-        yield f"At the end, {counted(shares.unpreferred, 'partition')} {lack} preferred leader{idle}."
+        idle = f"; {they(shares.idle, 'leads', 'lead')} none" if shares.idle else ""
+        yield f"{counted(shares.unpreferred, 'partition')} still {lack} preferred leader{idle}."
     elif shares.kind is Held.REPLICAS and not last.is_open and unused:
         yield f"{they(unused, 'gets', 'get')} no replica: Kafka moves none by itself."
     elif shares.kind is Held.PARTITIONS and shares.unheld and shares.counts:
         count = len(shares.unheld)
-        yield f"At the end, {counted(count, 'partition')} {'has' if count == 1 else 'have'} no consumer."
+        yield f"At the end, {counted(count, 'partition')} {'has' if count == 1 else 'have'} no reader."
     elif shares.kind is Held.PARTITIONS and shares.idle:
-        sizes = f"{counted(len(shares.counts), 'consumer')} for {counted(shares.total, 'partition')}"
+        sizes = f"{counted(len(shares.counts) - len(shares.down), 'consumer')} for {counted(shares.total, 'partition')}"
         yield f"At the end, {they(shares.idle, 'is', 'are')} idle, with {sizes}."
 
 

@@ -50,10 +50,13 @@ def _requests_to(only: str, shards: str) -> str:
     return f"{only} {'from' if only == 'reads' else 'to'} {shards}"
 
 
-def of_period(period: Period, noun: str, window: range | None = None, known: Sequence[Cause] = ()) -> str:
+def of_period(
+    period: Period, noun: str, window: range | None = None, known: Sequence[Cause] = (), above: Cause | None = None
+) -> str:
     """The period as a sentence that begins in lower case.
 
     In the `window` of a step, a beginning with that step goes without saying, and so do the causes that are `known`.
+    `above` is the only cause of the sentence before.
     """
     if period.pauses:
         return _of_series(period, noun)
@@ -64,7 +67,7 @@ def of_period(period: Period, noun: str, window: range | None = None, known: Seq
         remark = f", and are slow on {period.slow_shards:,} more"
     window = window or range(period.since, period.until)
     time = range(window.start if period.is_earlier else period.since, min(window.stop, period.until))
-    return f"{what}{_time(period, with_start)}{remark}{_why(period, time, known)}"
+    return f"{what}{_time(period, with_start)}{remark}{_why(period, time, known, above)}"
 
 
 def _of_series(period: Period, noun: str) -> str:
@@ -122,11 +125,17 @@ def main_phases(period: Period) -> list[CausePhase]:
     return found
 
 
-def _why(period: Period, time: range, known: Sequence[Cause]) -> str:
-    """The end of the sentence: each cause with its own time, unless one has held nearly throughout."""
+def told_phases(period: Period, known: Sequence[Cause]) -> list[CausePhase]:
+    """The `main_phases`, but of an outage that has begun earlier only the new ones."""
     phases = main_phases(period)
-    if period.is_earlier:
-        phases = [phase for phase in phases if phase.length >= NOTICEABLE and not any(map(phase.cause.is_like, known))]
+    if not period.is_earlier:
+        return phases
+    return [phase for phase in phases if phase.length >= NOTICEABLE and not any(map(phase.cause.is_like, known))]
+
+
+def _why(period: Period, time: range, known: Sequence[Cause], above: Cause | None) -> str:
+    """The end of the sentence: each cause with its own time, unless one has held nearly throughout."""
+    phases = told_phases(period, known)
     if not phases:
         return "." if period.is_earlier else f"; {NO_CAUSE}."
     clauses: list[str] = []
@@ -137,7 +146,8 @@ def _why(period: Period, time: range, known: Sequence[Cause]) -> str:
             when = [f"from {instant(phase.since)}"]
         if phase != phases[-1] or period.until - phase.until >= NOTICEABLE:
             when.append(f"until {instant(phase.until)}")
-        clause = visible(in_words(phase.cause))
+        is_repeated = above is not None and not clauses and phase.cause.is_like(above)
+        clause = "the same cause" if is_repeated else visible(in_words(phase.cause))
         clauses.append(f"{' '.join(when)}, {clause}" if when else clause)
         reached = phase.until
     last = period.phases[-1].until

@@ -5,6 +5,7 @@
     headline       its sentence on how the run ended
     incident       divides the run into a step for each fault
     timeline       those steps in words
+    moves_by_step  the step under which each move stands
     moments        the lines between them: typed requests, and what the scenario confirmed
     sentences      its other sentences
     figure_table   its table, with a column for each service

@@ -13,7 +13,6 @@ from algorithms.machine import counted
 from playground.figures.record import ServiceFigures
 from playground.figures.words.cost import are_only_late
 from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
-from playground.figures.words.outages import extent_of
 from playground.runs.playing.overview import Overview
 from playground.status.holdings import Held
 
@@ -90,7 +89,8 @@ def _outage(overview: Overview, service: str) -> Cell:
     parts = [value_of(figures, "longest_outage")]
     if outage := figures.peak:
         parts[0] += " at start" * overview.is_down_at_start(service)
-        parts.append(extent_of(outage, figures.shard_noun))
+        if outage.shards or outage.only:  # The timeline says what was down.
+            parts.append("partial")
     apart = sorted(figures.cut_off.items(), key=lambda pair: -pair[1].length)[:MOST_CLIENTS]
     parts += (f"{client}: {written('longest_outage', own.length, own.is_open)}" for client, own in apart)
     return tuple(filter(None, parts))

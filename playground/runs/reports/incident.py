@@ -21,7 +21,7 @@ from playground.figures.record import Period, ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
 from playground.session.language.names import words_in
-from playground.status.backlog import Unread
+from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.patience import LONG, PATIENCE
 from playground.status.stoppage import Stoppage
 from playground.status.timeline import Leadership
@@ -237,7 +237,9 @@ def _reactions(
 def _onset(behind: Unread, times: Sequence[range], patience: int) -> int:
     """When a group fell behind. Its oldest record may have waited for the next poll already when a fault struck."""
     near = (time.start for time in times[1:] if abs(time.start - behind.since) <= LONG * patience)
-    return min(near, key=lambda start: abs(start - behind.since), default=behind.since)
+    # A group that is still starting is not behind yet.
+    first_fault = (time.start for time in times[1:2] if 0 < time.start - behind.since < LONG_UNREAD)
+    return min(near, key=lambda start: abs(start - behind.since), default=next(first_fault, behind.since))
 
 
 def _meets(request: Request, outages: Sequence[range]) -> bool:

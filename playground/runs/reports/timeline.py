@@ -12,7 +12,7 @@ from algorithms.machine import counted
 from playground.figures.measure.witness import SEVERAL
 from playground.figures.record import Period
 from playground.figures.words.moves import move_sentences
-from playground.figures.words.outages import NOTICEABLE, instant, main_phases, of_period
+from playground.figures.words.outages import instant, main_phases, of_period, told_phases
 from playground.figures.words.sentences import (
     LONGEST_ERROR,
     behind_words,
@@ -29,6 +29,7 @@ from playground.runs.playing.result import RunResult
 from playground.runs.playing.weaknesses import HARMS, LOST
 from playground.runs.reports.incident import Reaction, Step, steps_of
 from playground.runs.reports.moments import asides, refusal
+from playground.runs.reports.moves_by_step import moves_by_step
 from playground.session.language.validity import ADD_NODE
 from playground.status.causes import Cause, Reason
 from playground.status.patience import PATIENCE, SILENCE
@@ -169,6 +170,9 @@ class _Wording:
         self._causes: dict[str, list[Cause]] = {name: [] for name in overview.experiences}
         """By service: the causes of the outages in the entry before."""
         self._told_until = 0
+        self._moves = {name: moves_by_step(figures.moves, steps) for name, figures in overview.figures.items()}
+        self._timeouts: set[tuple[str, str]] = set()
+        """Each service with each setting that has been named for it."""
 
     def entry(self, step: Step, commands: Sequence[Moment]) -> Entry:
         """The entry of the next step. Only the services to which something happens get a line."""
@@ -178,7 +182,8 @@ class _Wording:
         for name, reaction in step.reactions.items():
             sentences = list(self._sentences(name, reaction, step.time))
             has_harm |= bool(sentences)
-            sentences += move_sentences(self._overview.figures[name], step.time, self._verbose)
+            moves = self._moves[name][step.time]
+            sentences += move_sentences(self._overview.figures[name], moves, step.time, self._verbose)
             lines += (("" if number else name, sentence) for number, sentence in enumerate(sentences))
             self._causes[name] = [phase.cause for period in reaction.figures.periods for phase in main_phases(period)]
         self._told_until = step.time.stop
@@ -201,9 +206,12 @@ class _Wording:
         periods = [each for each in periods if each.phases or each.lasts or not is_typed]
         lesser = [] if self._verbose else _lesser(periods)
         just_told: list[Cause] = []
+        only_cause = None
         for period in (each for each in periods if each not in lesser):
-            sentence = of_period(period, whole.shard_noun, time, known)
+            sentence = of_period(self._with_new_timeouts(service, period), whole.shard_noun, time, known, only_cause)
             yield sentence if period.client else _capital(sentence)
+            causes = [phase.cause for phase in told_phases(period, known)]
+            only_cause = causes[0] if len(causes) == 1 else None
             just_told = [] if period.is_earlier else [phase.cause for phase in main_phases(period)[-1:]]
         yield from (_capital(stoppage_words(each, whole, just_told)) for each in reaction.stoppages)
         if lesser:
@@ -218,15 +226,24 @@ class _Wording:
         if counts:
             yield " ".join(counts)
 
+    def _with_new_timeouts(self, service: str, period: Period) -> Period:
+        """The period without the settings that an earlier sentence has named."""
+        phases = tuple(
+            replace(each, cause=replace(each.cause, timeout=""))
+            if (service, each.cause.timeout) in self._timeouts
+            else each
+            for each in period.phases
+        )
+        self._timeouts.update((service, each.cause.timeout) for each in told_phases(period, self._causes[service]))
+        return replace(period, phases=phases)
+
     def _is_news(self, period: Period, time: range, known: Sequence[Cause]) -> bool:
         """An outage is told where it begins, with its whole length, and again only if it gets a new cause."""
         if not period.is_earlier:
             return True
         if self._told_until < time.start:
             return period.lasts or period.until - time.start >= PATIENCE
-        return any(
-            each.length >= NOTICEABLE and not any(map(each.cause.is_like, known)) for each in main_phases(period)
-        )
+        return bool(told_phases(period, known))
 
 
 def _loss(acknowledged_at: Sequence[int], are_all: bool) -> str:

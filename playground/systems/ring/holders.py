@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections import Counter, deque
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Received, Send
@@ -23,6 +24,7 @@ if TYPE_CHECKING:
 
 REQUESTS = (messages.ReadRequest, messages.WriteRequest)
 TO_REPLICAS = (messages.Store, messages.Fetch)
+RECENT_WRITES = 32
 
 
 class RingHolders(Holders):
@@ -38,6 +40,7 @@ class RingHolders(Holders):
         self._servers = timeline.servers
         self._settings: RingSettings = timeline.spec.settings
         self.replaced_after = self._settings.remove_dead_after
+        self._written: deque[str] = deque(maxlen=0 if self._settings.hinted_handoff else RECENT_WRITES)
         first_members = timeline.spec.members or session.spec.nodes
         self._ring = table(self._world, service) or first_ring(first_members, self._settings)
         """The newest table, which stays in force while the servers that know it are down."""
@@ -91,11 +94,11 @@ class RingHolders(Holders):
 
     # ------------------------------------------------------------ missing copies
 
-    def may_lack(self, has_lacked: bool) -> bool:
-        """A write that misses a replica leaves a hint. Without hints, only a count can tell."""
-        if has_lacked or not self._settings.hinted_handoff:
-            return True
-        return any(state.hints.targets() for state in servers(self._world, self._service).values())
+    def suspects(self, lacked: Sequence[str]) -> Iterable[str] | None:
+        """A write that misses a replica leaves a hint. Without hints, any recent write may have missed one."""
+        kept = [state.hints for state in servers(self._world, self._service).values() if state.hints.targets()]
+        hinted = (hint.key for hints in kept for name in hints.targets() for hint in hints.of(name))
+        return chain(lacked, hinted, self._written) if lacked or kept or self._written else None
 
     def lacking(self, among: Iterable[str] | None = None) -> Iterator[tuple[str, str]]:
         """A replica to which a write is on its way is not behind yet."""
@@ -110,9 +113,12 @@ class RingHolders(Holders):
         last_write_wins = self._settings.conflicts == "last_write_wins"
         for key in live_keys(self._stores().values(), self._settings) if among is None else among:
             homes = ring.homes(key, self._settings.n)
-            yield from ((key, name) for name in homes if name not in stores)
             copies = {name: stores[name].keys.get(key, NOTHING) for name in homes if name in stores}
+            if len(copies) < len(homes):
+                yield from ((key, name) for name in homes if name not in stores)
             newest = hinted.get(key) or next(iter(copies.values()), NOTHING)
+            if newest is not NOTHING and [*copies.values()].count(newest) == len(copies):
+                continue
             for copy in copies.values():
                 newest = newest if copy == newest else join(newest, copy, last_write_wins)
             for name, copy in copies.items():
@@ -126,6 +132,8 @@ class RingHolders(Holders):
         """The replicas that a coordinator asks."""
         if type(turn.event) is not Received or not isinstance(turn.event.message, REQUESTS):
             return ()
+        if isinstance(turn.event.message, messages.WriteRequest):
+            self._written.append(turn.event.message.key)
         return [
             each.target for each in turn.effects if isinstance(each, Send) and isinstance(each.message, TO_REPLICAS)
         ]

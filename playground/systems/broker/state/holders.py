@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from algorithms.broker.client.consumer import Consumer
 from algorithms.broker.metadata import PartitionRecord
+from algorithms.broker.topics import TopicPartition
 from nodes.observation import Turn
 from playground.status.holdings import Held, Holders, Holding
 from playground.systems.broker.language.verbs import write_partition
@@ -29,8 +30,8 @@ class BrokerHolders(Holders):
         self._servers = self._timeline.servers
         self._offset = -1
         """Of the metadata that it has seen last."""
-        self._consumers: dict[str, object] = dict.fromkeys(self._servers.clients)
-        """By client: what it read after its last turn."""
+        self._consumers: dict[str, tuple[str, list[TopicPartition]] | None] = dict.fromkeys(self._servers.clients)
+        """By client: its group, and what it read after its last turn."""
         self._topics: dict[str, set[str]] = {}
         """By group: the topics that it has read."""
 
@@ -42,7 +43,7 @@ class BrokerHolders(Holders):
                 self._offset = image.offset
             return is_new
         consumer = self._consumer_on(turn.node)
-        mark = consumer and (consumer.group, consumer.reading())
+        mark = (consumer.group, consumer.reading()) if consumer else None
         if mark == self._consumers[turn.node]:
             return False
         self._consumers[turn.node] = mark
@@ -74,7 +75,10 @@ class BrokerHolders(Holders):
         for name in filter(self._servers.runs, self._servers.clients):
             if (consumer := self._consumer_on(name)) is not None:
                 groups.setdefault(consumer.group, {})[name] = consumer
-        for group, members in groups.items():
+        stopped = {name: mark[0] for name, mark in self._consumers.items() if mark and not self._servers.runs(name)}
+        for group in dict.fromkeys((*groups, *stopped.values())):
+            members = groups.get(group, {})
+            down = tuple(name for name, own in stopped.items() if own == group)
             # A member that has been dropped may not know it yet, so the newest generation has the last word.
             oldest_first = sorted(members.items(), key=lambda pair: pair[1].generation)
             readers = {key: (name,) for name, consumer in oldest_first for key in consumer.reading()}
@@ -82,7 +86,8 @@ class BrokerHolders(Holders):
             wanted = {item: each.partition for item, each in records.items() if each.partition.topic in topics}
             if wanted:
                 holders = {item: readers.get(key, ()) for item, key in wanted.items()}
-                yield Holding.of(Held.PARTITIONS, members, holders, group=group)
+                names = [name for name in self._servers.clients if name in members or name in down]
+                yield Holding.of(Held.PARTITIONS, names, holders, group=group, down=down)
 
     def lacking(self, among: Iterable[str] | None = None) -> Iterator[tuple[str, str]]:
         """Unlike Kafka's metric, this does not wait until the controller has noticed that a broker is gone."""
