@@ -132,7 +132,8 @@ def has_only_tests(path: str) -> bool:
 def on_step(words: Sequence[str]) -> str:
     """Advice if the words are a step of a script, with quotes around it or without; otherwise empty."""
     text = " ".join(words)
-    if os.path.exists(words[0]) or meanings_of(words[0]):
+    is_shared_run = re.match(r"\w+:\S", words[0])  # The grammar would take a shared line for a service's request.
+    if is_shared_run or os.path.exists(words[0]) or meanings_of(words[0]):
         return ""
     try:
         parse_step(text.partition(";")[0])

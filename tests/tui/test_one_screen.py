@@ -180,15 +180,16 @@ async def test_a_tile_that_is_painted_between_frames_knows_a_consumer_that_has_j
         assert "c3 outside the group" in tile.plain
 
 
-async def test_the_charts_agree_with_the_tiles_about_health_and_scroll_on_a_small_screen():
+async def test_the_overview_opens_with_the_headline_and_scrolls_to_the_bars_on_a_small_screen():
     async with opened((80, 24), spec=working()) as (app, pilot):
         app.main.playback.act("kill n1 n2 n3")
         await let_pass(app, pilot, 1_000_000)
         await press(pilot, "o")
         charts = app.main.view.parts[layout.CHARTS]
-        assert ("only 2 of 5" in charts.plain, "keeper" in charts.plain) == (True, False)
+        assert ("still down" in charts.plain, "keeper" in charts.plain) == (True, False)
+        assert "broker leaders" not in charts.plain
         await press(pilot, "end")
-        assert ("✕ Raft" in charts.plain, charts.plain.count("keeper")) == (True, 1)
+        assert "broker leaders" in charts.plain
 
 
 async def test_the_events_are_those_of_one_service_until_all_are_asked_for():

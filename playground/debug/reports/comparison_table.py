@@ -10,7 +10,7 @@ from textwrap import wrap
 from msgspec.structs import replace
 
 from playground.checks.decision import Outcome, decide
-from playground.debug.travel.balance_readings import BUSIEST
+from playground.debug.travel.balance_readings import BUSIEST, OF_A_MOVE
 from playground.debug.travel.balance_readings import ROWS as BALANCE_ROWS
 from playground.debug.travel.differences import (
     CLIENT_OUTAGE,
@@ -88,6 +88,8 @@ class ComparisonTable:
     def _has_room(self, row: Row) -> bool:
         if row.shows_harm or row.figure in self._always or row.service == SHOWN:
             return True
+        if self._tells_of_scale(row):
+            return True
         if row.figure in BALANCE_ROWS and not self.verbose:
             return self._tells_of_balance(row)
         has_news = not row.is_zero if self.has_one_design else row.differs
@@ -104,22 +106,33 @@ class ComparisonTable:
         has_moves = any((each.service, each.figure) == (row.service, "moved_share") for each in self.all_rows)
         return self._differs_much(row) and not (row.figure == COPIED_KEYS and has_moves)
 
-    def _tells_of_balance(self, row: Row) -> bool:
-        """Whether the designs differ in it. Among different sizes, an equal share of the work is news too."""
+    def _tells_of_scale(self, row: Row) -> bool:
+        """Among clusters of different sizes, it is news even that the latency or the busiest server's share stays.
+
+        Messages are the price of more voters. In other systems, they are mostly those of the cluster's own upkeep.
+        """
         runs = [column.runs[0] for column in self.columns]
-        if runs[0].shows_holdings or (row.figure == "moved_share" and not row.is_zero):
+        if row.figure == "messages":
+            services = list(runs[0].services)
+            are_voters = all(own.holdings and not own.spread for own in runs[0].services.values())
+        else:
+            services = [row.service]
+            are_voters = False
+        is_resized = any(len({_size(run.services.get(name)) for run in runs}) > 1 for name in services)
+        return is_resized and (are_voters or row.figure in (BUSIEST, "latency_p50"))
+
+    def _tells_of_balance(self, row: Row) -> bool:
+        """Whether the designs differ in it, or it was asked for, or it says what has moved."""
+        if self.columns[0].runs[0].shows_holdings or row.figure in OF_A_MOVE:
             return True
         medians = {cell.median_value for cell in row.cells}
         if row.figure == BUSIEST:
-            sizes = {_size(run.services.get(row.service)) for run in runs}
-            is_large = max(medians) - min(medians) >= (FEW_POINTS if row.is_clear else MANY_POINTS)
-            return len(sizes) > 1 or is_large
+            return max(medians) - min(medians) >= (FEW_POINTS if row.is_clear else MANY_POINTS)
         if row.figure == "under_replicated_for":
             return self._differs_much(row)
         # Which node a fault hits, and how many keys a run writes, varies by chance.
         is_certain = row.is_clear or len(self.seeds) < FEWEST_SEEDS
-        is_steady = all(cell.is_steady for cell in row.cells)
-        return row.differs and (is_steady or (is_certain and len(medians) > 1))
+        return row.differs and is_certain
 
     def _differs_much(self, row: Row) -> bool:
         medians = self._own_medians(row)
@@ -192,7 +205,7 @@ class ComparisonTable:
             yield "No client has sent a request, so there is nothing to compare. A single run says how to add load."
         hidden = (row for row in self.all_rows if row.differs and row.figure in MEASURES and row not in self.rows)
         if labels := list(dict.fromkeys(row.label for row in hidden)):
-            yield f"Left out of the table: {', '.join(labels)}."
+            yield f"Left out of the table: {', '.join(labels)}. -v has all rows."
         reasons = (
             *self._tokens(),
             *self._causes(),
@@ -234,8 +247,9 @@ class ComparisonTable:
             rings = [(heading, own.spread) for heading, own in self._median_runs(row) if own.spread]
             if by_hand := [heading for heading, shares in rings if shares.placed_by_hand]:
                 yield by_hand_words(row.service, "" if len(by_hand) == len(rings) else f" with {listed(by_hand)}")
-            elif len(self.seeds) > 1 and any(shares.range_imbalance for _, shares in rings):
-                yield "Tokens come from the nodes' names, so all seeds are one sample of the balance."
+            if any(shares.range_imbalance for _, shares in rings):
+                other = f"For other layouts: set {row.service}.hash=murmur3 (or blake2b, md5)"
+                yield f"All seeds share one layout of tokens, which may be a lucky one. {other}"
 
     def _causes(self) -> Iterator[str]:
         """Why a service was down, in the median run of its worst design; with `verbose`, of every design."""

@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from playground.figures.measure.moves import added_up, by_holding, stopped_items
 from playground.figures.record import ServiceFigures
-from playground.figures.words.labels import measure_of, value_of
+from playground.figures.words.labels import measure_of, value_of, written
 from playground.session.language.figures import DECLARED, Topic
-from playground.status.holdings import Held, Shares
+from playground.status.holdings import Held, Move, Shares
 
 FIGURES = tuple(figure.field for figure in DECLARED if figure.topic is Topic.BALANCE)
 BUSIEST = "busiest_share"
 RANGES = "range_imbalance"
+OF_A_MOVE = ("moved_share", "even_share", "receivers")
 LABELS = {
+    "even_share": "... with even shares",
+    "receivers": "nodes that receive it",
     RANGES: "... with very many keys",
     "most_held": "per node",
     "most_leaders": "leaders per broker",
@@ -25,7 +28,7 @@ LABELS = {
     "partitions_stopped": "partitions that stopped",
 }
 """The rows that are no declared figures, by their names in JSON."""
-ROWS = ("moved_share", BUSIEST, "imbalance", *LABELS, "under_replicated_for")
+ROWS = (*OF_A_MOVE, BUSIEST, "imbalance", *LABELS, "under_replicated_for")
 """All of them, in the order of a table."""
 
 
@@ -40,6 +43,8 @@ def balance_of(figures: ServiceFigures) -> Iterator[Value]:
     for name in FIGURES:
         if (number := getattr(figures, name)) is not None:
             yield Value(name, number, value_of(figures, name), measure_of(name).label)
+    if figures.moved_share is not None:
+        yield from _of_moves([move for move in figures.moves if move.kind.is_data])
     for shares in figures.holdings:
         yield from _of_servers(shares)
     groups = (shares for shares in figures.holdings if shares.group)
@@ -49,6 +54,15 @@ def balance_of(figures: ServiceFigures) -> Iterator[Value]:
         yield _count("idle_consumers", counts.count(0))
         yield _count("partitions_moved", sum(move.moved for move in moves))
         yield _count("partitions_stopped", sum(len(stopped_items(move)) for move in moves))
+
+
+def _of_moves(moves: Sequence[Move]) -> Iterator[Value]:
+    """In an even spread over n nodes, each one that joins or leaves moves 1/n of the data."""
+    even = sum(
+        100 * max(len(it.joined), len(it.left)) / max(len(it.before.counts), len(it.after.counts)) for it in moves
+    )
+    yield Value("even_share", even, written("moved_share", even), LABELS["even_share"])
+    yield _count("receivers", len({name for move in moves for name in move.gained}))
 
 
 def _of_servers(shares: Shares) -> Iterator[Value]:

@@ -148,8 +148,8 @@ class Cell(NamedTuple):
 
     @property
     def is_steady(self) -> bool:
-        """Whether every seed gives the same."""
-        return len(set(self.readings)) == 1
+        """Whether every seed gives the same, and there are several."""
+        return len(set(self.readings)) == 1 < len(self.readings)
 
     @property
     def median_value(self) -> float:
@@ -258,8 +258,10 @@ def _row(service: str, figure: str, readings: Sequence[Sequence[dict[str, Readin
     cells = [_cell(figure, tuple(run.get(figure) for run in column)) for column in readings]
     label = next(reading.label for cell in cells for reading in cell.readings if reading)
     is_clear = False
+    # Tokens and assignments do not depend on the seed.
+    is_certain = figure in HARM or (figure in BALANCE_ROWS and all(cell.is_steady for cell in cells))
     for place, cell in enumerate(cells):
-        clear = [figure in HARM or _clearly_differ(other, cell) for other in cells[:place] if other.text != cell.text]
+        clear = [is_certain or _clearly_differ(other, cell) for other in cells[:place] if other.text != cell.text]
         cells[place], is_clear = cell._replace(may_be_chance=not all(clear)), is_clear or any(clear)
     return Row(service, figure, label, tuple(cells), is_clear)
 
@@ -281,8 +283,6 @@ def _clearly_differ(one: Cell, other: Cell) -> bool:
     if not pairs:  # Only one of the designs has this figure.
         return True
     ours, theirs = zip(*pairs, strict=True)
-    if len(pairs) >= FEWEST_SEEDS and one.is_steady and other.is_steady and UNENDED not in (*ours, *theirs):
-        return True
     if len(pairs) >= FEWEST_SEEDS and (max(ours) < min(theirs) or max(theirs) < min(ours)):
         return True
     bounds = median_interval([b - a for a, b in pairs])

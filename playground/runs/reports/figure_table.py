@@ -30,15 +30,21 @@ LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 25), ("  ", 22), ("  ", 18), ("  ", 1
 """From roomy to tight: what separates two cells, and the width at which a cell is wrapped."""
 
 
-def run_rows(overview: Overview) -> list[Row]:
+def run_rows(overview: Overview, with_busiest: bool = False) -> list[Row]:
     """The headings, and a row for each figure that adds something. Recovery takes as many rows as it needs."""
     columns = [_cells(overview, name) for name in overview.figures]
     rows: list[Row] = [("", *overview.figures)]
     for name, measure in MEASURES.items():
         if name not in TOLD_ELSEWHERE and any(_needs_row(figures, name) for figures in overview.figures.values()):
             rows.append((LABELS.get(name, measure.label), *(column[name] for column in columns)))
+    if with_busiest:
+        rows.append(("busiest node", *map(_busiest, overview.figures.values())))
     works = (_work(figures) or ["no work" if figures.recovery else "-"] for figures in overview.figures.values())
     return [*rows, *zip_longest(["recovery"], *works, fillvalue="")]
+
+
+def _busiest(figures: ServiceFigures) -> Cell:
+    return (figures.busiest, f"in {value_of(figures, 'busiest_share')} of requests") if figures.busiest else ("-",)
 
 
 def _needs_row(figures: ServiceFigures, name: str) -> bool:
@@ -59,7 +65,7 @@ def _cells(overview: Overview, service: str) -> dict[str, Cell]:
     """A service's column, by the figure of each row."""
     figures = overview.figures[service]
     latency = f"{value_of(figures, 'latency_p50')}/{value_of(figures, 'latency_p99')}"
-    unread = (value_of(figures, "unread_for"), f"peak lag {value_of(figures, 'peak_lag')}")
+    unread = (value_of(figures, "unread_for"), counted(figures.peak_lag or 0, "record"))
     lost = "unknown" if figures.lost_writes is None and figures.requests else value_of(figures, "lost_writes")
     return {
         **{name: (value_of(figures, name),) for name in MEASURES},

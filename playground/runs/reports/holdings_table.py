@@ -109,4 +109,4 @@ def token_notes(found: Iterable[Development]) -> list[str]:
 
 def by_hand_words(service: str, where: str = "") -> str:
     """A few tokens that were placed evenly beat many hashed ones, so they decide every answer on balance."""
-    return f"Some tokens were placed by hand{where}. To hash all: set {service}.initial_tokens=[]"
+    return f"This cluster has hand-placed tokens{where}. To hash all: set {service}.initial_tokens=[]"

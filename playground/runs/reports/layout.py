@@ -39,7 +39,8 @@ def middle_of(result: RunResult, overview: Overview, width: int, verbose: bool) 
     if holdings := list(holdings_lines(overview, width, verbose)):
         yield from (*holdings, Text())
     if overview.has_load or traffic_rows(result.shown):
-        rows = [*run_rows(overview), *traffic_rows(result.shown)]
+        with_busiest = verbose or any(block.is_of_holdings for block in result.shown)
+        rows = [*run_rows(overview, with_busiest), *traffic_rows(result.shown)]
         yield from (*_figure_lines(rows, width), Text())
     yield from remarks_of(result, width, verbose)
 

@@ -17,6 +17,7 @@ from playground.session.language.conditions import Call, Word
 from playground.session.language.steps import HOLDINGS, Show
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import load_system, system_of
+from playground.status.holdings import Held
 
 if TYPE_CHECKING:
     from playground.session.plugin.system import Holdings
@@ -97,6 +98,6 @@ class Showing:
         """A clause for each holding of a service that has no table of its own."""
         inspection = self.session.system(service).inspection
         for holding in () if inspection.is_sharded else inspection.holders(self.session, service).holdings():
-            if holding.shares.is_worth_a_row:
+            if holding.shares.is_worth_a_row or holding.shares.kind is Held.VOTES:
                 counts = ", ".join(f"{node} {count:,}" for node, count in holding.shares.counts.items())
                 yield f"{holding.shares.label_in(service)}: {counts}"

@@ -168,7 +168,7 @@ DECLARED = (
     Figure("longest_wait", "longest wait", Unit.DURATION, Topic.REQUESTS, question=None, is_detail=True),
     Figure(
         "unread_for",
-        "unread for",
+        "consumer lag",
         Unit.DURATION,
         Topic.LAG,
         _question(

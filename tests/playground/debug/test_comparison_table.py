@@ -99,7 +99,7 @@ def test_a_difference_that_the_seeds_put_in_doubt_has_a_row_only_if_it_is_very_l
 
 def test_a_figure_that_has_not_ended_is_left_out_only_if_it_repeats_an_outage():
     stuck = design("stuck", {"unread_for": 9_000 * MS, "at_least": ("unread_for",)})
-    assert "unread for" in rows(design("a", {"unread_for": MS}), stuck)
+    assert "consumer lag" in rows(design("a", {"unread_for": MS}), stuck)
     endless = ("longest_outage", "latency_p50")
     down = design("down", {"longest_outage": 3_000 * MS, "latency_p50": 2_000 * MS, "at_least": endless})
     assert "latency p50" not in rows(down, with_latencies("a", [7]))

@@ -58,7 +58,7 @@ def test_the_figures_count_from_the_first_fault_to_the_recovery_and_stay_until_t
     board.do(f"kill {old}", then=900 * MS)
     outage = board.run.monitor.services["raft"].meter.figures(board.run.now).longest_outage
     new = board.run.session.leader("raft")
-    assert said(board) == f"✓ {new} was elected in {old}'s place."
+    assert re.fullmatch(rf"✓ {new} was elected in {old}'s place\. \d+ slow requests", said(board))
     assert "_" in board.text("raft", WIDE).splitlines()[-1]
     board.do(f"restart {old}", then=1_000 * MS)
     paid = figures(board)

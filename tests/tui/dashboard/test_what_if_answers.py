@@ -77,12 +77,12 @@ def effect(outage=0, is_open=False, unread=(), served=100, latency=9 * MS, **fig
 @pytest.mark.parametrize(
     ("old", "new", "words"),
     [
-        (effect(200), effect(1200), "Down for 1.2 s instead of 0.2 s."),
-        (effect(200), effect(6000, is_open=True), "Down for at least 6.0 s instead of 0.2 s."),
+        (effect(200), effect(1200), "Down for 1.2 s instead of 200 ms."),
+        (effect(200), effect(6000, is_open=True), "Down for at least 6.0 s instead of 200 ms."),
         (effect(900), effect(lost_writes=1), "1 acknowledged write is lost instead of none, but no outage"),
         (effect(), effect(latency=4 * MS), "A typical request takes 4 ms instead of 9 ms."),
         (effect(unread=[Unread("g", "p0", 0, 800 * MS, False)]), effect(), "Records are read at once instead of lying"),
-        (effect(210), effect(240), "No clear difference: in both runs, the outage lasts 0.2 s."),
+        (effect(210), effect(240), "No clear difference: in both runs, the outage lasts 210 ms or 240 ms."),
         (effect(), effect(slow=2), "No clear difference in 6 s: both runs serve every request."),
         (effect(6000, is_open=True), effect(3000, is_open=True), "No difference in 6 s: in both runs, the outage"),
         (effect(5000), effect(2000, is_open=True), "Too soon to tell"),

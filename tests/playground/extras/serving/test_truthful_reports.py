@@ -63,7 +63,7 @@ def clients_line(steps: str, more: str = "") -> str:
 
 def test_a_client_that_waits_while_others_are_served_is_mentioned() -> None:
     steps = "wait 500ms; isolate c2; put x 1 on c2; " + "get x on c1; wait 50ms; " * 30
-    assert "no outage of the service, but a client waited 1." in clients_line(steps, "clients = 2")
+    assert "no outage of the whole service, but a request waited 1." in clients_line(steps, "clients = 2")
 
 
 def test_a_client_that_was_killed_waits_no_longer() -> None:

@@ -76,8 +76,8 @@ def test_the_json_report_has_what_was_shown() -> None:
     assert set(report["shown"][0]) == {"at", "label", "columns", "rows", "lines", "answer", "number", "is_of_holdings"}
 
 
-def test_without_a_ring_there_are_no_holdings() -> None:
-    result = run(scenario("show holdings", ""))
+def test_a_system_that_does_not_say_who_holds_what_has_no_holdings() -> None:
+    result = run(scenario("show holdings", '[cluster]\nservices = ["synod"]'))
     assert result.shown == ()
     (steps,) = [check for check in result.checks if check.name == "steps"]
     assert "there are no holdings to show: no ring has a server that is up" in steps.detail

@@ -132,11 +132,11 @@ def test_a_chunk_that_fails_is_marked_while_the_read_goes_on(tmp_path):
         assert "Reading: " in text
 
 
-def test_the_report_says_that_its_count_of_keys_includes_tombstones():
+def test_the_report_counts_tombstones():
     with watched() as board:
         board.do("get k1", then=50 * MS)
         board.do("delete k1", then=50 * MS)
-        assert section_of(board.run.session.world, "ring").lines[1].endswith("; that includes 3 tombstones")
+        assert " 3 tombstones;" in section_of(board.run.session.world, "ring").lines[0]
 
 
 def test_a_node_whose_hints_expire_is_named_once():

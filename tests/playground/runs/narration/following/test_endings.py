@@ -57,7 +57,10 @@ def test_the_last_step_and_no_other_is_the_outcome_of_the_tile_and_names_what_is
 
 def test_a_fail_over_ends_only_once_the_clients_are_served_again():
     walk, _ = ended("raft", "kill leader")
-    assert re.search(r"The cost since \S+ s: down for 0\.\d s\. The checks have found no lost write\.", walk.texts[-1])
+    assert re.search(
+        r"The cost since \S+ s: down for \d+ ms, \d+ slow requests\. The checks have found no lost write\.",
+        walk.texts[-1],
+    )
 
 
 def last_step_of(script, folder):
@@ -68,7 +71,7 @@ def last_step_of(script, folder):
 
 def test_a_walk_through_a_fault_and_its_repair_ends_with_the_cost_of_both(tmp_path):
     step = last_step_of('set services=["raft"]\nwait 1s\nfollow kill leader for 2s\nwait 2s', tmp_path)
-    assert re.match(r"since \S+ s: down for 0\.\d s.* No fault is in force\.", step)
+    assert re.match(r"since \S+ s: down for \d+ ms.* No fault is in force\.", step)
 
 
 @pytest.mark.slow

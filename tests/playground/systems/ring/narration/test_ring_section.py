@@ -48,11 +48,12 @@ def test_the_hottest_key_comes_first(written: Session) -> None:
     assert len(hottest) == 5
 
 
-def test_the_section_has_four_lines(written: Session) -> None:
+def test_the_section_leaves_the_holdings_to_the_table_of_the_last_step(written: Session) -> None:
     section = section_of(written.world, "ring")
     assert section is not None
-    assert [line.split()[0] for line in section.lines] == ["6", "holdings:", "requests", section.lines[3].split()[0]]
-    assert "moved to new owners" in section.lines[3]
+    members, work = section.lines
+    assert members.startswith("6 members")
+    assert "moved to new owners" in work
 
 
 def test_a_ring_that_is_down_has_no_section(ring: Session) -> None:
