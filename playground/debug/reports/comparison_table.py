@@ -10,7 +10,7 @@ from textwrap import wrap
 from msgspec.structs import replace
 
 from playground.checks.decision import Outcome, decide
-from playground.debug.travel.balance_readings import BUSIEST, OF_A_MOVE
+from playground.debug.travel.balance_readings import BUSIEST, OF_A_MOVE, RANGES
 from playground.debug.travel.balance_readings import ROWS as BALANCE_ROWS
 from playground.debug.travel.differences import (
     CLIENT_OUTAGE,
@@ -49,6 +49,8 @@ VERY_LARGE = 2
 """The ratio of two medians above which a figure gets a row although the difference may be chance."""
 FEW_POINTS, MANY_POINTS = 5, 20
 """By so many points the busiest server's share must differ for a row: if that is clear, and if it may be chance."""
+DESCRIBES = {SHARDS_DOWN: OUTAGE, RANGES: "imbalance", "even_share": "moved_share"}
+"""The rows that stand right below another, which they describe."""
 NONE = {OUTAGE: "no outage", "lost_writes": "no lost write", "stale_reads": "no stale read"}
 
 
@@ -76,9 +78,9 @@ class ComparisonTable:
         """The rows of the table: first the clear differences, then those that may be chance, then equal harm."""
         ranks = {(row.service, row.figure): self._rank(row) for row in self.all_rows if self._has_room(row)}
         for service, figure in list(ranks):
-            if figure == SHARDS_DOWN:  # It describes the outage, so it stands right below that.
-                rank = min(ranks[service, figure], ranks.get((service, OUTAGE), ranks[service, figure]))
-                ranks[service, figure] = ranks[service, OUTAGE] = rank
+            if above := DESCRIBES.get(figure):
+                rank = min(ranks[service, figure], ranks.get((service, above), ranks[service, figure]))
+                ranks[service, figure] = ranks[service, above] = rank
         shown = (row for row in self.all_rows if (row.service, row.figure) in ranks)
         return sorted(shown, key=lambda row: ranks[row.service, row.figure])
 

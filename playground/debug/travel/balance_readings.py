@@ -61,7 +61,8 @@ def _of_moves(moves: Sequence[Move]) -> Iterator[Value]:
     even = sum(
         100 * max(len(it.joined), len(it.left)) / max(len(it.before.counts), len(it.after.counts)) for it in moves
     )
-    yield Value("even_share", even, written("moved_share", even), LABELS["even_share"])
+    if any(move.gained for move in moves):
+        yield Value("even_share", even, written("moved_share", even), LABELS["even_share"])
     yield _count("receivers", len({name for move in moves for name in move.gained}))
 
 
