@@ -229,12 +229,12 @@ class Holders:
         """How many copies hash mod n would move for the same change of members."""
         return None
 
-    def lacking(self, among: Iterable[str] | None = None) -> Iterator[tuple[str, str]]:
+    def lacking(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
         """Each item, of these or of all, with each holder whose copy is out of reach or has not caught up."""
         return iter(())
 
-    def suspects(self, lacked: Sequence[str]) -> Iterable[str] | None:
-        """The items to examine at a routine look, given those that have `lacked` a copy at the last.
+    def suspects(self, lacked: Sequence[str]) -> Collection[str] | None:
+        """The items to examine at a routine look, which are those that have `lacked` a copy if there are any.
 
         None if only a fault, or a turn that it `notices`, can change what is `lacking`.
         """

@@ -30,7 +30,7 @@ class Shortages:
         found = next(self._source.lacking(suspects), None)
         if (found is None) != (self._open is None):
             self.count(now)
-        elif found is not None and found[0] in self._items:
+        elif found is not None:
             del self._items[: self._items.index(found[0])]
 
     def count(self, now: int) -> None:

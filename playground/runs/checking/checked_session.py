@@ -76,7 +76,7 @@ class CheckedSession:
         self._deliveries = {name: deliveries for name, deliveries in followers.items() if deliveries is not None}
         self.measurements = {each.name: Measurement(meters[each.name], each.checkers) for each in self._services}
         for name, meter in meters.items():
-            session.world.add_observer(meter.watch(partial(self._measure, name)))
+            session.world.add_observer(meter.watch(self._measurer(name)))
         removed = partial(removed_nodes, session)
         self.balance = {name: BalanceMeter(session, name, meter, removed) for name, meter in meters.items()}
         session.play_head_start()
@@ -85,9 +85,14 @@ class CheckedSession:
         self._last_step: tuple[int, int] | None = None
         """The number of interventions and the time when the settle phase began."""
 
-    def _measure(self, service: str, seen: Observation) -> None:
-        for request in self.measurements[service].take(seen):
-            self.balance[service].take_request(request, seen)
+    def _measurer(self, service: str) -> Observer:
+        take = self.measurements[service].take
+
+        def observe(seen: Observation) -> None:
+            for request in take(seen):
+                self.balance[service].take_request(request, seen)
+
+        return observe
 
     def _attach_checkers(self) -> None:
         """Create the checkers of each service. They observe everything after the boot."""

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from itertools import chain
+from functools import partial, reduce
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Received, Send
+from algorithms.placement.ring import HashRing
 from algorithms.ring import messages
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, first_ring, initial_tokens, placement
-from algorithms.ring.versions import NOTHING, is_deleted, join
+from algorithms.ring.versions import NOTHING, Versions, is_deleted, join
 from nodes.observation import Turn
 from playground.status.holdings import Held, Holders, Holding, Shares, counts_of, gains, imbalance
 from playground.systems.ring.checks.replicas import is_same
@@ -94,37 +95,39 @@ class RingHolders(Holders):
 
     # ------------------------------------------------------------ missing copies
 
-    def suspects(self, lacked: Sequence[str]) -> Iterable[str] | None:
+    def suspects(self, lacked: Sequence[str]) -> Collection[str] | None:
         """A write that misses a replica leaves a hint. Without hints, any recent write may have missed one."""
-        kept = [state.hints for state in servers(self._world, self._service).values() if state.hints.targets()]
-        hinted = (hint.key for hints in kept for name in hints.targets() for hint in hints.of(name))
-        return chain(lacked, hinted, self._written) if lacked or kept or self._written else None
+        return lacked or self._written or self._hinted() or None
 
-    def lacking(self, among: Iterable[str] | None = None) -> Iterator[tuple[str, str]]:
-        """A replica to which a write is on its way is not behind yet."""
-        states = servers(self._world, self._service)
-        away = self._servers.missing(self._ring.names)
-        stores = {name: store_of(self._world, self._service, name) for name in self._ring.names if name not in away}
-        writes = (each for state in states.values() for each in state.operations.values() if each.is_write)
-        awaited = {(each.key, name) for each in writes for name in each.silent}
-        hints = (hint for state in states.values() for name in stores for hint in state.hints.of(name))
-        hinted = {hint.key: hint.versions for hint in hints}
+    def lacking(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
+        keys = live_keys(self._stores().values(), self._settings) if among is None else among
         ring = placement(self._ring.members, self._settings)
-        last_write_wins = self._settings.conflicts == "last_write_wins"
-        for key in live_keys(self._stores().values(), self._settings) if among is None else among:
-            homes = ring.homes(key, self._settings.n)
-            copies = {name: stores[name].keys.get(key, NOTHING) for name in homes if name in stores}
-            if len(copies) < len(homes):
-                yield from ((key, name) for name in homes if name not in stores)
-            newest = hinted.get(key) or next(iter(copies.values()), NOTHING)
-            if newest is not NOTHING and [*copies.values()].count(newest) == len(copies):
+        away = self._servers.missing(self._ring.names)
+        if away:
+            yield from ((key, name) for key in keys for name in ring.homes(key, self._settings.n) if name in away)
+        yield from self._behind(keys, ring, [name for name in self._ring.names if name not in away])
+
+    def _behind(self, keys: Iterable[str], ring: HashRing, present: Iterable[str]) -> Iterator[tuple[str, str]]:
+        """A replica to which a write is on its way is not behind yet."""
+        stores = {name: store_of(self._world, self._service, name).keys for name in present}
+        states = servers(self._world, self._service).values()
+        writes = (each for state in states for each in state.operations.values() if each.is_write)
+        awaited = {(each.key, name) for each in writes for name in each.silent}
+        hinted = self._hinted()
+        joined = partial(join, last_write_wins=self._settings.conflicts == "last_write_wins")
+        for key in keys:
+            homes = [name for name in ring.homes(key, self._settings.n) if name in stores]
+            copies = [stores[name].get(key, NOTHING) for name in homes]
+            if not copies or (copies.count(copies[0]) == len(copies) and key not in hinted):
                 continue
-            for copy in copies.values():
-                newest = newest if copy == newest else join(newest, copy, last_write_wins)
-            for name, copy in copies.items():
-                is_behind = copy is NOTHING or not is_same(copy, newest, self._settings)
-                if is_behind and (key, name) not in awaited and not is_deleted(newest):
+            newest = reduce(joined, copies, hinted.get(key, NOTHING))
+            for name, copy in zip(homes, copies, strict=True):
+                if not is_same(copy, newest, self._settings) and (key, name) not in awaited and not is_deleted(newest):
                     yield key, name
+
+    def _hinted(self) -> dict[str, Versions]:
+        kept = (state.hints for state in servers(self._world, self._service).values())
+        return {hint.key: hint.versions for hints in kept for name in hints.targets() for hint in hints.of(name)}
 
     # ------------------------------------------------------------ work
 

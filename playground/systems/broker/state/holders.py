@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from algorithms.broker.client.consumer import Consumer
@@ -89,7 +89,7 @@ class BrokerHolders(Holders):
                 names = [name for name in self._servers.clients if name in members or name in down]
                 yield Holding.of(Held.PARTITIONS, names, holders, group=group, down=down)
 
-    def lacking(self, among: Iterable[str] | None = None) -> Iterator[tuple[str, str]]:
+    def lacking(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
         """Unlike Kafka's metric, this does not wait until the controller has noticed that a broker is gone."""
         state = PartitionState(self._timeline)
         known = (each for name, each in state.states.items() if name in state.image.brokers)
