@@ -166,5 +166,6 @@ OF_1_0_0 = {
     ),
     "playground.systems.broker.lookup:queued_commands": "playground.checks.calls",
     "tui.systems.ring.questions:COPIED": "tui.systems.questions:MOVED_COPIES",
+    "playground.runs.narration.story.monitor": "playground.runs.narration.story.service_monitor",
     "playground.status.faults:absences": "cluster_playground.compat.earlier_figures",
 }

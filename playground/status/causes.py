@@ -59,6 +59,9 @@ class Reason(StrEnum):
     """Head-of-line blocking: the leader also leads a shard that is down, and a client waits for a write to that."""
 
 
+OF_MISSING_ALONE = (Reason.CLIENT_CUT_OFF, Reason.TOO_FEW_IN_SYNC, Reason.NO_REPLICA, Reason.NO_REPLICA_IN_SYNC)
+"""The reasons that hold for as long as their nodes are missing."""
+
 NO_SPACE = "out of disk space"
 OUT_OF_SYNC = "out of sync"
 FENCED = "fenced"
@@ -96,6 +99,11 @@ class Cause(Record, frozen=True):
     def is_like(self, other: Cause) -> bool:
         """Whether both have one reason, and miss the same nodes in the same way."""
         return self.includes(other) and other.includes(self)
+
+    def keeps_up(self, earlier: Cause) -> bool:
+        """Whether the earlier cause still holds beside this one. One that waits for a timeout can pass by itself."""
+        is_lasting = earlier.reason in OF_MISSING_ALONE and bool(earlier.missing)
+        return self.includes(replace(earlier, reason=self.reason, subject=self.subject) if is_lasting else earlier)
 
     def includes(self, other: Cause) -> bool:
         """Whether both have one reason, and this one misses at least the other's nodes."""

@@ -10,8 +10,9 @@ from functools import cached_property
 from nodes.observation import Lost, Observation, Turn
 from nodes.world import World
 from playground.figures.measure.history import RequestHistory
-from playground.runs.narration.story.monitor import Monitor, ServiceMonitor
+from playground.runs.narration.story.monitor import Monitor
 from playground.runs.narration.story.outcome import Outcome
+from playground.runs.narration.story.service_monitor import ServiceMonitor
 from playground.status.values import Status
 
 TICK = 10_000

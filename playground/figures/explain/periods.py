@@ -68,7 +68,7 @@ def _begun_before(phases: Sequence[CausePhase], until: int) -> tuple[CausePhase,
     """The last of these does not end just because a later fault takes further nodes away."""
     begun = [phase for phase in phases if phase.since < until]
     for later in phases[len(begun) :]:
-        if begun and later.since == begun[-1].until and later.cause.includes(begun[-1].cause):
+        if begun and later.since == begun[-1].until and later.cause.keeps_up(begun[-1].cause):
             begun[-1] = replace(begun[-1], until=later.until)
     return tuple(begun)
 

@@ -54,7 +54,7 @@ class MoveFinder:
             before=self._before,
             after=now.shares,
             gained=dict(Counter(node for _, node in gained)),
-            total=sum(len(nodes) for item, nodes in holders.items() if item in self._last_holders),
+            total=sum(len(nodes) or 1 for item, nodes in holders.items() if item in self._last_holders),
             pending=sum(pair in now.absent for pair in gained),
             hand_overs=() if now.shares.kind is Held.COPIES else tuple(self._hand_overs(holders)),
             by_modulo=source.by_modulo(self.holding, now) if gained else None,

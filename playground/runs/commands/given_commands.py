@@ -36,11 +36,13 @@ class Given:
     """When its `for` has ended it (us), and at which place of the recording."""
     further: list[Intervention] = field(default_factory=list)
     """The other commands of a change of members."""
+    replaced_at: int | None = None
+    """For a partition whose `for` has ended under a later partition: when that one began."""
 
     def until(self, end: int) -> int:
         """When it has stopped being in force, in a run that goes up to the instant `end`."""
         if self.taken_back is not None:
-            return self.taken_back[0]
+            return self.taken_back[0] if self.replaced_at is None else self.replaced_at
         if self.standing is None or not (self.standing.size or self.recorded.lasts):
             return self.recorded.at
         return end if self.standing.ended_at is None else self.standing.ended_at
@@ -101,10 +103,17 @@ class _Reader:
             if not expected:
                 del self._timed[standing]
             elif done == expected:
+                self._timed[standing].replaced_at = self._replaced_at(standing)
                 self._in_force.take_back(standing)
                 self._timed.pop(standing).taken_back = now, place
                 return len(expected)
         return 0
+
+    def _replaced_at(self, earlier: Standing) -> int | None:
+        if not isinstance(earlier.command, Partition):
+            return None
+        later = (each.at for each in self._in_force if isinstance(each.command, Partition) and each.at > earlier.at)
+        return min(later, default=None)
 
     def _is_repair(self, command: Command, at: int) -> bool:
         match command:

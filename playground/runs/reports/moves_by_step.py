@@ -24,7 +24,7 @@ def moves_by_step(moves: Sequence[Move], steps: Sequence[Step]) -> dict[range, l
         undone = [deposed_in[it.item, it.new] for it in move.hand_overs if (it.item, it.new) in deposed_in]
         if begun and move.kind is not Held.LOCKS:
             place = max(begun)
-        elif _is_answer_to(lasting[latest], move):
+        elif move.kind is Held.LEADERS and _is_answer_to(lasting[latest], move):
             place = latest
         elif undone and move.after.unpreferred + len(undone) == move.before.unpreferred:  # Leaders return.
             place = max(undone)

@@ -129,6 +129,13 @@ def test_a_cause_ends_when_its_node_is_back_whatever_steps_lie_between():
     assert "for 4 s: until 2.0 s, n1 is down" in of_period(period, "range", during(0, 1_000))
 
 
+def test_too_few_replicas_stay_a_cause_when_a_later_fault_gives_a_graver_one():
+    graver = Cause(Reason.NO_CONTROLLER, (*N1_DOWN, Missing("n2", "down")))
+    looks = {0: servers("a", Cause(Reason.TOO_FEW_IN_SYNC, N1_DOWN)), 1_000: servers("a", graver)}
+    (period,) = periods(log_of(interval("a", 0, 2_000), looks=looks), until=1_000)
+    assert period.phases[-1].until == 2_000 * MS
+
+
 @pytest.mark.slow
 def test_records_are_held_back_by_a_cut_only_while_it_is_there():
     steps = "at 1s disk n3 full for 3s\nat 1.5s partition n3 n2 | rest for 2s\nwait 500ms"

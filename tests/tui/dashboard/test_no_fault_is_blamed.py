@@ -10,7 +10,7 @@ from helpers.screen.hunting import MS
 from helpers.screen.pictures import health_of
 from helpers.tiers import cases
 
-from playground.runs.narration.story.monitor import RECOVERY
+from playground.runs.narration.story.service_monitor import RECOVERY
 from playground.status.response import Stage
 from tui.input.keys import KEYS
 

@@ -11,7 +11,7 @@ from algorithms.units import SECOND
 from playground.debug.stored.saving import Notes, stored_run_of
 from playground.debug.travel.keyframes import Keyframes
 from playground.figures.words.cost import main_figures
-from playground.runs.narration.story import monitor
+from playground.runs.narration.story import service_monitor
 from playground.runs.playing.run import played
 from playground.runs.reports.figure_table import run_rows
 from playground.runs.reports.on_screen.conclusion import conclude
@@ -117,7 +117,7 @@ def test_a_saved_run_opens_before_its_final_healing_which_is_still_to_come():
 
 
 def test_the_overview_goes_on_from_a_keyframe_and_gives_no_count_of_requests_that_it_has_forgotten(monkeypatch):
-    monkeypatch.setattr(monitor, "MAX_REQUESTS", 10)
+    monkeypatch.setattr(service_monitor, "MAX_REQUESTS", 10)
     scenario = scenario_of('set services=["ring"]\nwait 1s\ndisk n1 fail\nwait 2s')
     first = Replay(scenario.spec, scenario.seed)
     first.session.run_until(SECOND)

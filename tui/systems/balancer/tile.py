@@ -11,7 +11,7 @@ from algorithms.balancer.balancer import RECENT
 from algorithms.balancer.settings import BalancerSettings
 from algorithms.balancer.view import BalancerView, WorkerView
 from playground.figures.measure.latencies import percentile
-from playground.runs.narration.story.monitor import is_unserved
+from playground.runs.narration.story.service_monitor import is_unserved
 from playground.session.spec import ServiceSpec
 from playground.status.holdings import imbalance
 from tui.drawing.canvas import Canvas

@@ -284,3 +284,9 @@ def test_the_page_has_the_same_timeline():
     html = chapter(run, result).html
     places = [html.index(dict(entry.lines)["raft"]) for entry in entries(result)]
     assert html.index("are still down") < places[0] < places[1] < html.index("longest outage")
+
+
+def test_a_partition_is_not_in_force_under_the_one_that_has_replaced_it():
+    run, _ = script("at 1s partition n1 | rest for 500ms\nat 1400ms partition n2 | rest for 400ms\nwait 1s", RAFT)
+    first, second = run.fault_spans()
+    assert first.until == second.since

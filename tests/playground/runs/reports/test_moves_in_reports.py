@@ -94,3 +94,14 @@ def test_a_comparison_of_tokens_shows_the_balance_and_that_some_were_placed_by_h
 def test_the_broker_has_holdings_to_show():
     _, result = script("wait 1s\nshow holdings", BROKER, "nodes=3")
     assert "broker replicas: n1 6, n2 6, n3 6; broker leaders: n1 2, n2 2, n3 2" in result.shown[0].lines[0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("action", "words"), [("add consumer", "of 6 partitions get a new"), ("pause c1", "3 of 6"), ("kill n2", "leads")]
+)
+def test_a_move_stands_under_its_own_step_although_an_unrelated_fault_comes_first(action, words):
+    _, result = script(f"at 1s {action}\nat 1500ms skew n5 +1ms\nwait 3s", BROKER)
+    own, unrelated = steps_in(result)
+    assert (words in own, unrelated) == (True, "")
+    assert "leaves" not in own

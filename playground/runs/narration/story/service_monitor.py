@@ -1,0 +1,439 @@
+"""Says how one service is doing, from its state and from what its clients get. `monitor` has one for each."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from algorithms.machine import Asked, Note, SetTimer, TimerFired
+from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
+from nodes.observation import Crashed, Injected, Observation, Turn
+from nodes.world import World
+from playground.checks.harm import Harm
+from playground.figures.experience import Measurement
+from playground.figures.meter import ServiceMeter
+from playground.figures.recent import RecentRequests
+from playground.figures.record import Cost, Outage, ServiceFigures
+from playground.figures.words.outages import what_is_down
+from playground.runs.narration.story.losses import Losses
+from playground.runs.narration.story.outcome import Account, Outcome, with_harm
+from playground.session.plugin.registry import system_of
+from playground.session.timelines import narrator_of
+from playground.session.workload import WorkloadSpec
+from playground.status.patience import LONG, SILENCE, VERY_LONG
+from playground.status.response import Response, Stage, response_of
+from playground.status.state import ServiceState
+from playground.status.timeline import Timeline
+from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Status
+from playground.status.words import fitted, lasting, listed, they
+
+if TYPE_CHECKING:
+    from playground.runs.narration.story.monitor import Monitor
+
+MAX_REQUESTS = 5_000
+"""How many requests of a service are kept for the counts in its timeline. Its figures and its strip need none."""
+
+OUTAGE = "outage"
+
+TALLIED = 1_000_000
+"""A tile that counts the latest requests goes back so far (us)."""
+
+START = 3_000_000
+"""A service that has not become healthy by then has failed to start (us)."""
+
+RECOVERY = {Stage.DONE: 3_000_000, Stage.WORKING: 10_000_000}
+"""By the stage of its servers: how long a service that recovers by itself may leave clients unserved (us)."""
+
+CALM_LOOK, CLOSE_LOOK = 100_000, 20_000
+"""The time between two routine looks at a service (us), and that during an episode or soon after a fault."""
+
+
+class ServiceMonitor:
+    """Combines a service's state with what its clients get."""
+
+    def __init__(self, monitor: Monitor, timeline: Timeline, workload: WorkloadSpec | None, watcher: object) -> None:
+        servers = timeline.servers
+        self._world, self._name, self._clients = servers.world, servers.service, servers.clients
+        self.timeline, self.system = timeline, system_of(timeline.spec.kind)
+        self.narrator = narrator_of(self.system, timeline, monitor.tell)
+        self.meter = ServiceMeter(timeline, workload, monitor.skips_start)
+        self.requests = RecentRequests(self.meter)
+        self._monitor = monitor
+        self._watcher = watcher
+        self.harm: Harm = getattr(watcher, "harm", None) or Harm()
+        self.measurement = Measurement(self.meter, [self.harm] if self.harm.counts_reads else [], MAX_REQUESTS)
+        self.losses = Losses(self.harm, self.narrator)
+        self.account = Account(self.meter, self.harm, self._world.now)
+        self.has_recovered = True
+        """Whether the service was well at the last look, and its consumers had caught up."""
+        self.latest = Status(Health.DOWN, "starting", "The servers are starting.", is_starting=True)
+        """The status at the last look, which costs nothing to read."""
+        self._cues = frozenset(rule.id for rule in self.narrator.cues)
+        self._timer = self.narrator.timer
+        self._next_look, self._last_seen = 0, self._world.now
+        self._disturbed_at: int | None = None
+        """The instant of a fault that no look has followed yet."""
+        self._outage: int | None = None
+        """During an outage that has been told: how many requests had succeeded before it."""
+        self._faults = self._last_fault = 0
+        self._unserved_since: int | None = None
+        """Since when some client has been unserved at every look."""
+        self._has_started = False
+        self._leader = ""
+        """At the last look. After a leader has stepped down, the next turn may be a whole timeout away."""
+        self._remembered = (-1, -1, -1), self.latest
+
+    def observe(self, seen: Observation) -> None:
+        """Take a turn of the service, or something that happened to a node or a link."""
+        if seen.at - self._last_seen > CALM_LOOK and (
+            type(seen) is Injected or (type(seen) is Turn and seen.node in self._clients)
+        ):  # Neither has changed a server yet.
+            for at, health in self.while_idle():
+                self.timeline.note_health(at, health)
+        self._last_seen = seen.at
+        if type(seen) is not Turn:
+            self._disturb(seen)
+            return
+        succeeded = self.requests.succeeded
+        if seen.node in self._clients:
+            self._measure(seen)
+        else:
+            self.meter.observe(seen)
+        if self.losses.has_news:  # The header shows it at once. At the next look, a later command might get the blame.
+            self.losses.tell(seen.at)
+        for effect in seen.effects:
+            if type(effect) is Note and effect.rule in self._cues:
+                self.look(seen)
+                return
+            if type(effect) is SetTimer and effect.name == self._timer and type(seen.event) is not TimerFired:
+                self.narrator.timer_set[seen.node] = seen.at
+        is_down = self._outage is not None or self.latest.health is Health.DOWN
+        is_served_again = is_down and self.requests.succeeded > succeeded
+        if seen.at >= self._next_look or is_served_again or self.timeline.leader != self._leader:
+            self.look()
+
+    def _measure(self, seen: Observation) -> None:
+        stale = self.meter.stale_reads
+        for request in self.measurement.take(seen):
+            self.requests.add(request)
+            if balance := self._monitor.balance.get(self._name):
+                balance.take_request(request, seen)
+        if type(seen) is Turn and type(seen.event) is Asked and not self.meter.is_request(seen.event.command):
+            self._monitor.episode.note_action(seen.at)
+        if type(seen) is Turn and not self.harm.counts_reads:
+            for _ in range(self.meter.stale_reads - stale):
+                self.harm.read_stale(seen.node)
+
+    def while_idle(self) -> Iterator[tuple[int, Health]]:
+        """The health at the looks that a pause in the turns has left out. Only the clients' waits change in one."""
+        if self._disturbed_at is None:
+            state, begin = self.state(), self._last_seen
+            status, longest = self.narrator.status(state), max(SILENCE, self.meter.patience)
+            for at in range(begin, min(self._world.now, begin + longest + 2 * CALM_LOOK), CALM_LOOK):
+                yield at, self._with_clients(state, status, at).health
+
+    def _disturb(self, seen: Observation) -> None:
+        """A fault is reported before it has an effect. The look comes after the command, or with the next turn."""
+        self._faults, self._last_fault = self._faults + 1, seen.at
+        self._next_look = seen.at + 1
+        if self._disturbed_at is None:
+            self._disturbed_at = seen.at
+        self._measure(seen)
+        match seen:
+            case Injected(_, Kill(node) | PowerLoss(node) | Restart(node) | Pause(node)) | Crashed(_, node):
+                self.requests.forget(node)
+            case Injected(_, StopService(node, self._name)):
+                self.requests.forget(node)
+
+    def after_faults(self) -> None:
+        """All faults of a command have been carried out."""
+        self.meter.after_faults()
+        self.look()
+
+    def look(self, turn: Turn | None = None) -> None:
+        """Bring the story and the lane up to date. `turn` is the cue, if there is one."""
+        now, state = self._world.now, self.state()
+        self.narrator.is_expecting, self._leader = False, self.timeline.leader
+        self.narrator.narrate(state, turn)
+        status = self.latest = self._assess(state)
+        if not (self._has_started or status.is_starting) and self._monitor.episode.since is None:
+            self.account = Account(self.meter, self.harm, now)  # The start is no outage.
+        self._has_started = not status.is_starting
+        self._tell_outage(status)
+        self._note_unserved(status)
+        self.losses.tell(now)
+        is_well = status.health is Health.OK and not status.episode
+        self.has_recovered = is_well and not self.meter.behind_by(now)
+        self._monitor.episode.look()
+        self.timeline.sample(state)
+        since = now if self._disturbed_at is None else self._disturbed_at
+        self.timeline.note_health(since, status.health)
+        self.timeline.note_episode(since, bool(status.episode))
+        self._disturbed_at = None
+        # A turn is observed before its timers are set, so the look after a cue comes soon.
+        is_soon = turn is not None or self.narrator.is_expecting
+        is_unsettled = status.episode or (self._last_fault and now - self._last_fault < SILENCE)
+        self._next_look = now + (1 if is_soon else CLOSE_LOOK if is_unsettled else CALM_LOOK)
+
+    def _tell_outage(self, status: Status) -> None:
+        """A long outage has lines of its own, unless the state names its cause.
+
+        It is not told right after a command, which would seem to be its cause and may well be its cure.
+        """
+        requests, patience = self.requests, self.meter.patience
+        is_long = status.stalled >= LONG * patience and self._world.now - self._last_fault >= patience
+        if self._outage is None and status.headline == OUTAGE and is_long:
+            self._outage = requests.succeeded
+            self.narrator.say(status.sentence, list(requests.waiting(self._world.now)), Health.DOWN)
+        elif self._outage is not None and requests.succeeded > self._outage:
+            after = f", after an outage of {lasting(requests.last_outage)}" if requests.last_outage else ""
+            # A first request may have waited for the service to be set up, which is no fault's outcome.
+            self.narrator.say(f"A request of {requests.last_client} succeeds{after}.", is_outcome=self._outage > 0)
+            self._outage = None
+
+    def status(self) -> Status:
+        """See `Monitor.status`."""
+        moment = self._world.now, self._world.turns, self._faults
+        if self._remembered[0] != moment:
+            self._remembered = moment, self._assess(self.state())
+        return self._remembered[1]
+
+    def told(self) -> Status:
+        """The `status` for people, with the extent of a partial outage."""
+        status = self.status()
+        if outage := self.meter.present_outage(self._world.now):
+            status = _with_outage(status, outage, self.meter.shard_noun)
+        return status
+
+    def open_account(self, at: int) -> None:
+        """An episode begins."""
+        self.account = Account(self.meter, self.harm, at, self.narrator.note_standing(self.state()))
+
+    def outcome(self) -> Outcome:
+        """What the servers have done in the latest episode, and what the clients have paid."""
+        status = self.status()
+        response = None if status.is_starting else self.narrator.response(self.state(), self.account.before)
+        response = response or self._plain_response()
+        is_unserved = not status.is_starting and self.requests.are_suffering(self._world.now)
+        is_suffering = is_unserved or (not status.is_starting and self.meter.behind_by(self._world.now) > 0)
+        has_stayed_unserved = is_unserved and self._has_had_time(response.stage)
+        is_unexplained = response.stage is Stage.DONE or (response.stage is Stage.WORKING and has_stayed_unserved)
+        if is_unserved and is_unexplained and self._is_everyone_in_reach():
+            response = self._count(Stage.STUCK if has_stayed_unserved else Stage.DONE)
+        cannot_recover = response.stage is Stage.STUCK or has_stayed_unserved
+        cost = None if status.is_starting else self._cost()
+        return Outcome(
+            response=response,
+            cost=cost,
+            is_suffering=is_suffering,
+            cannot_recover=cannot_recover,
+            is_unserved=is_unserved,
+            is_down=status.health is Health.DOWN,
+            harm=self.harm_words(),
+            is_harm_earlier=self.account.has_earlier_alarm,
+        )
+
+    def _plain_response(self) -> Response:
+        """That of a system without words of its own. A late request alone does not show that its servers are stuck."""
+        response = response_of(self.told())
+        are_servers_well = self.narrator.status(self.state()).health is Health.OK
+        if response.stage is Stage.STUCK and are_servers_well and self._is_everyone_in_reach():
+            return replace(response, stage=Stage.WORKING)
+        return response
+
+    def _is_everyone_in_reach(self) -> bool:
+        """Whether no missing server and no cut-off client accounts for requests that wait or fail."""
+        servers = self.timeline.servers
+        clients = self.requests.unserved(self._world.now)
+        return self._is_whole() and all(servers.talk(client, name) for client in clients for name in servers)
+
+    def _count(self, stage: Stage) -> Response:
+        """What the clients get, for when the servers show no reason. A fault in force need not be the reason."""
+        now = self._world.now
+        tally = self.requests.tally(now, max(now - TALLIED, self._monitor.episode.since or 0))
+        return Response(stage, (tally, "Requests wait or fail.") if stage is Stage.STUCK else (tally,))
+
+    def _note_unserved(self, status: Status) -> None:
+        now = self._world.now
+        if self._unserved_since is None and status.health is Health.OK:
+            return
+        if not self.requests.are_suffering(now):
+            self._unserved_since = None
+        elif self._unserved_since is None:
+            self._unserved_since = now - max(self.requests.waiting(now).values(), default=0)
+
+    def _has_had_time(self, stage: Stage) -> bool:
+        """Whether the clients would be served again by now, if the service could see to that by itself."""
+        if stage is Stage.STUCK:
+            return True
+        if self._unserved_since is None:
+            return False
+        now = self._world.now - self.longest_reaction
+        recovers_from = self._monitor.episode.recovers_from
+        if recovers_from is not None and now - recovers_from < RECOVERY[stage]:
+            return False
+        # Servers that miss nobody can suspect and repair for ever, so their work earns them no further time.
+        allowed = RECOVERY[Stage.DONE if self._is_everyone_in_reach() else stage]
+        return now - self._unserved_since >= allowed
+
+    @property
+    def longest_reaction(self) -> int:
+        """How much later the service's last step may come because it has real timeouts (us)."""
+        real = self.system.production if self._monitor.is_production else None
+        return real.longest_reaction if real is not None else 0
+
+    def _cost(self) -> Cost | None:
+        if not self.meter.client_outages and not self.meter.ends:
+            return None
+        cost = self.account.cost(self._world.now)
+        balance = self._monitor.balance.get(self._name)
+        moves = tuple(balance.moves_since(cost.since)) if balance else ()
+        return replace(cost, figures=replace(self._without_unseen_losses(cost.figures), moves=moves))
+
+    def with_harm(self, figures: ServiceFigures) -> ServiceFigures:
+        """The figures of the whole run, with the lost writes and the stale reads that are known so far."""
+        return self._without_unseen_losses(with_harm(figures, self.meter, self.harm, earlier=Harm()))
+
+    def _without_unseen_losses(self, figures: ServiceFigures) -> ServiceFigures:
+        return figures if figures.lost_writes or self._sees_losses else replace(figures, lost_writes=None)
+
+    @property
+    def _sees_losses(self) -> bool:
+        """Whether the watcher counts lost writes, or its passing checks prove that there are none."""
+        if hasattr(self._watcher, "harm"):
+            return not self.harm.misses_losses
+        return self.is_checked and bool(self.system.checking.durability) and not self._has_violations
+
+    @property
+    def _has_violations(self) -> bool:
+        return bool(getattr(self._watcher, "violations", ()))
+
+    @property
+    def is_checked(self) -> bool:
+        """Whether a watcher checks any rule of the service."""
+        return bool(getattr(self._watcher, "rules", 0))
+
+    def harm_words(self) -> str:
+        """What the service has lost or falsified so far, in a few words; empty for nothing."""
+        return self.harm.alarm or ("a check has failed" if self._has_violations else "")
+
+    def state(self) -> ServiceState:
+        """The service's state at this instant."""
+        return self.timeline.state()
+
+    def _assess(self, state: ServiceState) -> Status:
+        now = self._world.now
+        status = self._with_clients(state, self.narrator.status(state), now)
+        if not (self._has_started or self._last_fault) and status.health is not Health.OK and now < START:
+            status = replace(status, is_starting=self._is_whole())
+            if status.is_starting and status.headline == RECOVERING:
+                status = replace(status, headline="starting")
+        if len(status.headline) > HEADLINE or len(status.sentence) > SENTENCE:
+            headline, sentence = fitted(status.headline, HEADLINE), fitted(status.sentence, SENTENCE)
+            return replace(status, headline=headline, sentence=sentence)
+        return status
+
+    def _is_whole(self) -> bool:
+        """Faults at time 0 come before the first look."""
+        servers = self.timeline.servers
+        return not servers.missing(servers.names)
+
+    def _with_clients(self, state: ServiceState, status: Status, now: int) -> Status:
+        """A service is as well as what its clients get. The state's words stay if they name a cause."""
+        requests, outages, patience = self.requests, self.meter.outages.full, self.meter.patience
+        if status.health is Health.DOWN and requests.last_served > max(self._last_fault, now - patience):
+            return replace(status, health=Health.DEGRADED)  # Such as a cut-off leader that acknowledges alone.
+        if status.health is Health.DOWN or (status.health is not Health.OK and state.has_stuck_shards):
+            stalled = outages.unserved_for(now)
+            # If other shards have served since the fault, a short time without any success is only chance.
+            has_working_shards = self.meter.shard_noun and requests.last_served > self._last_fault
+            least = (VERY_LONG if has_working_shards else LONG) * patience
+            if status.health is Health.DOWN or len(outages.present(now)) >= least:
+                return replace(status, health=Health.DOWN, stalled=stalled)
+            return replace(status, stalled=stalled if stalled >= patience else 0)
+        # Requests that were given up before the latest change say nothing about the service as it is now.
+        # Nor does one that has only just begun.
+        changed_at = max(self.narrator.last_outcome, self._last_fault)
+        is_tried = bool(requests.waiting(now)) or requests.last_failed >= changed_at
+        stalled = len(outages.present(now)) if is_tried else 0
+        # Without a leader, a few requests can wait for one dead server while any other would answer at once.
+        if stalled and (state.has_leaders or stalled >= SILENCE or _are_cut_off(state, requests.unserved(now))):
+            if client := self._stray(state, now):
+                sentence = _cut_off(state, [client])
+                return replace(
+                    status, health=Health.DEGRADED, headline=f"{client} is not served", sentence=sentence, offer=None
+                )
+            return replace(self._unserved(state, status, stalled), health=Health.DOWN, stalled=stalled)
+        if status.health is not Health.OK:
+            return status
+        if waiting := requests.waiting(now):
+            oldest = max(waiting, key=waiting.__getitem__)  # Its later requests may well get answers.
+            sentence = f"A request of {oldest} has waited {lasting(waiting[oldest])} for its answer."
+            who = f"{oldest} is" if len(waiting) == 1 else f"{len(waiting)} clients are"
+            return replace(status, health=Health.DEGRADED, headline=f"{who} waiting", sentence=sentence, offer=None)
+        if failing := requests.failing(now):
+            sentence = f"Requests of {listed(failing)} have just failed or timed out."
+            return replace(status, health=Health.DEGRADED, headline="errors or timeouts", sentence=sentence, offer=None)
+        return status
+
+    def _stray(self, state: ServiceState, now: int) -> str:
+        """The only client that has asked, if it is cut off from servers that others reach. It speaks for one side."""
+        unserved = self.requests.unserved(now)
+        is_stray = len(unserved) == 1 and _are_cut_off(state, unserved) and not _are_cut_off(state, self._clients)
+        return unserved[0] if is_stray else ""
+
+    def _unserved(self, state: ServiceState, status: Status, stalled: int) -> Status:
+        """The words for an outage of a service whose servers work. They admit a leader that the picture shows, and
+        name the clients, since others may be served by requests that do not count, such as a consumer's polls."""
+        leads = f"{state.leader} leads" if state.leader and not state.has_shards else ""
+        is_new = self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.meter.patience)
+        if is_new and (state.leader or status.health is Health.OK):
+            sentence = f"{leads} now, but the clients are still unserved." if leads else status.sentence
+            return replace(status, headline=RECOVERING, sentence=sentence, offer=None)
+        # Requests wait neither for a follower's repair nor for hints, so those are not the cause.
+        is_aside = status.episode == "hand-off" or (leads and status.episode == "repair")
+        if status.health is not Health.OK and status.episode and not is_aside:
+            return status
+        unserved = self.requests.unserved(self._world.now)
+        if not unserved:
+            sentence = f"The clients' requests have failed for {lasting(stalled)}."
+        elif _are_cut_off(state, unserved):
+            sentence = _cut_off(state, unserved)
+        else:
+            who = they(unserved, "has", "have", 3)
+            sentence = f"{f'{leads}, but ' if leads else ''}{who} not been served for {lasting(stalled)}."
+        return replace(status, headline=OUTAGE, sentence=sentence, offer=None)
+
+
+def _with_outage(status: Status, outage: Outage, noun: str) -> Status:
+    """The status with the time and the extent that a report would give a partial outage."""
+    if not outage.is_partial or status.health is Health.OK:
+        return status
+    brief = f"{len(outage.shards)} of {outage.shard_count}" if outage.shards else outage.only
+    words = (what_is_down(outage, noun), f"{brief} down") if status.health is Health.DEGRADED else ()
+    return replace(status, stalled=outage.length, extent=words)
+
+
+def is_unserved(world: World, service: str) -> bool:
+    """Whether the service is down, or has served nobody since an outage began, even if the clients have given up."""
+    owners = (getattr(each, "__self__", None) for each in world.observers)
+    return any(
+        each.status().health is Health.DOWN or each.meter.outages.full.unfinished(world.now)
+        for each in owners
+        if isinstance(each, ServiceMonitor) and each.timeline.servers.service == service
+    )
+
+
+def _are_cut_off(state: ServiceState, clients: Sequence[str]) -> bool:
+    needed = [state.leader] if state.leader and not state.has_shards else state.servers.names
+    return not any(state.servers.reached(each, needed) for each in clients)
+
+
+def _cut_off(state: ServiceState, clients: Sequence[str]) -> str:
+    """If only the answers are lost, the requests are carried out, and the sentence must not deny that."""
+    if state.has_shards or not state.leader:
+        return f"{they(clients, 'is', 'are')} cut off from every server that runs."
+    verb = "hear" if all(state.servers.hears(state.leader, each) for each in clients) else "reach"
+    return f"{state.leader} leads, but {listed(clients)} cannot {verb} it."
