@@ -56,6 +56,7 @@ TRUNCATE_TO_HIGH_WATERMARK = Rule(
     "broker.kip-101.before", "before KIP-101", "[it trusts|they trust] only the records below the high watermark"
 )
 TRUNCATE_TO_LEADER = Rule("broker.kip-279.truncate", "KIP-279", "on the leader, epoch {epoch} ends at offset {offset}")
+NO_COMMON_EPOCH = TRUNCATE_TO_LEADER.worded("the leader's log has none of the leader epochs of these records")
 TRUNCATE = TRUNCATE_TO_LEADER.worded("@ truncate[s] {partition} from offset {before} back to {offset}: {reason}.")
 TRUNCATE_COMMITTED = TRUNCATE_TO_LEADER.worded(
     "@ truncate[s] {partition} from offset {before} back to {offset}: {reason}. This removes records below the "

@@ -72,6 +72,9 @@ STANDS_IN_ITSELF = STAND_IN.worded(
 )
 HINT = Rule("ring.4.6.hint", "", "@ store[s] the write of {key} as a hint, because the owner {owner} does not answer.")
 """The coordinator itself keeps a write for an owner that does not answer."""
+HINT_AFTER_STAND_IN = HINT.worded(
+    "@ store[s] the write of {key} as a hint for {owner}, because the stand-in {stand_in} does not answer in time."
+)
 HINTS_DELIVERED = Rule("ring.4.6.delivered", "Dynamo 4.6", "@ [has|have] delivered all [its|their] hints to {peer}.")
 """An owner has every hint that was kept for it."""
 HINTS_EXPIRED = Rule("ring.4.6.expired", "", "@ drop[s] {count:,} hint(s) for {owner}: too old by [its|their] clock.")

@@ -90,7 +90,11 @@ def _find_stand_in(state: State, operation: Operation) -> str | None:
 def _keep_hint(state: State, operation: Operation, home: str) -> None:
     if home != state.name and state.should_hint(home):
         handoff.keep(state, home, operation.key, operation.delta, counted=False)
-        state.explain(rules.HINT, key=operation.key, owner=home)
+        stand_in = next((node for node in operation.silent if operation.stand_ins.get(node) == home), None)
+        if stand_in is None:
+            state.explain(rules.HINT, key=operation.key, owner=home)
+        else:
+            state.explain(rules.HINT_AFTER_STAND_IN, key=operation.key, owner=home, stand_in=stand_in)
 
 
 # ---------------------------------------------------------------- the replica

@@ -313,3 +313,34 @@ async def test_the_diagram_has_help_and_goes_on_to_the_next_system() -> None:
         await pilot.press("escape", "v")
         assert "esc Out" in sheet.canvas.plain
         assert sheet.diagram.services == [main.selection.service] != [first]
+
+
+async def test_why_says_that_a_role_is_older_than_the_last_action_or_comes_from_a_boot() -> None:
+    main = screen()
+    async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
+        typed(main, "go 1s")
+        leader = main.run.session.leader("raft")
+        follower = max({*main.run.session.spec.nodes} - {leader})
+        typed(main, f"kill {follower}", "go 1100ms", f"restart {follower}", "go 1200ms")
+        for node, words in ((leader, f"has not changed {leader}'s role"), (follower, f"{follower} boots")):
+            main.selection.select(node)
+            await pilot.press("w")
+            assert words in pilot.app.screen.canvas.plain
+            await pilot.press("escape")
+
+
+async def test_why_skips_a_deposed_controllers_changes_and_names_partitions_as_the_tile_does() -> None:
+    main = main_screen(fresh(side_by_side(), 1, Pace(1.0), paused=True), Config())
+    async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
+        typed(main, "go 400ms")
+        old = main.run.session.timelines["broker"].leader
+        typed(main, f"pause {old}", "go 1500ms", f"resume {old}", "go 1800ms")
+        main.selection.look_at("broker")
+        main.selection.select(old)
+        await pilot.press("w")
+        assert f"Controller {old} changes" not in pilot.app.screen.answer.heading
+        await pilot.press("escape", "d")
+        sheet = pilot.app.screen
+        assert "orders" not in sheet.canvas.plain
+        await pilot.press("slash", "p", "0", "enter")
+        assert any("Let me copy p0" in row.words for row in sheet.rows.diagram.rows if row.nodes)

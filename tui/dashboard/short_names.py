@@ -31,6 +31,13 @@ class ShortNames:
         long = {short: name for name, short in reversed([*self._short.items()]) if short not in self._nodes}
         return WORD_OR_QUOTE.sub(lambda word: long.get(word[0], word[0]), text)
 
+    def in_filter(self, only: str) -> str:
+        """A diagram's filter, with both long names beside each short one: notes have one, and messages the other."""
+        words = only.replace(",", " ").split()
+        names = [(name, short) for name, short in self._short.items() if short not in self._nodes]
+        long = [sign + name for name, short in names for sign in ("", "-") if sign + short in words]
+        return " ".join([*words, *long])
+
     def in_walk(self, followed: Followed) -> Followed:
         latest = followed.latest
         return replace(

@@ -16,11 +16,12 @@ from playground.debug.sequence.arranging import arranged, everything
 from playground.debug.sequence.reaction import RECENT, last_action, latest_reaction, reaction_in
 from playground.debug.sequence.reasons import of_answer
 from playground.debug.sequence.rows import Choice, Excerpt, Fold, Messages, Row, Stretch, services_in
-from playground.debug.sequence.wording import details_of, seconds
+from playground.debug.sequence.wording import details_of, seconds, words_of
 from playground.io.escaping import visible
 from playground.session.events.sentences import in_all
 from playground.session.timelines import title_of
 from tui.control.controls import Controls
+from tui.dashboard.short_names import ShortNames
 from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import wrap
 from tui.screens.sequence_list import SequenceList
@@ -94,7 +95,8 @@ class Causes(Sheet):
         self._arrange(at)
 
     def _arrange(self, at: int | None) -> None:
-        stretch = replace(self._excerpt.stretch, only=f"{self._service} {self._only}".strip())
+        names = ShortNames(self.controls.run, self._service)
+        stretch = replace(self._excerpt.stretch, only=f"{self._service} {names.in_filter(self._only)}".strip())
         choice = Choice()
         if not self._only.strip():
             choice.add(self._excerpt.choice)
@@ -102,7 +104,12 @@ class Causes(Sheet):
         if self._only.strip() or self._is_unfolded:
             choice.add(everything(stretch))
         heading = [visible(in_all(self.answer.heading))] if self.answer else []
-        self.rows = SequenceList(arranged(stretch, choice), [*heading, *self._proof])
+        choice.preface = [names.in_text(each) for each in choice.preface]
+        diagram = arranged(stretch, choice)
+        for row in diagram.rows:
+            if not isinstance(row, Fold):
+                row.words = names.in_text(words_of(row))
+        self.rows = SequenceList(diagram, [names.in_text(each) for each in (*heading, *self._proof)])
         if at is not None:
             self.rows.select_at(at)
 

@@ -106,6 +106,12 @@ class Inquiry:
         title = title_of(session.spec, service)
         if change is not None:
             return lambda answers: _with_heading(f"{state} {change.words(title)}", answers.event(change.line))
+        faults = past_of(session).faults
+        if has_roles and held is not None and held.role and faults and held.since < faults[-1].seen.at:
+            role = held.role.replace("_", "-")
+            unchanged = f"{state} The last action has not changed {node}'s role in {title}."
+            unchanged += f" It has been {role} since {held.since / 1e6:.3f} s, and this is why."
+            return lambda answers: _with_heading(unchanged, answers.why(f"role({node}, {service})"))
         if has_roles:
             return lambda answers: answers.why(f"role({node}, {service})")
         heading = f"{state} The event log has no major change in {title}. This is the latest event of {node}."

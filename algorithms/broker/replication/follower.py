@@ -229,7 +229,8 @@ def _truncate_to_leader(state: State, replica: Replica, end: EpochEnd) -> None:
     log = replica.log
     own = log.epochs.end_of(end.epoch, log.end_offset)
     offset = min(end.end_offset, own.end_offset) if own is not None else min(end.end_offset, log.start_offset)
-    why = rules.TRUNCATE_TO_LEADER.words(epoch=end.epoch, offset=end.end_offset)
+    rule = rules.NO_COMMON_EPOCH if end.epoch == NO_EPOCH else rules.TRUNCATE_TO_LEADER
+    why = rule.words(epoch=end.epoch, offset=end.end_offset)
     truncate(state, replica, offset, why)
 
 

@@ -82,6 +82,7 @@ TEXTS = {
     rules.CEASE_TO_LEAD: "no longer leads {partition}: {leader} does, in epoch {epoch}",
     rules.CEASE_FOR_NOBODY: "no longer leads {partition}: nobody does, in epoch {epoch}",
     rules.TRUNCATE_TO_ANSWER: "the leader says that epoch {epoch} ends at {offset}",
+    rules.NO_COMMON_EPOCH: "the leader's epoch {epoch} ends at {offset}",
     rules.TRUNCATE_TO_LEADER: "the leader's epoch {epoch} ends at {offset}",
     rules.TRUNCATE_TO_HIGH_WATERMARK: "it trusts only its high watermark",
     rules.TRUNCATE: "truncates {partition} from {before} to {offset}: {reason}",

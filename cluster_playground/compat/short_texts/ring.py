@@ -15,6 +15,7 @@ TEXTS = {
     rules.WRITE: "wrote {key} on {owners}",
     rules.STAND_IN: "{owner} does not answer: {stand_in} keeps {key} for it",
     rules.STANDS_IN_ITSELF: "{owner} does not answer: {stand_in} keeps {key} for it",
+    rules.HINT_AFTER_STAND_IN: "keeps {key} for {owner}, which does not answer",
     rules.HINT: "keeps {key} for {owner}, which does not answer",
     rules.READ: "read {key} from {owners}",
     rules.READ_SIBLINGS: "read {key} from {owners}: {count} siblings",

@@ -206,6 +206,8 @@ class Graph:
         self.flights: dict[int, Flight] = {}
         """By number, in the order in which they left."""
         self.roles = Roles(recording.spec)
+        self.leaders: dict[tuple[int, str], tuple[str, ...]] = {}
+        """By the instant of a command and by service: who took itself for the leader just before, newest first."""
         self.resets: dict[tuple[str, str], dict[str, None]] = {}
         """By service and first word of a timer: the kinds of message that have reset or cancelled it."""
         self._kinds = {each.name: each.kind for each in recording.spec.services}
@@ -245,6 +247,8 @@ class Graph:
         """Play the recording. Yields the newest point whenever the world has done all that belongs to it."""
         for each in self.recording.interventions[len(self.session.interventions) :]:
             yield from self._run(each.at)
+            if not each.is_request:
+                self._note_leaders()
             self._command, self._command_point = each.text, len(self.points)
             request_id = self.session.do(each.text, "the recording").request_id
             self._command, self._idle = "", ()
@@ -254,6 +258,13 @@ class Graph:
                 self.look_at_all()
                 yield self.points[self._command_point]
         yield from self._run(self.recording.until)
+
+    def _note_leaders(self) -> None:
+        world = self.session.world
+        for service, system in self._systems.items():
+            inspection = system.inspection
+            if "leader" in (*inspection.roles, *inspection.stand_ins):
+                self.leaders.setdefault((world.now, service), inspection.meant_by(world, service, "leader"))
 
     def _run(self, until: int) -> Iterator[Point]:
         world, points = self.session.world, self.points

@@ -44,7 +44,12 @@ def latest_change(lines: Iterable[Happening], service: str, node: str) -> Change
     if not changes:
         return None
     after = max(changes)
-    best = max(changes[after].values(), key=lambda line: _weight(line, node))
+    # What a leader decides just before it steps down may never take effect.
+    stepped_down = {line.node: line.at for line in changes[after].values() if line.sort is Sort.ELECTION}
+    lasting = (
+        it for it in changes[after].values() if it.sort not in RESULTS or it.at >= stepped_down.get(it.node, it.at)
+    )
+    best = max(lasting, key=lambda line: _weight(line, node))
     # An answer tells only the first notes of a turn.
     first = next(it for it in changes[after].values() if (it.at, it.node, it.sort) == (best.at, best.node, best.sort))
     return Change(first, after, after == fault_at)

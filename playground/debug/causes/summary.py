@@ -15,6 +15,7 @@ from playground.runs.narration.story.actions import action_lines
 from playground.session.events.happening import Sort
 from playground.session.events.sentences import log_of, note_clause
 from playground.session.language import parse
+from playground.session.language.names import words_in
 
 MOST_LINES = 8
 FEWEST_LINES = 4
@@ -52,6 +53,8 @@ class Reason(NamedTuple):
     """An instant before the graph's keyframe, from which on a graph would explain it better (us)."""
     is_cut: bool = False
     """Whether it follows from routine that began before the keyframe, at an unknown time, such as heartbeats."""
+    is_remark: bool = False
+    """Whether it states a rule, and not something that has happened."""
 
     def __str__(self) -> str:
         source = f"  [{self.source}]" if self.source else ""
@@ -93,13 +96,18 @@ def is_routine(point: Point, note: Note) -> bool:
     return any(each.id == note.rule for each in (*log.routine, *commits))
 
 
-def decision_words(point: Point) -> str:
-    """The first two things that a turn remarks on, without routine unless there is nothing else; empty if none."""
+def decision_words(point: Point, about: str = "") -> str:
+    """The first two things that a turn remarks on, without routine unless there is nothing else; empty if none.
+
+    Of more than two, those `about` this node are taken.
+    """
     if not point.notes:
         return ""
     log = log_of(point.system)
     routine = {rule.id for rule in (*log.routine, *(each for each, sort in log.notes.items() if sort is Sort.COMMIT))}
     notes = [each for each in point.notes if each.rule not in routine] or point.notes
+    if notes[2:]:
+        notes = [each for each in notes if about in words_in(each.text)] or notes
     clauses = [note_clause(point.system, point.node, each) for each in notes[:2]]
     if sum(map(len, clauses)) > LONGEST_PAIR:
         del clauses[1:]

@@ -35,6 +35,7 @@ from playground.debug.causes.absence import (
 )
 from playground.debug.causes.evidence import evidence
 from playground.debug.causes.graph import UNTRACED, Flight, Graph, Point
+from playground.debug.causes.groundwork import groundwork
 from playground.debug.causes.meaning import spelt_out
 from playground.debug.causes.missed import missed_write
 from playground.debug.causes.reliance import news_in, relied_on
@@ -180,10 +181,11 @@ def _reliances(graph: Graph, point: Point, reasons: list[Reason], faults: list[P
     """
     is_answer = _is_from_a_client(graph, point)
     weight = Weight.RELIED_ON if is_answer else Weight.BACKGROUND
+    peer = point.received.sender.node if point.received else ""
     for setting, fields in relied_on(graph, point):
         if not is_answer and any(setting.received in each.flights for each in reasons):
             continue
-        names, said = listed(fields[:3]), decision_words(setting)
+        names, said = listed(fields[:3]), decision_words(setting, about=peer)
         if not said and is_answer and not _is_from_a_client(graph, setting):
             said = f"{trigger_words(setting)}, and records {listed([_field_words(each) for each in fields[:3]])}."
         reasons.append(Reason(setting, f"it relied on {names}, set by: {setting}", "", True, (), said, weight))
@@ -236,6 +238,10 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
     forced = FireTimer(point.node, point.service, point.timer)
     if fired := next((each for each in graph.faults if each.at == point.at and forced in each.faults), None):
         return fired
+    awaited, undone = groundwork(graph, point)
+    if awaited:
+        reasons += awaited
+        return undone
     (origin, repeats), missed = setter(point), list(absences(graph, point))
     is_explained = any(each.fault for each in missed)
     if graph.start is not None:
@@ -303,7 +309,12 @@ def of_role(graph: Graph, node: str, service: str) -> Explanation:
         role = inspection.current_role(session.world, service, node) if node in session.world.nodes else None
         return None if role is None else tell(role).replace("_", "-")
 
-    return _last_change(graph, f"role({node}, {service})", probe, graph.since)
+    found = _last_change(graph, f"role({node}, {service})", probe, graph.since)
+    for reason in found.reasons[:1]:  # After a restart, it is the boot that gives the role.
+        for each in graph.between(reason.at, reason.at):
+            if each.is_boot and (each.cause, each.node, each.service) == (reason.point, node, service):
+                return found._replace(reasons=chain(graph, each))
+    return found
 
 
 def of_message(graph: Graph, flight: Flight) -> Explanation:

@@ -10,7 +10,7 @@ import math
 from collections.abc import Hashable, Iterator
 
 from playground.debug.causes.graph import Flight, Point
-from playground.debug.causes.summary import fault_words, trigger_words
+from playground.debug.causes.summary import trigger_words
 from playground.debug.sequence.rows import (
     Arrow,
     Choice,
@@ -25,6 +25,7 @@ from playground.debug.sequence.rows import (
     Stretch,
     phrase_of,
 )
+from playground.debug.sequence.wording import action_words
 from playground.io.escaping import visible
 
 TOGETHER = 20_000
@@ -59,7 +60,7 @@ def actions_in(stretch: Stretch) -> Iterator[Mark]:
     """The faults, and the requests that were given as commands."""
     for point in stretch.points:
         if point.turn is None:
-            yield Mark(point, fault_words(point, stretch.graph.recording.spec.nodes))
+            yield Mark(point, action_words(stretch.graph, point, stretch.services))
         elif point.command:
             yield Mark(point, f"{trigger_words(point)}.")
 

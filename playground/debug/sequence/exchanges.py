@@ -10,7 +10,7 @@ from playground.debug.causes.absence import absences, delayed_by, lost_by
 from playground.debug.causes.evidence import evidence
 from playground.debug.causes.graph import Flight, Point
 from playground.debug.causes.in_force import is_needless
-from playground.debug.sequence.rows import Choice, Mark, Stretch, example_of, speech_of
+from playground.debug.sequence.rows import Choice, Mark, Stretch, examples_of, speech_of
 from playground.debug.sequence.wording import SLOW
 from playground.session.language.names import words_in
 
@@ -69,6 +69,8 @@ def _led_to(mark: Mark) -> Iterator[Flight]:
         yield flight
     elif is_named or not speech_of(question).is_routine(question.message):
         questions = [each for each in question.sender.sent if each.kind == question.kind]
+        if len({each.target for each in questions}) < len(questions):  # One message of a batch stands for the rest.
+            questions = [question]
         yield from questions
         yield from _answers(questions, by=point)
 
@@ -97,8 +99,8 @@ def _add_silence(stretch: Stretch, point: Point, choice: Choice, is_first: bool)
         choice.flights.update(unanswered)
         return True
     missed = [each for each in absences(stretch.graph, point) if each.said] if is_first else []
+    choice.flights.update(examples_of(each.flights for each in missed))
     for each in missed:
-        choice.flights.update(example_of(each.flights))
         if not any(flight.loss for flight in each.flights):
             choice.marks.append(Mark(point, each.said, is_remark=True))
     return bool(missed)

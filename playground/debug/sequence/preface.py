@@ -7,11 +7,13 @@ from collections.abc import Collection, Iterator
 from algorithms.machine import counted
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.in_force import in_force, parts_of
-from playground.debug.causes.summary import fault_words
+from playground.debug.causes.summary import fault_words, is_routine
 from playground.debug.causes.why import is_repair
-from playground.debug.sequence.rows import Stretch
+from playground.debug.sequence.rows import Mark, Stretch
 from playground.debug.sequence.wording import seconds
 from playground.io.escaping import brief
+from playground.session.events.happening import Sort
+from playground.session.events.sentences import log_of, note_clause
 from playground.session.language import faults_of, parse
 
 MOST_FAULTS = 3
@@ -37,6 +39,17 @@ def last_repair(graph: Graph, at: int, drawn: Collection[Point]) -> Iterator[str
     for point in [each for each in graph.faults if each.at <= at][-1:]:
         if is_repair(point) and point not in drawn:
             yield f"Before that, at {seconds(point.at)} s: {fault_words(point, graph.recording.spec.nodes)}"
+
+
+def earlier_move(stretch: Stretch, traced_from: int, decisions: Collection[Mark]) -> Iterator[str]:
+    """A rebalance that has begun before the action, and goes on below it, would pass for the action's work."""
+    deciders = {each.point.node for each in decisions}
+    for point in reversed(stretch.graph.between(traced_from, stretch.since - 1)):
+        for note in point.notes if point.node in deciders else ():
+            moves = (rule.id for rule, sort in log_of(point.system).notes.items() if sort is Sort.MOVE)
+            if note.rule in moves and not is_routine(point, note):
+                yield f"Before the action, at {seconds(point.at)} s: {note_clause(point.system, point.node, note)}."
+                return
 
 
 def idle_commands(stretch: Stretch) -> Iterator[str]:

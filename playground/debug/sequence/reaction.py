@@ -12,6 +12,8 @@ from itertools import chain
 
 from algorithms.machine import Note
 from algorithms.units import SECOND
+from algorithms.wording import filled
+from nodes.faults import LinkFault
 from playground.debug.causes.absence import first_of_series
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.in_force import in_force
@@ -19,7 +21,7 @@ from playground.debug.causes.stretch import graph_of
 from playground.debug.causes.summary import is_routine
 from playground.debug.sequence.arranging import TOGETHER, actions_in, everything
 from playground.debug.sequence.exchanges import around
-from playground.debug.sequence.preface import idle_commands, other_faults
+from playground.debug.sequence.preface import earlier_move, idle_commands, other_faults
 from playground.debug.sequence.rows import Excerpt, Mark, Stretch
 from playground.debug.travel.keyframes import Keyframes
 from playground.runs.commands.add_and_remove_nodes import changes_nodes
@@ -28,14 +30,15 @@ from playground.runs.narration.following.ending import LONGEST, PATIENCE, SHORTE
 from playground.session.events.happening import QUIET
 from playground.session.events.sentences import log_of
 from playground.session.language import Ask, faults_of, parse, write
+from playground.session.language.names import words_in
 from playground.session.language.values import Calm
 from playground.session.production import longest_reaction
 from playground.session.recording import Intervention, Recording
 
 RECENT = 300_000
 """So much of a run without actions is drawn (us)."""
-LEAD_IN = 400_000
-"""After earlier faults, so much is traced before an action, to know the timeouts that were repeating already (us)."""
+LEAD_IN = SECOND
+"""After earlier faults, so much is traced before an action, to know what was going on already (us)."""
 GRID = 20_000
 """The walk is asked this often whether it is over (us)."""
 NEARBY = SECOND // 10
@@ -111,7 +114,7 @@ def reaction_in(
             choice.marks += _no_reaction(stretch, last, follower.is_over)
         if last and all(each.at <= last.at for each in decisions):
             choice.marks.append(last)
-    choice.preface = [*other_faults(graph, since), *idle]
+    choice.preface = [*other_faults(graph, since), *earlier_move(stretch, traced_from, decisions), *idle]
     return Excerpt(stretch, choice)
 
 
@@ -120,6 +123,10 @@ class _Walk(ActionFollower):
 
     def awaited(self) -> str:
         return self._reaction.unfinished() if self._awaited else ""
+
+    def conclusion(self) -> str:
+        """How things stand now, which may be long after the walk has ended; empty if the service is at work again."""
+        return "" if self._reaction.unfinished() else self._reaction.conclusion()
 
 
 def _no_reaction(stretch: Stretch, last_word: Mark | None, is_over: bool) -> Iterator[Mark]:
@@ -131,7 +138,7 @@ def _no_reaction(stretch: Stretch, last_word: Mark | None, is_over: bool) -> Ite
 
 
 def _last_word(follower: _Walk, stretch: Stretch) -> Mark | None:
-    """How things stand, if the walk has ended by saying so, or waits for something."""
+    """How things stand at the end, if the walk has ended by saying so, or waits for something."""
     if stretch.points and (awaited := follower.awaited()):
         return Mark(stretch.points[-1], awaited, is_remark=True)
     place = len(follower.steps) - 1
@@ -141,7 +148,10 @@ def _last_word(follower: _Walk, stretch: Stretch) -> Mark | None:
     point = next((each for each in reversed(stretch.points) if each.at <= step.at), None)
     if point is None or any(each.at == step.at for each in stretch.graph.faults):
         return None
-    return Mark(point, step.text, is_remark=True)
+    conclusion = follower.conclusion()
+    if conclusion == step.text:
+        return Mark(point, conclusion, is_remark=True)
+    return Mark(stretch.points[-1], f"At the end: {conclusion}", is_remark=True) if conclusion else None
 
 
 def _follow(graph: Graph, service: str, since: int, stops_when_over: bool) -> _Walk:
@@ -160,11 +170,17 @@ def _follow(graph: Graph, service: str, since: int, stops_when_over: bool) -> _W
         quiet_for = now - max([acted_at, *(each.at for each in follower.steps[-1:])])
         is_over = follower.is_over or quiet_for > PATIENCE + slowest or now - acted_at > LONGEST + slowest
         if stops_when_over and is_over:
-            is_hindered = any(each.is_disturbed and not each.blocked for each in session.world.network.links())
-            if now > acted_at + (SHORTEST_WHILE_HINDERED if is_hindered else shortest):
+            at_least = SHORTEST_WHILE_HINDERED if _hindered_links(graph) else shortest
+            if now > acted_at + at_least:
                 break
     follower.close()
     return follower
+
+
+def _hindered_links(graph: Graph) -> set[tuple[str, str]]:
+    """The slow and the lossy ones. They do harm now and again, also after the walk has ended."""
+    links = graph.session.world.network.links()
+    return {(each.source, each.target) for each in links if each.is_disturbed and not each.blocked}
 
 
 def _play_until(graph: Graph, recording: Recording, until: int) -> None:
@@ -189,6 +205,7 @@ class _Decisions:
         self._counts: Counter[Hashable] = Counter()
         self._action = -1
         """The number of the latest action's point."""
+        self._hindered: set[tuple[str, str]] = set()
         changes = stretch.graph.roles.changes
         self._new_roles = {(*machine, at) for machine, states in changes.items() for at, _ in states[1:]}
 
@@ -198,12 +215,15 @@ class _Decisions:
                 self._first.clear()
                 self._counts.clear()
                 self._action = point.number
+                touched = {(each.source, each.target) for each in point.faults if isinstance(each, LinkFault)}
+                self._hindered |= touched & _hindered_links(self._stretch.graph)
             step = self._steps.get(id(point.turn))
             if step is not None and point.node not in step.nodes[:1]:
                 step = None
             notes = [each for each in point.notes if self._is_news(point, each, is_step=step is not None)]
             if notes:
                 yield from self._untold_causes(point)
+                yield from self._opening(point, notes[0])
             yield from (Mark(point, note=each) for each in notes)
             if step is not None and not step.rule and not point.notes:
                 yield Mark(point, step.text)
@@ -218,6 +238,20 @@ class _Decisions:
                 if not is_routine(point, note) and not self._counts[_kind(note)]:
                     self._counts[_kind(note)] += 1
                     yield Mark(point, note=note)
+
+    def _opening(self, point: Point, note: Note) -> Iterator[Mark]:
+        """The beginning of the exchange that this note ends, unless a step tells it."""
+        question = point.received.sender.received if point.received else None
+        if note.words is None or question is None or question.sender.at < self._stretch.since:
+            return
+        opening = log_of(point.system).openings.get(note.words.rule)
+        step = self._steps.get(id(question.sender.turn))
+        if opening and (step is None or question.target not in words_in(step.text)):
+            yield Mark(question.sender, filled(opening, note.words.values, point.node))
+
+    def _is_about_hindered_link(self, point: Point, note: Note) -> bool:
+        """Whether a timeout is about the other end of a link that an action above has made slow or lossy."""
+        return bool(point.timer) and any((point.node, word) in self._hindered for word in words_in(note.text))
 
     def _is_news(self, point: Point, note: Note, is_step: bool) -> bool:
         if is_routine(point, note) or (point.is_boot and point.at <= 0):
@@ -234,6 +268,8 @@ class _Decisions:
             first_on_node = self._first.setdefault((point.node, words), point.at)
             return first_on_node == point.at
         most = MOST_OF_A_RULE if is_loud or is_step else 1 if note.rule in self._rules else 0
+        if not most and not self._counts[kind] and self._is_about_hindered_link(point, note):
+            most = 1
         if self._counts[kind] >= most and not has_new_role:
             return False
         self._counts[kind] += 1

@@ -8,7 +8,8 @@ from playground.debug.causes.graph import Flight
 from playground.debug.causes.summary import Reason, Weight
 from playground.debug.causes.why import Explanation
 from playground.debug.sequence.preface import last_repair, other_faults
-from playground.debug.sequence.rows import Choice, Excerpt, Mark, Stretch, example_of, phrase_of
+from playground.debug.sequence.rows import Choice, Excerpt, Mark, Stretch, examples_of, phrase_of
+from playground.debug.sequence.wording import action_words
 
 
 def of_answer(answer: Explanation, is_short: bool) -> Excerpt:
@@ -16,11 +17,11 @@ def of_answer(answer: Explanation, is_short: bool) -> Excerpt:
     graph = answer.graph
     # A missing message that no fault explains would pass for a cause.
     shown = (each for each in answer.reasons if each.said or not is_short or all(it.receiver for it in each.flights))
-    flights = {flight for each in shown for flight in _flights_of(each)}
-    marks = list(_story(answer.story, flights) if is_short else _all_reasons(answer.reasons))
+    flights = {flight for example in examples_of(each.flights for each in shown) for flight in _drawn_with(example)}
+    service = next((each.point.service for each in answer.reasons if each.point.service), "")
+    marks = list(_story(answer, service, flights) if is_short else _all_reasons(answer.reasons))
     marks.sort(key=lambda each: each.is_remark)  # A remark follows the turn or fault that it is about.
     times = [each.at for each in marks] or [graph.recording.until]
-    service = next((each.point.service for each in answer.reasons if each.point.service), "")
     ends = [each.receiver.at if each.receiver else max(each.at, each.lost_at) for each in flights]
     stretch = Stretch(graph, min(times + ends), max(times + ends), service)
     drawn = [each.point for each in marks]
@@ -28,21 +29,23 @@ def of_answer(answer: Explanation, is_short: bool) -> Excerpt:
     return Excerpt(stretch, Choice(flights, marks, preface))
 
 
-def _flights_of(reason: Reason) -> Iterator[Flight]:
-    """One of its messages, with the copies for other nodes. An answer would seem unasked without its question."""
-    for flight in example_of(reason.flights):
-        phrase = phrase_of(flight)
-        yield from (each for each in flight.sender.sent if each.kind == flight.kind and phrase_of(each) == phrase)
-        question = flight.sender.received
-        if question is not None and question.sender.node == flight.target:
-            yield question
+def _drawn_with(flight: Flight) -> Iterator[Flight]:
+    """The message, with the copies for other nodes. An answer would seem unasked without its question."""
+    phrase = phrase_of(flight)
+    yield from (each for each in flight.sender.sent if each.kind == flight.kind and phrase_of(each) == phrase)
+    question = flight.sender.received
+    if question is not None and question.sender.node == flight.target:
+        yield question
 
 
-def _story(reasons: list[Reason], flights: set[Flight]) -> Iterator[Mark]:
-    for each in reasons:
+def _story(answer: Explanation, service: str, flights: set[Flight]) -> Iterator[Mark]:
+    for each in answer.story:
         is_first_boot = each.weight is Weight.PASSING and each.point.is_boot and each.at <= 0
-        if not is_first_boot and not _is_told_by_arrows(each, flights):
-            yield Mark(each.point, each.said, is_remark=each.aside and (bool(each.flights) or not each.point.notes))
+        if each.point.faults and not each.aside:
+            yield Mark(each.point, action_words(answer.graph, each.point, [service]))
+        elif not is_first_boot and not _is_told_by_arrows(each, flights):
+            is_no_decision = each.aside and (bool(each.flights) or not each.point.notes)
+            yield Mark(each.point, each.said, is_remark=each.is_remark or is_no_decision)
 
 
 def _all_reasons(reasons: list[Reason]) -> Iterator[Mark]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import NamedTuple
@@ -32,6 +32,18 @@ def example_of(flights: Sequence[Flight]) -> Sequence[Flight]:
         if each.loss and speech.is_routine(each.message) and speech.expects_answer(each.message):
             return [each]
     return flights[:1]
+
+
+def examples_of(groups: Iterable[Sequence[Flight]]) -> Iterator[Flight]:
+    """An example of each group of messages. The groups that were lost on one link share theirs."""
+    lost: dict[tuple[str, str], list[Flight]] = {}
+    for group in groups:
+        if group and group[0].loss:
+            lost.setdefault((group[0].sender.node, group[0].target), []).extend(group)
+        else:
+            yield from example_of(group)
+    for group in lost.values():
+        yield from example_of(group)
 
 
 class Stretch(Diagram):
@@ -125,7 +137,7 @@ class Messages:
     at: int
     arrows: list[Arrow]
     words: str = ""
-    """What a lesson says in place of their own words."""
+    """What a lesson or a screen says in place of their own words."""
 
     @property
     def point(self) -> Point:
@@ -148,7 +160,7 @@ class Marks:
     at: int
     marks: list[Mark]
     words: str = ""
-    """What a lesson says in place of their own words."""
+    """What a lesson or a screen says in place of their own words."""
 
     @property
     def point(self) -> Point:

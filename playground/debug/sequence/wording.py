@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
+from playground.debug.causes.graph import Graph, Point
+from playground.debug.causes.summary import fault_words
 from playground.debug.sequence.rows import Arrow, Fate, Fold, Marks, Messages, Order, Row, phrase_of, speech_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
-from playground.session.events.sentences import in_all, note_clause, subject
+from playground.session.events.sentences import in_all, log_of, note_clause, subject
+from playground.session.language.names import words_in
 from playground.status.words import lasting
 
 SLOW = 40_000
@@ -31,6 +34,21 @@ def words_of(row: Row) -> str:
     if isinstance(row, Messages):
         return phrase_of(row.arrows[0].flight)
     return _fold_words(row) if isinstance(row, Fold) else visible(in_all(_mark_words(row)))
+
+
+def action_words(graph: Graph, fault: Point, services: Sequence[str]) -> str:
+    """`Killed n3. It was the leader.` The columns do not show who leads."""
+    spec = graph.recording.spec
+    words = fault_words(fault, spec.nodes)
+    leaders = graph.leaders.get((fault.at, services[0])) if len(services) == 1 else None
+    if not leaders:
+        return words
+    title = next(log_of(each.kind).leader_title for each in spec.services if each.name in services)
+    if fault.node in leaders[1:]:
+        return f"{words} It still took itself for the {title}, but {leaders[0]} had replaced it."
+    if fault.node == leaders[0]:
+        return f"{words} It was the {title}."
+    return f"{words} The {title} was {leaders[0]}." if leaders[0] in words_in(words) else words
 
 
 def _mark_words(row: Marks) -> str:

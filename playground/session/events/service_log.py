@@ -3,15 +3,35 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any, ClassVar
+from typing import Any, ClassVar, NamedTuple
 
-from algorithms.machine import Append, Invoke, Note, Received, Record, Rule, Save, Send, SetTimer
+from algorithms.machine import Append, Invoke, Note, Received, Record, Rule, Save, Send, SetTimer, Words
 from nodes.observation import Turn
 from playground.session.events.chapter import Chapter
 from playground.session.events.happening import Sort
 
 WAITS = "election"
 """A leader has no timer whose name ends so."""
+
+
+class EarlierNote(NamedTuple):
+    """A note of this rule that is about the same things as a later note."""
+
+    rule: Rule
+    shared: Mapping[str, str]
+    """By the name of a value in this note: its name in the later one."""
+
+    def fits(self, words: Words, later: Words) -> bool:
+        is_alike = (words.values[ours] == later.values[theirs] for ours, theirs in self.shared.items())
+        return words.rule == self.rule and all(is_alike)
+
+
+class Reversal(NamedTuple):
+    """How a periodic check comes to undo a decision. The `remark` states its rule."""
+
+    undoes: EarlierNote
+    waits_for: tuple[EarlierNote, ...]
+    remark: str
 
 
 class ServiceNotes:
@@ -39,6 +59,12 @@ class ServiceNotes:
     """Rules whose notes are shown only on request, as those of the sort `COMMIT` are."""
     routine_under_load: ClassVar[tuple[Rule, ...]] = ()
     """Sentences that a workload causes in a healthy cluster. The screen takes them for routine if there is one."""
+    reversals: ClassVar[Mapping[Rule, Reversal]] = {}
+    """For "why?": the sentences with which a timer undoes an earlier decision."""
+    openings: ClassVar[Mapping[Rule, str]] = {}
+    """For diagrams: how an exchange has begun that has a note only at its end. It takes that note's values."""
+    leader_title: ClassVar[str] = "leader"
+    """What diagrams call the node that `leader(SERVICE)` means."""
     journal: ClassVar[str] = ""
     """The journal whose records are passed to `appended`."""
 

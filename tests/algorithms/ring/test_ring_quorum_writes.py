@@ -378,5 +378,6 @@ def test_a_silent_stand_in_gets_no_stand_in_but_its_owner_gets_a_hint() -> None:
     operation = number(write(machine))
     has_it(machine, SECOND, operation)
     assert [each.hint_for for _, each in sent(silence(machine, operation), Store)] == [THIRD]
-    hints = explained(silence(machine, operation, 500_000), rules.HINT)
-    assert hints == [{"key": KEY, "owner": FIRST}, {"key": KEY, "owner": THIRD}]
+    hints = explained(silence(machine, operation, 500_000), rules.HINT_AFTER_STAND_IN)
+    assert [(each["key"], each["owner"]) for each in hints] == [(KEY, FIRST), (KEY, THIRD)]
+    assert len({each["stand_in"] for each in hints} - {FIRST, THIRD}) == 2

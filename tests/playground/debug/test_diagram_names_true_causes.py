@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
+import re
 from random import Random
 
 import pytest
 from helpers.tiers import cases
 from msgspec.structs import replace
 
+from algorithms.broker.rules import ELECT_PREFERRED
 from playground.cli.handlers.causes import traced
 from playground.debug.causes.absence import absences
 from playground.debug.causes.graph import Graph
-from playground.debug.causes.why import why
+from playground.debug.causes.why import of_event, why
 from playground.debug.sequence.arranging import arranged
 from playground.debug.sequence.formats import as_text
-from playground.debug.sequence.reaction import latest_reaction
+from playground.debug.sequence.reaction import latest_reaction, reaction_in
+from playground.debug.sequence.reasons import of_answer
 from playground.debug.travel.keyframes import Keyframes
 from playground.runs.scenarios.scenario import load
 from playground.session.session import Session
@@ -112,3 +115,66 @@ def test_a_follower_that_is_cut_off_with_its_leader_times_out_because_that_has_s
 def test_an_earlier_faults_timeouts_do_not_end_the_diagram_before_the_reaction(tmp_path):
     text = as_text([diagram_after(tmp_path, "partition {1} {2} | *", "cut {0} -- {3}")])
     assert "steps down" in text
+
+
+@pytest.mark.parametrize(("service", "title"), [("raft", "leader"), ("broker", "controller")])
+def test_an_action_says_whether_it_has_hit_the_leader(tmp_path, service, title):
+    session, nodes = started(tmp_path, service)
+    recording = after(session, nodes, ["pause {0}", "resume {0}", "kill {0}"])
+    marks = reaction_in(recording, Keyframes(), service, GAP // 2).choice.marks
+    pause, resume, kill = (each.text for each in marks if each.point.faults and not each.is_remark)
+    assert f"It was the {title}" in pause
+    assert f"{session.timelines[service].leader} had replaced it" in resume
+    assert title not in kill
+
+
+def words_after(session, service):
+    """The diagram's text two gaps later, without lifelines and line breaks."""
+    session.run_until(session.world.now + 2 * GAP)
+    text = as_text([arranged(*latest_reaction(session.recording(), Keyframes(), service))])
+    return " ".join(word for word in text.split() if word.isascii())
+
+
+def test_a_slow_link_shows_its_hints_and_whose_life_a_helper_confirms(tmp_path):
+    session, _ = started(tmp_path, "ring")
+    session.do("slow n5 -- n2 200ms")
+    text = words_after(session, "ring")
+    assert "as a hint" in text
+    assert "no running node has a hint" not in text.rpartition("as a hint")[0]
+    assert re.search(r"n[134]: Yes, n[25] is alive", text)
+
+
+def test_a_handoff_that_ends_in_the_diagram_begins_there(tmp_path):
+    session, nodes = started(tmp_path, "ring")
+    after(session, nodes, ["pause n5"])
+    session.run_until(session.world.now + GAP)
+    session.do("resume n5")
+    text = words_after(session, "ring")
+    ends = re.findall(r"(n\d) has delivered all its hints to (n\d)", text)
+    assert ends
+    for keeper, owner in ends:
+        assert re.search(rf"{keeper} (has kept|keeps \d+) hints? for {owner}", text)
+
+
+def test_a_rebalance_from_before_the_action_stands_above_it(tmp_path):
+    session, nodes = started(tmp_path, "broker")
+    after(session, nodes, ["slow {1} -- {2} 1ms", "kill c1"])
+    earlier = session.fork()
+    session.run_until(session.world.now + 2 * GAP)
+    points = Graph.of(session.recording()).between(earlier.world.now - GAP, session.world.now)
+    began = next(each.at for each in points if "starts a rebalance" in str(each))
+    earlier.run_until(max(earlier.world.now, began + 1))
+    earlier.do("restart c1")
+    assert f"Before the action, at {began / 1e6:.3f} s: Coordinator" in words_after(earlier, "broker")
+
+
+def test_a_partition_returns_because_its_preferred_leader_is_unfenced_and_has_caught_up(tmp_path):
+    session, nodes = started(tmp_path, "broker")
+    after(session, nodes, ["cut {0} -- {1}", "heal"])
+    session.run_until(session.world.now + 2 * GAP)
+    graph = Graph.of(session.recording())
+    point = next(it for it in graph.points if any(note.words.rule == ELECT_PREFERRED for note in it.notes))
+    answer = of_event(graph, point.at, (point.node,), "broker")
+    story = " ".join(each.said for each in answer.story)
+    assert re.search(rf"^Cut.* fences.*Healed.*unfences broker {nodes[1]}.*{nodes[1]} has caught up.*preferred", story)
+    assert [each.flight.kind for each in arranged(*of_answer(answer, True)).arrows()] == ["BrokerHeartbeatRequest"]

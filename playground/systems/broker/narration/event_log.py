@@ -21,7 +21,7 @@ from nodes.observation import Turn
 from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import GATEWAYS
 from playground.session.events.happening import Sort
-from playground.session.events.service_log import ServiceNotes
+from playground.session.events.service_log import EarlierNote, Reversal, ServiceNotes
 from playground.systems.replicated.narration.raft_chapter import raft_chapter
 
 MAX_ENTRIES = 2_000
@@ -64,6 +64,17 @@ class BrokerLog(ServiceNotes):
         rules.REBALANCE: Sort.MOVE, rules.GROUP_EPOCH: Sort.MOVE, rules.MEMBER_SESSION: Sort.MOVE,
         rules.NOT_REVOKED: Sort.MOVE,
     }  # fmt: skip
+    reversals: ClassVar = {
+        rules.ELECT_PREFERRED: Reversal(
+            undoes=EarlierNote(rules.ELECT, {"partition": "partition", "previous": "leader"}),
+            waits_for=(
+                EarlierNote(rules.EXPAND_ISR, {"partition": "partition", "follower": "leader"}),
+                EarlierNote(rules.UNFENCE, {"broker": "leader"}),
+            ),
+            remark="At intervals, the controller gives each partition to its preferred leader, if that is in sync.",
+        )
+    }
+    leader_title = "controller"
 
     def __init__(self) -> None:
         super().__init__()

@@ -6,6 +6,7 @@ The log also keeps the recent writes and the latest change of members, which the
 from __future__ import annotations
 
 from collections import deque
+from typing import ClassVar
 
 from msgspec import Struct
 
@@ -86,6 +87,7 @@ class RingLog(ServiceNotes):
     requests = (ReadRequest, WriteRequest, ChangeRequest, RepairRequest)
     responses = (RingResponse,)
     notes = dict.fromkeys((rules.SUSPECTED, rules.DEAD, rules.ALIVE), Sort.SUSPICION)
+    openings: ClassVar = {rules.HINTS_DELIVERED: "@ has kept hints for {peer}, and sends them to it."}
 
     def __init__(self) -> None:
         super().__init__()

@@ -20,7 +20,7 @@ from algorithms.broker.metadata import PartitionRecord, RemoveTopicRecord
 from algorithms.broker.records import batch_size
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Append, Effect, Save, Send
+from algorithms.machine import Append, Effect, Note, Save, Send
 
 BACKOFF = BrokerSettings().replica_fetch_backoff
 
@@ -254,6 +254,12 @@ def test_a_truncation_takes_back_the_high_watermark_and_what_producers_have_writ
 def test_a_truncation_at_the_high_watermark_loses_nothing_that_is_committed() -> None:
     effects = follower().leader_answers("n2", FetchedPartition(ORDERS, diverging=EpochEnd(0, 2)))
     assert cites(effects, rules.TRUNCATE)
+
+
+def test_a_truncation_without_a_common_epoch_says_so() -> None:
+    effects = follower().leader_answers("n2", FetchedPartition(ORDERS, diverging=EpochEnd(-1, 0)))
+    [reason] = [each.words.values["reason"] for each in effects if isinstance(each, Note)]
+    assert reason.rule == rules.NO_COMMON_EPOCH
 
 
 def test_a_truncation_below_the_start_of_the_log_is_written_to_the_checkpoint() -> None:

@@ -111,7 +111,7 @@ class ReplicaSteps:
         given, is_loss = values(note), rule_of(note) == rules.TRUNCATE_COMMITTED
         why = TRUNCATIONS[note.rule].format(**given["reason"].values)
         if given["reason"].values.get("epoch", 0) < 0:  # Kafka's UNDEFINED_EPOCH.
-            why = "the leader's log has none of the leader epochs of these records"
+            why = rules.NO_COMMON_EPOCH.sentence
         cut = f"{node} truncates {named(given['partition'])} from offset {given['before']} back to {given['offset']}"
         self._draw(given["partition"])
         text = f"{cut}{', which is below its high watermark' * is_loss}, because {why}."

@@ -45,7 +45,7 @@ class HintSteps:
 
     def _tell_hint(self, turn: Turn, state: State, note: Note) -> None:
         node, key, owner = state.name, values(note)["key"], values(note)["owner"]
-        keeper = values(note).get("stand_in", node)
+        keeper = node if note.rule == rules.HINT.id else values(note)["stand_in"]
         if state.is_alive(owner) and self._is_full(owner):
             why = f"{owner}'s disk is full, and it has not confirmed the write of {shown(key)} in time, so {node}"
         elif state.is_alive(owner):

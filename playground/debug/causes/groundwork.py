@@ -1,0 +1,37 @@
+"""Finds the earlier decisions that a periodic check has acted on. No message or timer leads from them to it."""
+
+from __future__ import annotations
+
+from algorithms.machine import Words
+from playground.debug.causes.graph import Graph, Point
+from playground.debug.causes.summary import Reason, Weight
+from playground.session.events.sentences import log_of, note_clause
+from playground.session.events.service_log import EarlierNote
+
+
+def groundwork(graph: Graph, point: Point) -> tuple[list[Reason], Point | None]:
+    """The reasons that its system names for a timer's first note, and the turn that it undoes, if that is traced."""
+    words = point.notes[0].words if point.notes else None
+    reversal = log_of(point.system).reversals.get(words.rule) if words else None
+    if words is None or reversal is None:
+        return [], None
+    turns = [each for each in graph.points[: point.number] if each.service == point.service]
+    # Another node may have decided the same without effect, after it was deposed.
+    own = [each for each in turns if each.node == point.node]
+    undone = _latest(own, reversal.undoes, words) or _latest(turns, reversal.undoes, words)
+    if undone is not None:
+        turns = turns[turns.index(undone.point) :]
+    may_be_older = undone is None or undone.point.node != point.node
+    needs = graph.since if may_be_older and graph.start is not None else None
+    rule = Reason(point, reversal.remark, aside=True, said=reversal.remark, needs=needs, is_remark=True)
+    steps = filter(None, (_latest(turns, each, words) for each in reversal.waits_for))
+    return [rule, *steps], undone.point if undone else None
+
+
+def _latest(turns: list[Point], wanted: EarlierNote, later: Words) -> Reason | None:
+    for turn in reversed(turns):
+        for note in turn.notes:
+            if note.words is not None and wanted.fits(note.words, later):
+                clause = note_clause(turn.system, turn.node, note)
+                return Reason(turn, f"it waited for: {clause}", aside=True, said=f"{clause}.", weight=Weight.RELIED_ON)
+    return None
