@@ -7,10 +7,10 @@ import re
 from threading import Event
 
 import pytest
-from helpers.screen.piloting import main_screen
+from helpers.screen.piloting import main_screen, newcomer, without_frames
 from helpers.tiers import cases
 
-from playground.debug.sequence.rows import Mark, Marks
+from playground.debug.sequence.rows import Mark, Marks, Messages
 from playground.debug.sequence.wording import words_of
 from playground.debug.violations import fatal_moment
 from playground.io.job import Cancelled
@@ -330,9 +330,10 @@ async def test_why_says_that_a_role_is_older_than_the_last_action_or_comes_from_
 
 
 async def test_why_skips_a_deposed_controllers_changes_and_names_partitions_as_the_tile_does() -> None:
-    main = main_screen(fresh(side_by_side(), 1, Pace(1.0), paused=True), Config())
-    async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
-        typed(main, "go 400ms")
+    app = without_frames(newcomer())
+    main = app.main
+    async with app.run_test(size=(120, 36)) as pilot:
+        typed(main, "go 500ms")
         old = main.run.session.timelines["broker"].leader
         typed(main, f"pause {old}", "go 1500ms", f"resume {old}", "go 1800ms")
         main.selection.look_at("broker")
@@ -343,4 +344,4 @@ async def test_why_skips_a_deposed_controllers_changes_and_names_partitions_as_t
         sheet = pilot.app.screen
         assert "orders" not in sheet.canvas.plain
         await pilot.press("slash", "p", "0", "enter")
-        assert any("Let me copy p0" in row.words for row in sheet.rows.diagram.rows if row.nodes)
+        assert {type(row) for row in sheet.rows.diagram.rows if "p0" in words_of(row)} == {Marks, Messages}

@@ -17,7 +17,7 @@ WORD_OR_QUOTE = re.compile(r'`[^`]*`?|"[^"]*"?|\w+(?:[-./]\w+)*')
 
 
 class ShortNames:
-    """Those of one service, as it is now."""
+    """The short names of one service, as it is now."""
 
     def __init__(self, run: LiveRun, service: str) -> None:
         self._short = run.log.displays[service].short_names(run.session.state(service))

@@ -16,7 +16,7 @@ def of_answer(answer: Explanation, is_short: bool) -> Excerpt:
     """The answer's story if it `is_short`, and else all its reasons."""
     graph = answer.graph
     # A missing message that no fault explains would pass for a cause.
-    shown = (each for each in answer.reasons if each.said or not is_short or all(it.receiver for it in each.flights))
+    shown = (each for each in answer.reasons if each.said or not is_short or not _is_about_missing(each))
     flights = {flight for example in examples_of(each.flights for each in shown) for flight in _drawn_with(example)}
     service = next((each.point.service for each in answer.reasons if each.point.service), "")
     marks = list(_story(answer, service, flights) if is_short else _all_reasons(answer.reasons))
@@ -27,6 +27,11 @@ def of_answer(answer: Explanation, is_short: bool) -> Excerpt:
     drawn = [each.point for each in marks]
     preface = [*last_repair(graph, stretch.until, drawn), *other_faults(graph, stretch.until, drawn)]
     return Excerpt(stretch, Choice(flights, marks, preface))
+
+
+def _is_about_missing(reason: Reason) -> bool:
+    """A reason stands at the turn that took its message, or at the sender's if the message had not come by then."""
+    return any(each.receiver is None or each.sender is reason.point for each in reason.flights)
 
 
 def _drawn_with(flight: Flight) -> Iterator[Flight]:

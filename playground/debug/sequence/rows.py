@@ -22,7 +22,7 @@ def speech_of(flight: Flight) -> Speech:
 
 def phrase_of(flight: Flight) -> str:
     """What the message says."""
-    return speech_of(flight).phrase(flight.message)
+    return speech_of(flight).phrase(flight.message, flight.sender.node)
 
 
 def example_of(flights: Sequence[Flight]) -> Sequence[Flight]:

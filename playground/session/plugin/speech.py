@@ -42,6 +42,8 @@ class Saying(NamedTuple):
     """For a lesson's picture, where it follows the message's name. Empty for the words of the message's label."""
     fields: Callable[[Any], Mapping[str, object]] = stated_fields
     """The fields that the details show."""
+    relayed: Callable[[Any, str], str] | None = None
+    """Takes the message and its sender. Gives the phrase if that speaks for another node, and else an empty text."""
 
 
 Sayings = Mapping[type[Record], Saying]
@@ -60,10 +62,11 @@ class Speech(NamedTuple):
         """The table, by type of message."""
         return _sayings_in(self.module)
 
-    def phrase(self, message: Record) -> str:
+    def phrase(self, message: Record, sender: str = "") -> str:
         """What the sender says, with the value that decides: `Vote for me in term 2.`"""
         saying, content = self._look_up(message)
-        return _line(worded(saying.phrase, content), LONGEST_PHRASE)
+        relayed = saying.relayed(content, sender) if saying.relayed and sender else ""
+        return _line(relayed or worded(saying.phrase, content), LONGEST_PHRASE)
 
     def short(self, message: Record) -> str:
         """See `Saying.short`."""

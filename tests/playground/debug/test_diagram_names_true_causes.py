@@ -141,7 +141,7 @@ def test_a_slow_link_shows_its_hints_and_whose_life_a_helper_confirms(tmp_path):
     text = words_after(session, "ring")
     assert "as a hint" in text
     assert "no running node has a hint" not in text.rpartition("as a hint")[0]
-    assert re.search(r"n[134]: Yes, n[25] is alive", text)
+    assert re.search(r"n[134]: n[25] has answered me", text)
 
 
 def test_a_handoff_that_ends_in_the_diagram_begins_there(tmp_path):

@@ -126,6 +126,10 @@ def _gossip(news: tuple[ring.Status, ...]) -> str:
     return f" I suspect {few(suspected, 'node')}." if suspected else ""
 
 
+def _relayed_ack(ack: ring.Ack, sender: str) -> str:
+    return "" if ack.node == sender else f"{ack.node} has answered me: it is alive.{_gossip(ack.news)}"
+
+
 SAYINGS: Sayings = {
     **CONNECTIONS,
     **LISTING,
@@ -162,7 +166,7 @@ SAYINGS: Sayings = {
     ring.Ping: Saying(lambda it: f"Are you alive?{_gossip(it.news)}", asks=True, routine=True),
     # The helper answers only if the target does, and then with the same message. So that cannot say "I".
     ring.PingRequest: Saying(lambda it: f"Ping {it.target} for me.{_gossip(it.news)}"),
-    ring.Ack: Saying(lambda it: f"Yes, {it.node} is alive.{_gossip(it.news)}", answers=True, routine=True),
+    ring.Ack: Saying(lambda it: f"Yes, alive.{_gossip(it.news)}", answers=True, routine=True, relayed=_relayed_ack),
     ring.WhoIsDead: Saying("Whom do you take for dead?", asks=True),
     ring.DeadNodes: Saying(lambda it: f"I take {few(sorted(it.nodes), 'node', 3)} for dead.", answers=True),
     ring.Reconnect: Saying("Let me connect again.", asks=True, routine=True),
