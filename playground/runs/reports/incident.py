@@ -111,13 +111,14 @@ def steps_of(
     for name, experience in overview.experiences.items():
         own = _apart_from_start(experience, commands[0].since) if commands else experience
         reactions[name] = _reactions(own, times, _windows(boundaries, times), (lost_at or {}).get(name, ()))
+    events = [(_step_of(span, starts), span) for span in overview.faults if not span.is_command]
     return [
         Step(
             time=time,
             faults=boundary.faults,
             ended=boundary.ended,
             earlier=[it for it in commands if it.since < time.start < it.until and it not in boundary.ended],
-            events=[span for span in overview.faults if not span.is_command and span.since in time],
+            events=[span for step, span in events if step == number],
             reactions={name: own[number] for name, own in reactions.items()},
         )
         for number, (time, boundary) in enumerate(zip(times, boundaries, strict=True))
@@ -179,6 +180,13 @@ def _waited_for(ended: FaultSpan, until: int, experience: Experience) -> bool:
 
 
 # ---------------------------------------------------------------- what belongs to each
+
+
+def _step_of(event: FaultSpan, starts: Sequence[int]) -> int:
+    """Of several steps at one instant, the last has not caused a crash that is over at once: it has ended it."""
+    last = bisect_right(starts, event.since) - 1
+    is_ended_by_last = last > 0 and starts[last - 1] == event.since == event.until
+    return last - 1 if is_ended_by_last else last
 
 
 def _windows(boundaries: Sequence[_Boundary], times: Sequence[range]) -> list[range]:
@@ -256,11 +264,14 @@ def _fit(period: Period, request: Request) -> tuple[bool, bool, int]:
 
 
 def _apart_from_start(experience: Experience, at: int) -> Experience:
-    """Split the outages that began before the first fault, at the instant `at`, if it gives them a new cause."""
+    """Split the outages that began before the first fault, at the instant `at`, if it spreads or renews them."""
     periods = (each for each in experience.figures.periods if each.since + PATIENCE <= at < each.until)
     phases = [phase for period in periods for phase in period.phases]
     known = [phase.cause for phase in phases if phase.since < at]
-    if not known or all(any(map(phase.cause.is_like, known)) for phase in phases):
+    has_new_cause = bool(known) and not all(any(map(phase.cause.is_like, known)) for phase in phases)
+    ends = {each.shard: each.until for each in experience.outages if each.since + PATIENCE <= at < each.until}
+    has_spread = any(at - PATIENCE < each.since < ends.get(each.shard, 0) for each in experience.outages)
+    if not has_new_cause and not has_spread:
         return experience
     parts = []
     for each in experience.outages:
