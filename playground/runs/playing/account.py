@@ -81,6 +81,7 @@ class Account(NamedTuple):
     names: Sequence[str]
     """The nodes and services, which keep their spelling at the beginning of a sentence."""
     moments: Sequence[Moment]
+    shown_checks: Sequence[str]
 
 
 def account_of(scenario: Scenario, script: Script, commands: Sequence[Given], end: int) -> Account:
@@ -93,6 +94,7 @@ def account_of(scenario: Scenario, script: Script, commands: Sequence[Given], en
         points=[line for block in script.shown if GAP in block.label for line in block.lines],
         names=(*session.world.names, *session.timelines),
         moments=[moment for _, moment in sorted(placed, key=lambda pair: pair[0])],
+        shown_checks=scenario.expect.shows,
     )
 
 

@@ -477,10 +477,11 @@ def _has_overtime(scenario: Scenario) -> bool:
 
 
 def refuse_unknown_checks(scenario: Scenario) -> None:
-    """Raise BadInput if `fails` or `may_fail` contains an unknown check."""
+    """Raise BadInput if `fails`, `may_fail` or `shows` contains an unknown check."""
     known = check_names(scenario.spec)
     allowed = (name for name in scenario.expect.may_fail if name != EXERCISED)
-    for name in (*scenario.expect.fails, *allowed):
+    shown = () if scenario.is_edited else scenario.expect.shows  # A setting may have taken their service away.
+    for name in (*scenario.expect.fails, *allowed, *shown):
         if name not in known:
             hint = nearest(name, known) or f"; there are {', '.join(known)}"
             raise BadInput(f'{scenario.where}: there is no check "{name}"{hint}')

@@ -104,7 +104,7 @@ def caveat(result: RunResult) -> str:
         is_untested = result.is_idle and result.has_random_faults and result.effort is None and not result.clients
     if not is_untested:
         return ""
-    if overview and overview.is_script:  # `idle_lines` has the lines to add.
+    if overview and (overview.is_script or not overview.unloaded):  # `idle_lines` has the lines to add, if any.
         return " (nothing was sent under the faults)"
     return " (nothing was sent under the faults; add a [workload])"
 

@@ -98,6 +98,8 @@ def print_report(
         else:
             _print_sentence(visible(line), result, console)
         _print_notation(notations.new_in([line]), console)
+    if not verbose:
+        _print_shown_checks(result, console)
     _print_closing(result, verbose, advice, console)
 
 
@@ -208,6 +210,15 @@ def _print_checks(result: RunResult, verbose: bool, console: Console, notations:
             _print_failed_steps(result.failed_steps, verbose, console)
         elif check.verdict != "pass":
             _print_check(check, are_several, verbose, console, notations)
+
+
+def _print_shown_checks(result: RunResult, console: Console) -> None:
+    """The checks that the scenario is about. Those that do not hold stand at the top already."""
+    names = result.account.shown_checks if result.account else ()
+    for check in result.checks:
+        if check.name in names and check.holds and check.verdict == "pass":
+            for line in wrapped(f"{MARKS[check.sign][0]} {check.name}: {check.printable}", width_of_tables(console)):
+                _print_line(line, console)
 
 
 def _print_failed_steps(steps: Sequence[Claim], verbose: bool, console: Console) -> None:

@@ -97,6 +97,8 @@ class Expectations(Record, frozen=True):
     fails: tuple[str, ...] = ()
     may_fail: tuple[str, ...] = ()
     because: str = ""
+    shows: tuple[str, ...] = ()
+    """The checks that the scenario is about. A brief report has their results even if they pass."""
 
 
 class ScriptSource(Record, frozen=True):
@@ -565,6 +567,7 @@ def _expectations(table: Table, checks: tuple[str, ...], settle: int) -> Expecta
         successors(table.texts("fails", ()), checks),
         successors(table.texts("may_fail", ()), checks),
         visible(" ".join(table.text("because", "").split())),
+        successors(table.texts("shows", ()), checks),
     )
     if expect.fails and not expect.because:
         raise table.wrong("fails", 'a scenario that expects a check to fail says why, in "because"')

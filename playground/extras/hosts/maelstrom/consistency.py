@@ -33,6 +33,17 @@ CONSISTENCY = "consistency"
 FAIR_TRIAL = 5
 """After so many reads of keys that were written, one of them must have found a value. Likewise for writes."""
 
+MEANINGS = {
+    "echo": "Each reply has the text of its request.",
+    "unique-ids": "All ids differ.",
+    "broadcast": "The final reads have every acknowledged message.",
+    "g-set": "The final reads have every acknowledged element.",
+    "g-counter": "The final reads agree with the sum of the additions.",
+    "pn-counter": "The final reads agree with the sum of the additions and subtractions.",
+    "kafka": "Sends and polls agree on the message at each offset.",
+}
+"""By workload: what it means that its history is valid."""
+
 Event = dict[str, Any]
 
 
@@ -46,7 +57,8 @@ def consistency(
     if workload == OWN:
         return _by_own_model(settings, operations, expired)
     if workload == "lin-kv":
-        return replace(linearizability_result(operations, expired), name=CONSISTENCY)
+        found = replace(linearizability_result(operations, expired), name=CONSISTENCY)
+        return replace(found, detail=f"{found.detail}, linearizable") if found.sign == "pass" else found
     if workload == "lock":
         return _lock(operations)
     events = [msgspec.json.decode(line) for line in write_lines(operations)]
@@ -67,7 +79,8 @@ def consistency(
     if result.holds is False:
         return CheckResult(CONSISTENCY, "fail", result.text(), tuple(map(_finding, result.proofs[:MOST])))
     seen = Evidence(seen=(_values_read(operations), _writes(operations))) if workload.startswith("txn") else None
-    return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline, seen=seen)
+    meaning = f" {MEANINGS[workload]}" if result.holds and workload in MEANINGS else ""
+    return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline + meaning, seen=seen)
 
 
 def _by_own_model(

@@ -23,6 +23,7 @@ from playground.session.language.conditions import (
     Word,
 )
 from playground.session.language.table import language
+from playground.session.plugin.forms import Question
 
 OPERATORS = {"==": "is", "!=": "is not", "<": "is below", "<=": "is at most", ">": "is above", ">=": "is at least"}
 BOUNDS = {"==": "", "!=": "not ", "<": "fewer than ", "<=": "at most ", ">": "more than ", ">=": "at least "}
@@ -47,8 +48,9 @@ FACTS = {
     "controller": ("a controller is active", "no controller is active"),
     "fenced": ("the controller has fenced {0}", "{0} is not fenced"),
     "partition-leader": ("{0} has a leader", "{0} has no leader"),
-    "chosen": ("a value is chosen", "no value is chosen"),
+    "chosen": ("a value is chosen{known_to}", "no value is chosen{known_to}"),
     "committed": ("{0} has committed an offset of {1}", "{0} has no offset of {1}"),
+    "member-state": ("{1} is in the group {0}", "{1} is not in the group {0}"),
     "znode": ("{0} exists", "{0} does not exist"),
     "healthy": ("{0} is in rotation", "{0} is out of rotation"),
     "believers": ("a client believes that it holds {0}", "no client believes that it holds {0}"),
@@ -94,6 +96,15 @@ NOUNS = {
     "busiest-share": "the busiest server's percentage of the requests",
     "ballot": "the ballot{of}",
     "zxid": "the latest zxid{of}",
+    "logged": "the last zxid in the log of {0}",
+    "requests": "the number of requests at {0}",
+    "unread": "the time in ms without a reader of the group {0}{within}",
+    "generation": "the generation of the group {0}",
+    "member-epoch": "the member epoch of {1}",
+    "leader-epoch": "the leader epoch of {0}",
+    "producer-epoch": "the producer epoch of {0}",
+    "consumed": "the number of records that {0} has read",
+    "produced": "the number of records acknowledged to {0}",
     "max": "the larger of {all}",
     "min": "the smaller of {all}",
 }
@@ -102,6 +113,10 @@ COUNTS = {
     "produced": "{0} has {number} record[s] acknowledged",
     "consumed": "{0} has read {number} record[s]",
     "records": "{0} has {number} record[s]",
+    "lost": "{0} has lost {number} acknowledged record[s]",
+    "doubled": "{0} has {number} duplicate record[s]",
+    "open-transactions": "{0} has {number} open transaction[s]{on}",
+    "siblings": "{0} has {number} concurrent value[s]",
     "topics": "the brokers have {number} topic[s]",
     "group-size": "the group {0} has {number} member[s]",
     "owned": "{1} has {number} partition[s]",
@@ -161,6 +176,8 @@ def _filled(template: str, call: Call, naming: Naming, number: str = "") -> str:
         all=listed(arguments),
         of=f" of {arguments[0]}" if arguments else "",
         on=f" on {arguments[1]}" if arguments[1:] else "",
+        known_to=f", as far as {arguments[0]} knows" if arguments else "",
+        within=f" in {arguments[1]}" if arguments[1:] else "",
         on_first=f" on {arguments[0]}" if arguments else "",
     )
     return filled + naming.of_service(service, "in")
@@ -200,6 +217,8 @@ def _comparison(comparison: ValueComparison, naming: Naming) -> str:
 def _count(call: Call, operator: str, amount: Constant, naming: Naming) -> str:
     """`orders/0 has 3 replicas in sync`; empty if the question has no such words."""
     template = COUNTS.get(call.function, "")
+    if call.function == "lost" and (question := _question(call, naming)) and question.only:
+        template = "the network has lost {number} packet[s] ({0})"
     if call.function == "count" and call.arguments and isinstance(call.arguments[0], Call):
         call = call.arguments[0]
         role = f"{{number}} server[s] act[/s] as {ROLES.get(call.function, call.function)}"
@@ -226,11 +245,17 @@ def _noun(term: Term, naming: Naming) -> str:
             return write_term(term)
 
 
-def _by_help(call: Call, naming: Naming) -> str:
-    """`the leader epoch of the partition (orders/0)`."""
-    arguments, service = _parts(call, naming)
+def _question(call: Call, naming: Naming) -> Question | None:
+    """Of the questions with this name, the one that takes these arguments."""
+    arguments, _ = _parts(call, naming)
     namesakes = (each for each in language().questions if each.name == call.function)
-    question = min(namesakes, key=lambda each: bool(each.only and {*arguments} - {*each.only}), default=None)
+    return min(namesakes, key=lambda each: bool(each.only and {*arguments} - {*each.only}), default=None)
+
+
+def _by_help(call: Call, naming: Naming) -> str:
+    """`the first offset in the log (orders/0)`."""
+    arguments, service = _parts(call, naming)
+    question = _question(call, naming)
     if question is None:
         return write_term(call)
     about = f" ({', '.join(arguments)})" if arguments else ""

@@ -437,7 +437,7 @@ def _of_topic(topic: TopicFacts, now: int) -> str:
 
 
 def _of_group(group: GroupFacts) -> str:
-    lag = f"a lag of {counted(group.lag, 'record')}"
+    lag = f"a lag of {counted(group.lag, 'uncommitted record')}"
     count = "generation" if group.protocol == "classic" else "epoch"
     clauses = [
         f'the consumer group "{group.group}" ends in {count} {group.generation} ({group.state}), with '

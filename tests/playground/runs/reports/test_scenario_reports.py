@@ -6,7 +6,9 @@ from functools import cache
 import pytest
 from helpers.measured import flowing, report, toml_scenario
 from helpers.tiers import cases
+from msgspec.structs import replace
 
+from playground.io.errors import BadInput
 from playground.runs.playing.run import Run
 from playground.runs.reports.timeline import timeline_of_run
 from playground.runs.scenarios.scenario import load
@@ -84,3 +86,33 @@ def test_an_expected_failure_is_called_so_once_above_the_closing_verdict():
 def test_a_refused_request_has_its_error():
     lines = first_lines(built_in("broker-zombie-producer"))
     assert any(line.startswith("transaction commit on c1 → ") and "PRODUCER_FENCED" in line for line in lines)
+
+
+def showing(name, *checks):
+    scenario = load(name)
+    return replace(scenario, expect=replace(scenario.expect, shows=checks))
+
+
+def test_a_report_names_only_the_passing_checks_that_its_scenario_is_about():
+    text = flowing(result_of(showing("raft-retry-twice", "election-safety", "linearizable")))
+    assert "✓ election-safety: " in text
+    assert "log-matching" not in text
+    assert "✓ linearizable" not in text, "It fails, as the scenario expects."
+
+
+def test_a_check_to_show_must_exist():
+    with pytest.raises(BadInput, match='no check "election-safty"'):
+        result_of(showing("raft-leader-crash", "election-safty"))
+
+
+def test_a_failed_start_stands_under_its_own_restart_and_not_under_the_next_of_that_instant():
+    entries = timeline_of_run(built_in("raft-full-disks"), False).entries
+    failed, successful = (entry for entry in entries if entry.heading.startswith("restart"))
+    assert "crashed" in failed.lines[0][1]
+    assert not successful.lines
+
+
+def test_an_outage_under_a_fault_does_not_begin_with_the_start_of_the_cluster():
+    entries = timeline_of_run(built_in("raft-transfer-order-late"), False).entries
+    (transfer,) = (entry for entry in entries if "transfer" in entry.heading)
+    assert transfer.lines[0][1].startswith("Down for")

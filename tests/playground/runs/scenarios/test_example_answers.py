@@ -72,7 +72,7 @@ def test_only_five_voters_survive_two_crashes(seed):
 
 
 def test_the_middle_election_timeout_serves_best(seed):
-    short, middle, long = (each.served_in_time for each in compared("election-timeout", "raft", seed))
+    short, long, middle = (each.served_in_time for each in compared("election-timeout", "raft", seed))
     assert short < middle > long
 
 

@@ -159,8 +159,9 @@ def test_an_acl_is_either_read_or_set():
 @pytest.mark.parametrize(
     ("condition", "words"),
     [
-        ("lost(orders) == 0", "the number of acknowledged records that the leaders do not have (orders) is 0"),
-        ("lost(cut) == 0", "the number of packets lost so far (cut) is 0"),
+        ("lost(orders) == 0", "orders has lost no acknowledged records"),
+        ("lost(cut) == 0", "the network has lost no packets (cut)"),
+        ("not chosen(n3)", "no value is chosen, as far as n3 knows"),
         ("leader(raft) != n1", "a node other than n1 is the leader"),
         ("count(acceptors(red)) == 2", "red is accepted by 2 acceptors"),
         ("not broken(linearizable)", "the check linearizable does not fail"),
