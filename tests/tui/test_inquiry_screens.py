@@ -299,7 +299,7 @@ async def test_why_on_a_stopped_or_unchanged_server_explains_the_new_leader(faul
             await pilot.press("escape")
         typed(main, f"{fault} {follower}", "go 2500ms")
         await pilot.press("w")
-        assert "No major change in Raft has followed the last action" in pilot.app.screen.answer.heading
+        assert "What changed in Raft before the last action" in pilot.app.screen.answer.heading
 
 
 async def test_the_diagram_has_help_and_goes_on_to_the_next_system() -> None:

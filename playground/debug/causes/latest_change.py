@@ -24,7 +24,7 @@ class Change(NamedTuple):
         event = f"at {self.line.at / 1e6:.3f} s: {sentence(self.line)}"
         if self.follows_last_fault:
             return f"What changed in {title}, {event}"
-        return f"No major change in {title} has followed the last action. Earlier, {event}"
+        return f"What changed in {title} before the last action, {event} For what has followed, press esc and then d."
 
 
 def latest_change(lines: Iterable[Happening], service: str, node: str) -> Change | None:

@@ -108,9 +108,13 @@ def decision_words(point: Point, about: str = "") -> str:
     notes = [each for each in point.notes if each.rule not in routine] or point.notes
     if notes[2:]:
         notes = [each for each in notes if about in words_in(each.text)] or notes
-    clauses = [note_clause(point.system, point.node, each) for each in notes[:2]]
-    if sum(map(len, clauses)) > LONGEST_PAIR:
-        del clauses[1:]
+    length = sum(len(note_clause(point.system, point.node, each)) for each in notes[:2])
+    return note_words(point, notes[: 1 if length > LONGEST_PAIR else 2])
+
+
+def note_words(point: Point, notes: Sequence[Note]) -> str:
+    """These notes of a turn as sentences."""
+    clauses = (note_clause(point.system, point.node, each) for each in notes)
     return " ".join(f"{each}." if point.node in each else f"{point.node}: {each}." for each in clauses)
 
 

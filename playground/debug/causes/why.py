@@ -18,7 +18,7 @@ from typing import NamedTuple
 from msgspec.structs import astuple
 
 from algorithms.kv import Pairs
-from algorithms.machine import Invoke, Record, counted
+from algorithms.machine import Invoke, Note, Record, counted
 from nodes.faults import FireTimer
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.absence import (
@@ -45,6 +45,8 @@ from playground.debug.causes.summary import (
     Weight,
     decision_words,
     fault_words,
+    is_routine,
+    note_words,
     passing_words,
     summary,
     trigger_words,
@@ -58,9 +60,10 @@ from playground.runs.conditions.impossible import impossible
 from playground.runs.narration.captions.commands import sentence
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Happening, Sort
+from playground.session.events.sentences import log_of
 from playground.session.language import parse_condition
 from playground.session.language.conditions import Call, Sum
-from playground.session.language.names import no_such
+from playground.session.language.names import no_such, words_in
 from playground.session.language.table import language, question_for
 from playground.session.language.write import write_condition
 from playground.session.recording import Recording
@@ -162,7 +165,16 @@ def _news(point: Point, carried: Flight | None) -> Point | None:
     """If the point is a heartbeat: the decision that its message passes on. That says more than who set the timer."""
     origin, repeats = setter(point)
     news = news_in(carried) if carried and repeats and not point.notes else None
+    taker = carried.receiver if carried else None
+    if news and taker and taker.notes:
+        is_commit = all(_sort(news, each) is Sort.COMMIT for each in news.notes)
+        if is_commit and not is_routine(taker, taker.notes[0]):
+            return None  # The receiver has reacted to the heartbeat itself, and not to the commit that it carries.
     return news if news and (origin is None or news.number > origin.number) else None
+
+
+def _sort(point: Point, note: Note) -> Sort | None:
+    return next((sort for rule, sort in log_of(point.system).notes.items() if rule.id == note.rule), None)
 
 
 def _fault(graph: Graph, point: Point, label: str = "", weight: Weight = Weight.ESSENTIAL) -> Reason:
@@ -194,8 +206,9 @@ def _reliances(graph: Graph, point: Point, reasons: list[Reason], faults: list[P
             said = "" if is_about_others(graph, setting, origin) else decision_words(origin)
             reasons.append(Reason(origin, f"that timer was set by: {origin}", "", True, (), said, weight))
             missed = [each for each in absences(graph, setting) if each.fault]
-            reasons += [_absence(each, Weight.DECISION) for each in missed]
-            faults += [each.fault for each in missed]
+            for each in missed:  # A line for each link of one fault would crowd out the decisions.
+                reasons.append(_absence(each, Weight.BACKGROUND if each.fault in faults else Weight.DECISION))
+                faults.append(each.fault)
 
 
 def _field_words(name: str) -> str:
@@ -249,7 +262,8 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
     if origin is not None:
         how = f", on {origin.received}" if origin.received else ""
         again = f", and had run out {counted(repeats, 'time')} since" if repeats else ""
-        reasons.append(Reason(origin, f"it was set {duration(point.at - origin.at)} before{how}{again}", aside=True))
+        text = f"it was set {duration(point.at - origin.at)} before{how}{again}"
+        reasons.append(Reason(origin, text, aside=True, said=_takeover_words(origin, missed)))
     weight = Weight.PASSING if point.node in graph.recording.spec.clients else Weight.DECISION
     reasons += [_absence(each, weight) for each in missed]
     faults += [each.fault for each in missed]
@@ -257,6 +271,13 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
         return None
     first = first_of_series(point)
     return first if first is not point else resignation(graph, point) or origin
+
+
+def _takeover_words(origin: Point, missed: list[Absence]) -> str:
+    """That a node has set its timer as a new leader, if that was after the fault; else empty."""
+    if origin.timer or not any(each.fault and each.fault.number < origin.number for each in missed):
+        return ""
+    return note_words(origin, [each for each in origin.notes if _sort(origin, each) is Sort.LEADER][:1])
 
 
 def _with_limits(reason: Reason, graph: Graph, timeout: Point, is_explained: bool) -> Reason:
@@ -364,10 +385,28 @@ def of_line(graph: Graph, line: Happening) -> Explanation:
                 return of_message(graph, flight)
     found = of_event(graph, line.at, nodes, line.service)
     if line.service and any(each.point.at == line.at and each.point.actions for each in found.reasons[:1]):
-        return found
+        return found._replace(reasons=_narrowed(graph, found.reasons, line))
     if faults := [_fault(graph, each) for each in reversed(graph.faults) if each.at == line.at]:
         return Explanation(graph, "The faults and repairs of that moment:", faults)
     return found._replace(heading=f"The nearest turn, which need not be the cause: {found.heading}")
+
+
+def _narrowed(graph: Graph, reasons: list[Reason], line: Happening) -> list[Reason]:
+    """One timeout can find several peers silent. The story keeps the line's own note, and the finding behind it."""
+    point = reasons[0].point
+    notes = [each for each in point.notes if not is_routine(point, each)]
+    asked = next((each for each in notes if each.text == line.text), None)
+    if asked is None or not point.timer:
+        return reasons
+    findings = [each for each in notes if each.rule == notes[0].rule]
+    finding = [each for each in notes[: notes.index(asked) + 1] if each in findings][-1]
+    said = note_words(point, [asked] if asked is finding else [finding, asked])
+    others = {node for each in findings for node in graph.nodes if node in words_in(each.text)} - {*words_in(said)}
+    rest = (
+        each._replace(said="") if each.aside and others.intersection(words_in(each.said)) else each
+        for each in reasons[1:]
+    )
+    return [reasons[0]._replace(said=said), *rest]
 
 
 def of_violation(graph: Graph, check: CheckResult) -> Explanation:

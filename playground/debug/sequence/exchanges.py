@@ -102,7 +102,8 @@ def _add_silence(stretch: Stretch, point: Point, choice: Choice, is_first: bool)
     choice.flights.update(examples_of(each.flights for each in missed))
     for each in missed:
         if not any(flight.loss for flight in each.flights):
-            choice.marks.append(Mark(point, each.said, is_remark=True))
+            begins_here = each.point is each.fault and each.point.at >= stretch.since
+            choice.marks.append(Mark(each.point if begins_here else point, each.said, is_remark=True))
     return bool(missed)
 
 

@@ -203,6 +203,8 @@ class _Decisions:
         self._first: dict[Hashable, int] = {}
         """By the words of a note: when they were first drawn."""
         self._counts: Counter[Hashable] = Counter()
+        self._folded: dict[Hashable, Mark] = {}
+        """By node, rule and values: the latest such note, if it is not drawn and can be taken back."""
         self._action = -1
         """The number of the latest action's point."""
         self._hindered: set[tuple[str, str]] = set()
@@ -224,6 +226,7 @@ class _Decisions:
             if notes:
                 yield from self._untold_causes(point)
                 yield from self._opening(point, notes[0])
+            yield from self._retracted(point, notes)
             yield from (Mark(point, note=each) for each in notes)
             if step is not None and not step.rule and not point.notes:
                 yield Mark(point, step.text)
@@ -238,6 +241,21 @@ class _Decisions:
                 if not is_routine(point, note) and not self._counts[_kind(note)]:
                     self._counts[_kind(note)] += 1
                     yield Mark(point, note=note)
+
+    def _retracted(self, point: Point, drawn: list[Note]) -> Iterator[Mark]:
+        """The folded notes that the drawn ones take back, such as the beginning of a suspicion that ends here."""
+        retractions = log_of(point.system).retractions if point.notes else {}
+        for note in point.notes:
+            if note.words is None:
+                continue
+            begun = retractions.get(note.words.rule)
+            if begun or any(each.id == note.rule for each in retractions.values()):
+                key = point.node, begun.id if begun else note.rule, *note.words.values.values()
+                earlier = self._folded.pop(key, None)
+                if begun and earlier and note in drawn:
+                    yield earlier
+                elif not begun and note not in drawn:
+                    self._folded[key] = Mark(point, note=note)
 
     def _opening(self, point: Point, note: Note) -> Iterator[Mark]:
         """The beginning of the exchange that this note ends, unless a step tells it."""
@@ -268,7 +286,8 @@ class _Decisions:
             first_on_node = self._first.setdefault((point.node, words), point.at)
             return first_on_node == point.at
         most = MOST_OF_A_RULE if is_loud or is_step else 1 if note.rule in self._rules else 0
-        if not most and not self._counts[kind] and self._is_about_hindered_link(point, note):
+        is_failure = kind in log_of(point.system).failures
+        if not most and not self._counts[kind] and (is_failure or self._is_about_hindered_link(point, note)):
             most = 1
         if self._counts[kind] >= most and not has_new_role:
             return False

@@ -63,6 +63,10 @@ class ServiceNotes:
     """For "why?": the sentences with which a timer undoes an earlier decision."""
     openings: ClassVar[Mapping[Rule, str]] = {}
     """For diagrams: how an exchange has begun that has a note only at its end. It takes that note's values."""
+    retractions: ClassVar[Mapping[Rule, Rule]] = {}
+    """For diagrams: the sentences that take back a node's note with the same values, each with that note's rule."""
+    failures: ClassVar[tuple[Rule, ...]] = ()
+    """For diagrams: the sentences in which a client's request goes wrong. The first of each is drawn."""
     leader_title: ClassVar[str] = "leader"
     """What diagrams call the node that `leader(SERVICE)` means."""
     journal: ClassVar[str] = ""

@@ -9,17 +9,18 @@ import pytest
 from helpers.tiers import cases
 from msgspec.structs import replace
 
-from algorithms.broker.rules import ELECT_PREFERRED
+from algorithms.broker.rules import ELECT, ELECT_PREFERRED, FENCE
 from playground.cli.handlers.causes import traced
 from playground.debug.causes.absence import absences
 from playground.debug.causes.graph import Graph
-from playground.debug.causes.why import of_event, why
+from playground.debug.causes.why import of_event, of_line, why
 from playground.debug.sequence.arranging import arranged
 from playground.debug.sequence.formats import as_text
 from playground.debug.sequence.reaction import latest_reaction, reaction_in
 from playground.debug.sequence.reasons import of_answer
 from playground.debug.travel.keyframes import Keyframes
 from playground.runs.scenarios.scenario import load
+from playground.session.events.happening import Happening, Sort
 from playground.session.session import Session
 
 NODES = ["n1", "n2", "n3", "n4", "n5"]
@@ -178,3 +179,56 @@ def test_a_partition_returns_because_its_preferred_leader_is_unfenced_and_has_ca
     story = " ".join(each.said for each in answer.story)
     assert re.search(rf"^Cut.* fences.*Healed.*unfences broker {nodes[1]}.*{nodes[1]} has caught up.*preferred", story)
     assert [each.flight.kind for each in arranged(*of_answer(answer, True)).arrows()] == ["BrokerHeartbeatRequest"]
+
+
+def test_a_partition_moves_because_of_its_own_leaders_silence_and_a_new_controller(tmp_path):
+    graph = Graph.of(after(*started(tmp_path, "broker"), ["partition {0} {1} | *", "slow {2} -- {3} 1ms"]))
+    point = next(it for it in graph.points if sum(note.rule == FENCE.id for note in it.notes) == 2)
+    moves = {each.words.values["previous"]: each for each in point.notes if each.rule == ELECT.id}
+    assert len(moves) == 2
+    for previous, note in moves.items():
+        answer = of_line(graph, Happening(1, point.at, Sort.LEADER, point.node, note.text, service="broker"))
+        story = " ".join(each.said for each in answer.story)
+        assert re.search(rf"becomes the active controller.*fences broker {previous}.*leader from {previous}", story)
+        assert {each.source for each in arranged(*of_answer(answer, True)).arrows()} == {previous}
+    leads = next(it for it in graph.points[point.number :] if "starts to lead" in str(it) and it.node != point.node)
+    assert point in [each.point for each in of_event(graph, leads.at, (leads.node,), "broker").reasons]
+
+
+def test_an_old_leader_truncates_because_of_an_election_and_not_of_the_latest_write(tmp_path):
+    graph = Graph.of(after(*started(tmp_path, "raft"), ["cut {0} -- {1} {2} {3} {4}", "heal"]))
+    point = next(each for each in graph.points if "truncates" in str(each))
+    answer = of_event(graph, point.at, (point.node,), "raft")
+    assert any("wins the election" in each.said for each in answer.story)
+    assert set(arranged(*of_answer(answer, True)).nodes) <= set(NODES)
+
+
+def test_a_silence_begins_with_the_kill(tmp_path):
+    kill, silence, *_ = diagram_after(tmp_path, "kill {0}").rows
+    assert "hears nothing more" in silence.marks[0].text
+    assert silence.at == kill.at
+
+
+def test_an_old_decision_that_a_broker_catches_up_on_is_not_told_as_new(tmp_path):
+    session, nodes = started(tmp_path, "broker")
+    after(session, nodes, ["cut {0} -- {1}", "heal"])
+    text = words_after(session, "broker")
+    assert "Catch up on metadata" in text
+    assert f"Store that {nodes[1]} is fenced" not in text
+
+
+def test_a_coordinator_that_is_cut_off_is_seen_to_fail_its_clients(tmp_path):
+    session, _ = started(tmp_path, "ring")
+    session.do("cut n1 -- n2 n3 n4 n5")
+    assert re.search("TimeoutException.*UnavailableException", words_after(session, "ring"))
+
+
+def test_a_suspicion_that_ends_in_the_diagram_begins_there(tmp_path):
+    session, _ = started(tmp_path, "ring")
+    session.do("slow n5 -- n4 200ms")
+    session.do("partition n5 n4 | *")
+    text = words_after(session, "ring")
+    ends = list(re.finditer(r"(n\d) no longer suspects (n\d)", text))
+    assert ends
+    for end in ends:
+        assert re.search(rf"{end[1]} (suspects|hears) that {end[2]} is", text[: end.start()])

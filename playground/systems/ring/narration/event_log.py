@@ -88,6 +88,8 @@ class RingLog(ServiceNotes):
     responses = (RingResponse,)
     notes = dict.fromkeys((rules.SUSPECTED, rules.DEAD, rules.ALIVE), Sort.SUSPICION)
     openings: ClassVar = {rules.HINTS_DELIVERED: "@ has kept hints for {peer}, and sends them to it."}
+    retractions: ClassVar = {rules.ALIVE: rules.SUSPECTED}
+    failures = (rules.RETRY_LATER, rules.RETRY_AT_ONCE, rules.OUTCOME, rules.UNKNOWN_OUTCOME)
 
     def __init__(self) -> None:
         super().__init__()

@@ -44,6 +44,9 @@ def _fact(record: metadata.MetadataRecord) -> str:
 def _append(asked: AppendEntries) -> str:
     if not asked.entries:
         return f"Metadata is committed up to entry {asked.leader_commit}."
+    entries = numbered(asked.prev_log_index + 1, len(asked.entries), "entry", "entries")
+    if asked.prev_log_index < asked.leader_commit:  # What is committed already would pass for a new decision.
+        return f"Catch up on metadata {entries}."
     decisions = (each.payload.record for each in asked.entries if isinstance(each.payload, Carried))
     records = [record for each in decisions if isinstance(each, metadata.MetadataRecords) for record in each.records]
     # What has happened to a broker or a topic explains the changes of partitions that come with it.
@@ -51,7 +54,7 @@ def _append(asked: AppendEntries) -> str:
     if records:
         more = f", and {counted(len(records) - 1, 'other change')}" if len(records) > 1 else ""
         return f"Store that {_fact(records[0])}{more}."
-    return f"Store metadata {numbered(asked.prev_log_index + 1, len(asked.entries), 'entry', 'entries')}."
+    return f"Store metadata {entries}."
 
 
 def _appended(answer: AppendEntriesResponse) -> str:
