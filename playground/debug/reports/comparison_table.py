@@ -209,6 +209,7 @@ class ComparisonTable:
         if labels := list(dict.fromkeys(row.label for row in hidden)):
             yield f"Left out of the table: {', '.join(labels)}. -v has all rows."
         reasons = (
+            *self._capacity(),
             *self._tokens(),
             *self._causes(),
             *self._causes_of_lag(),
@@ -242,6 +243,11 @@ class ComparisonTable:
             for column, cell in zip(self.columns, row.cells, strict=True)
             if cell.median is not None
         ]
+
+    def _capacity(self) -> Iterator[str]:
+        """Equal latencies would suggest that more nodes gain nothing."""
+        if any(row.figure == BUSIEST and self._tells_of_scale(row) for row in self.rows):
+            yield "Capacity is not modelled; the busiest server shows whether the work spreads."
 
     def _tokens(self) -> Iterator[str]:
         """Where a ring's tokens have come from, if the table has its balance."""

@@ -120,7 +120,7 @@ def _replicas(moves: Sequence[Move], time: range) -> Iterator[str]:
 def _transfer(move: Move, time: range) -> str:
     """`122 of 720 copies move to n6 in 1.1 s`."""
     takers = [name for name in move.after.counts | move.gained if name in move.gained]
-    whence = f" from {listed(move.left)}" if move.left else ""
+    whence = f" from {listed(move.left)}" if move.left and not move.joined else ""
     way = f"{whence} to {listed(takers) if len(takers) <= FEW + 1 else counted(len(takers), 'node')}"
     planned = sum(move.gained.values())
     subject = f"{planned:,} of {move.total:,} {move.kind}"
@@ -143,7 +143,7 @@ def _least(move: Move) -> Iterator[str]:
     """What any placement must move: all that a leaving node has, and an even share for a new one."""
     if move.left:
         yield f"{listed(move.left)} held {sum(move.before.counts[name] for name in move.left):,}"
-    elif move.joined:
+    if move.joined:
         yield f"an even share is {round(move.total * len(move.joined) / len(move.after.counts)):,}"
 
 
@@ -182,11 +182,14 @@ def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:
     group = f'the group "{move.after.group}"'
     moved = len({each.item for each in move.hand_overs if each.new not in ("", each.old)})
     verb = "gets" if moved == 1 else "get"
-    text = f"{moved:,} of {counted(move.total, 'partition')} {verb} a new consumer" if moved else "no partition moves"
-    if stopped := len(stopped_items(move)):
-        is_over = all(each.new for each in net_hand_overs(move))
-        length = f" for up to {lasting(_longest_stop(moves))}" if is_over else ""
-        text += f", {'and' if moved else 'but'} reading stops on {stopped:,}{length}"
+    total = counted(max(move.total, move.after.total + len(move.after.unheld)), "partition")
+    text = f"{moved:,} of {total} {verb} a new consumer" if moved else "no partition moves"
+    stopped = len(stopped_items(move))
+    if not all(each.new for each in net_hand_overs(move)):  # The rebalance goes on, so more may move.
+        stop = f"reading stops on {stopped:,}"
+        text = f"{text}, and {stop}" if moved else f"{stop} of {total}"
+    elif stopped:
+        text += f", {'and' if moved else 'but'} reading stops on {stopped:,} for up to {lasting(_longest_stop(moves))}"
     changes = [each for each in moves if each.joined or each.left]
     if changes and (opening := next(_members(added_up(changes), group), "")):
         yield f"{opening}: {text}."
@@ -218,7 +221,7 @@ def _left_uneven(last: Move, lacks_replicas: bool) -> Iterator[str]:
         yield f"{they(unused, 'gets', 'get')} no replica: Kafka moves none by itself."
     elif shares.kind is Held.PARTITIONS and shares.unheld and shares.counts:
         count = len(shares.unheld)
-        yield f"At the end, {counted(count, 'partition')} {'has' if count == 1 else 'have'} no reader."
+        yield f"At the end, {counted(count, 'partition')} {'is' if count == 1 else 'are'} not being read."
     elif shares.kind is Held.PARTITIONS and shares.idle:
         sizes = f"{counted(len(shares.counts) - len(shares.down), 'consumer')} for {counted(shares.total, 'partition')}"
         yield f"At the end, {they(shares.idle, 'is', 'are')} idle, with {sizes}."

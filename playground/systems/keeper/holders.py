@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING
 
 from algorithms.keeper.machine import KeeperMachine
+from algorithms.keeper.recipes.lock import LockRecipe, contenders
 from algorithms.keeper.state import State
 from nodes.observation import Turn
 from playground.status.holdings import Held, Holders, Holding, Shares, counts_of
@@ -66,5 +67,12 @@ class KeeperHolders(Holders):
 def _held_locks(state: State) -> Owners:
     """A leadership in an election counts as a lock, since it is the same recipe."""
     parents = {path.rpartition("/")[0] or "/" for paths in state.tree.ephemerals.values() for path in paths}
-    firsts = {path: first_in(state, path) for path in sorted(parents)}
+    firsts = {path: first_in(state, path) for path in sorted(parents) if not _is_shared(state, path)}
     return {path: (client_of_session(state, first.ephemeral_owner),) for path, first in firsts.items() if first}
+
+
+def _is_shared(state: State, path: str) -> bool:
+    """A semaphore or a read lock can have several holders, so it does not pass from one to the next."""
+    directory = state.tree.get(path)
+    queue = contenders(directory.children, *LockRecipe.rivals) if directory else []
+    return bool(queue) and (queue[0].permits > 1 or queue[0].wants == "read")

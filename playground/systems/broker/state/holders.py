@@ -64,11 +64,20 @@ class BrokerHolders(Holders):
         registered = (name for name in state.world.names if name in state.image.brokers)
         brokers = [name for name in registered if name in holding or state.image.is_active(name)]
         down = tuple(name for name in brokers if not state.servers.runs(name))
-        yield _replicas(records, brokers, down)
         leaders = {item: (each.leader,) if state.servers.runs(each.leader) else () for item, each in records.items()}
         unpreferred = sum(leaders[item] not in ((), each.replicas[:1]) for item, each in records.items())
-        yield Holding.of(Held.LEADERS, brokers, leaders, down=down, unpreferred=unpreferred)
-        yield from self._groups(records)
+        leading = Holding.of(Held.LEADERS, brokers, leaders, down=down, unpreferred=unpreferred)
+        topic_ids = {item: state.image.topics[each.partition.topic].topic_id for item, each in records.items()}
+        for each in (_replicas(records, brokers, down), leading, *self._groups(records)):
+            yield each._replace(layout=topic_ids)
+
+    def with_new_items(self, earlier: Holding, now: Holding) -> Holding:
+        """A topic that has only the name of a deleted one has taken nothing over from it."""
+        old_ids = earlier.layout or {}
+        new_ids = now.layout or {}
+        namesakes = {item for item in old_ids.keys() & new_ids.keys() if old_ids[item] != new_ids[item]}
+        kept = {item: nodes for item, nodes in earlier.holders.items() if item not in namesakes}
+        return earlier._replace(holders=kept) if namesakes else earlier
 
     def _groups(self, records: Records) -> Iterator[Holding]:
         groups: dict[str, dict[str, Consumer]] = {}

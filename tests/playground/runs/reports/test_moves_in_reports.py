@@ -8,8 +8,10 @@ from helpers.measured import report, script
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.reports.page import chapter
 from playground.debug.travel.differences import SHOWN, Column, RunFigures
+from playground.runs.playing.run import Run
 from playground.runs.reports.holdings_table import developments, holdings_tables
 from playground.runs.reports.timeline import timeline_of_run
+from playground.runs.scenarios.scenario import load
 
 RING = 'services=["ring"]'
 BROKER = 'services=["broker"]'
@@ -82,6 +84,7 @@ def test_a_comparison_of_sizes_shows_that_rafts_leader_does_everything_and_has_a
     table = compared('wait 1s\nshow up(n1) "alive"\nshow up(n2) "alive"', 'services=["raft"]', "nodes=3", "nodes=5")
     cells = {(row.service, row.figure): table.cells(row) for row in table.rows}
     assert cells["raft", "busiest_share"] == ["100%", "100%"]
+    assert any("Capacity is not modelled" in note for note in table.notes())
     assert cells[SHOWN, "alive"] == cells[SHOWN, "alive (2)"] == ["true", "true"]
 
 
@@ -105,3 +108,15 @@ def test_a_move_stands_under_its_own_step_although_an_unrelated_fault_comes_firs
     own, unrelated = steps_in(result)
     assert (words in own, unrelated) == (True, "")
     assert "leaves" not in own
+
+
+def test_a_semaphore_does_not_pass_to_a_client_that_holds_it_already():
+    taken = "lock /s --permits 2 on app1\nwait 500ms\nlock /s --permits 2 on app2\nwait 500ms"
+    _, result = script(f'set services=["keeper"]\n{taken}\nunlock /s on app1\nwait 500ms')
+    assert "passes" not in report(result)
+
+
+def test_a_new_topic_takes_no_replica_over_from_its_deleted_namesake():
+    result = Run(load("broker-recreated-topic")).play().result()
+    gains = [move.gained for move in result.figures["broker"].moves if move.kind.is_data and move.gained]
+    assert gains == [{"n2": 1}], "Only `reassign` moves one."
