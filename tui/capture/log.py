@@ -13,7 +13,7 @@ from itertools import islice
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from nodes.faults import Kill, Pause, PowerLoss, StartService, StopService
+from nodes.faults import Kill, Pause, PowerLoss
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from nodes.world import World
 from playground.runs.commands.no_effect import is_void
@@ -50,12 +50,8 @@ class ScreenLog(EventLog):
         self.marks: deque[tuple[int, Sort, str]] = deque(maxlen=MAX_MARKS)
         """Important events: when, of which sort, and in which service (empty for none)."""
         self.lost: deque[Lost] = deque(maxlen=MAX_LOST)
-        self.faults: deque[tuple[int, Sort, str]] = deque(maxlen=MAX_MARKS)
-        """Faults and repairs, each with the one service that it hits, if any. Elections push them out of `marks`."""
         self.stopped_at: dict[str, int] = {}
         """By node: when it last went down or was paused."""
-        self._aim = ""
-        """The service of the fault that is being logged, if it hits only one."""
         self.last_turns: dict[tuple[str, str], Turn] = {}
         """By node and service."""
         self.world: World | None = None
@@ -83,9 +79,7 @@ class ScreenLog(EventLog):
             self.stopped_at[seen.node] = seen.at
         elif isinstance(fault, Kill | PowerLoss | Pause) and self.world and self.world.node(fault.node).up:
             self.stopped_at[fault.node] = seen.at
-        self._aim = fault.service if isinstance(fault, StopService | StartService) else ""
         super()._rare(seen)
-        self._aim = ""
 
     def _lose(self, lost: Lost) -> None:
         """The pictures show each loss for a moment."""
@@ -112,8 +106,6 @@ class ScreenLog(EventLog):
         if join(self.lines, line):
             return
         super().add(line)
-        if line.loud and not line.service:
-            self.faults.append((line.at, line.sort, self._aim))
         if line.loud and (not self.marks or self.marks[-1] != (line.at, line.sort, line.service)):
             self.marks.append((line.at, line.sort, line.service))
 

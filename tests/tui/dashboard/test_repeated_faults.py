@@ -40,7 +40,7 @@ def is_told(run, line):
         not answer.is_void,
         any(each.at == run.now and not each.service for each in run.monitor.story),
         any(each.at == run.now and not each.service for each in run.log.lines),
-        any(at == run.now for at, _, _ in run.log.faults),
+        any(at == run.now and not service for at, _, service in run.log.marks),
         any(each.at == run.now for each in Graph.of(session.recording()).faults),
     }
 
