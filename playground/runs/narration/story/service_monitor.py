@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from msgspec.structs import replace
 
@@ -12,11 +12,13 @@ from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
 from playground.checks.harm import Harm
+from playground.figures.balance import BalanceMeter
 from playground.figures.experience import Measurement
 from playground.figures.meter import ServiceMeter
 from playground.figures.recent import RecentRequests
 from playground.figures.record import Cost, Outage, ServiceFigures
 from playground.figures.words.outages import what_is_down
+from playground.runs.narration.story.episode import Episode
 from playground.runs.narration.story.losses import Losses
 from playground.runs.narration.story.outcome import Account, Outcome, with_harm
 from playground.session.plugin.registry import system_of
@@ -26,11 +28,8 @@ from playground.status.patience import LONG, SILENCE, VERY_LONG
 from playground.status.response import Response, Stage, response_of
 from playground.status.state import ServiceState
 from playground.status.timeline import Timeline
-from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Status
+from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, Status
 from playground.status.words import fitted, lasting, listed, they
-
-if TYPE_CHECKING:
-    from playground.runs.narration.story.monitor import Monitor
 
 MAX_REQUESTS = 5_000
 """How many requests of a service are kept for the counts in its timeline. Its figures and its strip need none."""
@@ -50,10 +49,22 @@ CALM_LOOK, CLOSE_LOOK = 100_000, 20_000
 """The time between two routine looks at a service (us), and that during an episode or soon after a fault."""
 
 
+class RunMonitor(Protocol):
+    """What the monitors of a run's services share."""
+
+    is_production: bool
+    skips_start: bool
+    episode: Episode
+    balance: dict[str, BalanceMeter]
+
+    def tell(self, line: Line) -> None:
+        """Add a line to the story."""
+
+
 class ServiceMonitor:
     """Combines a service's state with what its clients get."""
 
-    def __init__(self, monitor: Monitor, timeline: Timeline, workload: WorkloadSpec | None, watcher: object) -> None:
+    def __init__(self, monitor: RunMonitor, timeline: Timeline, workload: WorkloadSpec | None, watcher: object) -> None:
         servers = timeline.servers
         self._world, self._name, self._clients = servers.world, servers.service, servers.clients
         self.timeline, self.system = timeline, system_of(timeline.spec.kind)
