@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.sentences import sentence
 
@@ -52,7 +54,8 @@ def latest_change(lines: Iterable[Happening], service: str, node: str) -> Change
     best = max(lasting, key=lambda line: _weight(line, node))
     # An answer tells only the first notes of a turn.
     first = next(it for it in changes[after].values() if (it.at, it.node, it.sort) == (best.at, best.node, best.sort))
-    return Change(first, after, after == fault_at)
+    # A line gathers the nodes that say the same soon after, but it has the time of the first.
+    return Change(replace(first, node=first.node.partition(" ")[0]), after, after == fault_at)
 
 
 def _weight(line: Happening, node: str) -> tuple[int, ...]:

@@ -131,10 +131,13 @@ class _Walk(ActionFollower):
 
 def _no_reaction(stretch: Stretch, last_word: Mark | None, is_over: bool) -> Iterator[Mark]:
     """The sentence for a fault without consequences, unless no time has passed."""
-    words = "Nothing reacted" if is_over else "Nothing has reacted so far"
+    words = f"{'Nothing reacted' if is_over else 'Nothing has reacted so far'}: no server made a new decision."
+    clients = stretch.graph.recording.spec.clients
+    if any(not is_routine(each, note) for each in stretch.points if each.node not in clients for note in each.notes):
+        words = "No major decision has followed; minor ones are folded."
     for point in [last_word.point] if last_word and last_word.at > stretch.since else stretch.points[-1:]:
         if point.at > stretch.since:
-            yield Mark(point, f"{words}: no server made a new decision.", is_remark=True)
+            yield Mark(point, words, is_remark=True)
 
 
 def _last_word(follower: _Walk, stretch: Stretch) -> Mark | None:

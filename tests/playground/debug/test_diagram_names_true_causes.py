@@ -13,6 +13,7 @@ from algorithms.broker.rules import ELECT, ELECT_PREFERRED, FENCE
 from playground.cli.handlers.causes import traced
 from playground.debug.causes.absence import absences
 from playground.debug.causes.graph import Graph
+from playground.debug.causes.latest_change import latest_change
 from playground.debug.causes.why import of_event, of_line, why
 from playground.debug.sequence.arranging import arranged
 from playground.debug.sequence.formats import as_text
@@ -232,3 +233,16 @@ def test_a_suspicion_that_ends_in_the_diagram_begins_there(tmp_path):
     assert ends
     for end in ends:
         assert re.search(rf"{end[1]} (suspects|hears) that {end[2]} is", text[: end.start()])
+
+
+def test_a_diagram_does_not_deny_the_decisions_that_it_folds(tmp_path):
+    session, nodes = started(tmp_path, "broker")
+    session.do(f"slow {nodes[0]} -- {nodes[1]} 200ms")
+    text = words_after(session, "broker")
+    assert any("pre-vote" in str(each) for each in Graph.of(session.recording()).points if each.at > 500_000)
+    assert "no server made" not in text
+
+
+def test_a_heading_names_only_the_node_that_has_acted_at_its_time():
+    line = Happening(1, 1_000, Sort.SUSPICION, "n4 n1", "gives up", service="ring")
+    assert "n1" not in latest_change([line], "ring", "n5").words("the ring")
