@@ -135,8 +135,7 @@ class BalanceMeter:
 
     def added_to(self, figures: ServiceFigures) -> ServiceFigures:
         """The service's figures, with those of its balance."""
-        fields = self.fields()
-        return replace(figures, **fields | {"at_least": (*figures.at_least, *fields["at_least"])})
+        return replace(figures, **self.fields())
 
     def fields(self) -> dict[str, Any]:
         """Its fields of `ServiceFigures`."""
@@ -154,10 +153,6 @@ class BalanceMeter:
         has_data = any(each.kind.is_data and each.total for each in holdings) or bool(shortages)
         spread = next((each for each in holdings if each.kind.has_imbalance), None)
         busiest = max(sorted(self._work), key=self._work.__getitem__, default="")
-        is_lower_bound = {
-            "moved_share": any(move.is_open and move.pending for move in latest),
-            "under_replicated_for": any(each.is_open for each in shortages),
-        }
         return {
             "holdings": holdings,
             "moves": tuple(moves),
@@ -167,7 +162,6 @@ class BalanceMeter:
             "under_replicated_for": longest if has_data else None,
             "busiest": busiest,
             "busiest_share": 100 * self._work[busiest] / self._requests if busiest else None,
-            "at_least": tuple(name for name, is_so in is_lower_bound.items() if is_so),
         }
 
     def _among_members(self, move: Move) -> Move:

@@ -219,6 +219,14 @@ class ServiceFigures(Record, frozen=True):
     """In the order of their ends. A long run keeps only the latest."""
     shortages: tuple[Shortage, ...] = ()
 
+    def is_lower_bound(self, name: str) -> bool:
+        """Whether what this figure measures had not ended. `at_least` has only figures of what the clients got."""
+        if name == "moved_share":
+            return any(move.is_open and move.pending for move in self.moves)
+        if name == "under_replicated_for":
+            return any(each.is_open for each in self.shortages)
+        return name in self.at_least
+
     @property
     def spread(self) -> Shares | None:
         """What `imbalance` has measured."""

@@ -191,7 +191,7 @@ def _figures(service: str, runs: Sequence[Measured]) -> Iterator[Harm]:
 def _amount(run: Measured, figure: str) -> Amount:
     if figure == UNSERVED:
         return Amount(run.figures.failed + run.figures.waiting)
-    return Amount(getattr(run.figures, figure), figure in run.figures.at_least)
+    return Amount(getattr(run.figures, figure), run.figures.is_lower_bound(figure))
 
 
 def _is_harm(harm: Harm, run: Measured) -> bool:

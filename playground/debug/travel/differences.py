@@ -232,7 +232,7 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str]) -> Iterator
         is_open, when = name in figures.at_least, " at start" * (name == OUTAGE and service in run.starting)
         yield name, Reading(value, written(name, value, is_open) + when, measure_of(name).label, is_open)
     for each in balance_of(figures):
-        yield each.name, Reading(each.number, each.text, each.label, each.name in figures.at_least)
+        yield each.name, Reading(each.number, each.text, each.label, figures.is_lower_bound(each.name))
     for name, label in REQUESTS.items():
         count = getattr(figures, name)
         yield name, Reading(count, written(name, count), label)

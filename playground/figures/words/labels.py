@@ -104,4 +104,4 @@ def written(name: str, value: float | None, is_lower_bound: bool = False) -> str
 
 def value_of(figures: ServiceFigures, name: str) -> str:
     """One of `MEASURES` or `DETAILS` as text."""
-    return written(name, getattr(figures, name), name in figures.at_least)
+    return written(name, getattr(figures, name), figures.is_lower_bound(name))

@@ -176,7 +176,7 @@ class Spread:
                 counts[figure][value] += 1
                 run = value if measure_of(figure).is_more_better else -value, seed, value, repeat
                 self._worst[service, figure] = min(run, self._worst.get((service, figure), run))
-                if figure in figures.at_least:
+                if figures.is_lower_bound(figure):
                     self._lower_bounds[service, figure].add(value)
 
     def facts(self) -> dict[str, dict[str, dict[str, Any]]]:

@@ -76,7 +76,7 @@ def test_a_move_that_has_not_ended_counts_only_what_has_arrived():
     figures = run.figures()["ring"]
     (move,) = figures.moves
     assert 0 < move.moved == sum(name == "n6" for name, _ in on_disks(run, "ring")) < move.gained["n6"]
-    assert "moved_share" in figures.at_least
+    assert figures.is_lower_bound("moved_share")
 
 
 @pytest.mark.parametrize("service", ["ring", "broker"])
@@ -88,7 +88,7 @@ def test_what_a_dead_node_holds_is_under_replicated_from_the_kill_to_the_last_st
     (shortage,) = figures.shortages
     assert (shortage.count, shortage.nodes, shortage.is_open) == (held, ("n2",), True)
     assert figures.under_replicated_for == 1200 * MS
-    assert "under_replicated_for" in figures.at_least
+    assert figures.is_lower_bound("under_replicated_for")
 
 
 @pytest.mark.slow
