@@ -187,9 +187,9 @@ async def test_the_overview_opens_with_the_headline_and_scrolls_to_the_bars_on_a
         await press(pilot, "o")
         charts = app.main.view.parts[layout.CHARTS]
         assert ("still down" in charts.plain, "keeper" in charts.plain) == (True, False)
-        assert "broker leaders" not in charts.plain
+        assert "ring copies" not in charts.plain
         await press(pilot, "end")
-        assert "broker leaders" in charts.plain
+        assert "ring copies" in charts.plain
 
 
 async def test_the_events_are_those_of_one_service_until_all_are_asked_for():

@@ -54,7 +54,7 @@ def health_of(text):
 def _apart(text):
     """The rows inside a tile without its table of figures, and the two rows of that table."""
     rows = [row[1:-1] for row in text.splitlines()[1:-1]]
-    found = re.search(r"down +failed +stale +lost", rows[-2])
+    found = re.search(r"down +failed +stale +lost|moved +(fullest node|each consumer)", rows[-2])
     if found is None:
         return rows, []
     x = found.start()

@@ -107,4 +107,4 @@ def test_a_zoomed_system_has_the_story_to_itself_and_the_tabs_name_their_key():
         story = board.text("story", (120, 20))
         assert ("wins term 2" in story, "Killed" in story, "broker" in story) == (True, True, False)
         assert "broker  +2 more  v: next" in board.text("tabs", (120, 1))
-        assert "broker v: 2 more" in board.text("tabs", (80, 1))
+        assert "broker  v: 2 more" in board.text("tabs", (68, 1))

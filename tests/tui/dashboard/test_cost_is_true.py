@@ -28,6 +28,10 @@ ROUNDING = 50 * MS
 SETTLING = 3_000 * MS
 
 
+def microseconds(cell):
+    return float(cell.split()[0].replace("-", "0")) * (MS if cell.endswith("ms") else 1e6)
+
+
 class Audit:
     """Plays a recording on the screen, and beside it with histories and checkers. `wrong` has what disagrees."""
 
@@ -86,15 +90,17 @@ class Audit:
         ended = [outcome for _, end, outcome in requests if since < end or (end, outcome) == (since, "given up")]
         failed = ended.count("fail") + ended.count("info")
         total = len(ended) - ended.count("young")
+        if "moved" in shown:  # By showing a move in their place, a tile says that these figures are 0.
+            shown = {"down": "0", "failed": f"0 of {total:,}", "stale": "0", "lost": "0"}
         self._claim("failed", shown["failed"] == f"{failed:,} of {total:,}", service, shown, failed, total)
         waiting = sum(map(int, re.findall(r"(\d+) (?:requests? )?(?:still wait|waiting)", outcome_of(tile))))
         self._claim("waiting", waiting == ended.count("open"), service, waiting, ended.count("open"))
-        self._check_down(service, tile, requests, since, until)
+        self._check_down(service, tile, shown, requests, since, until)
         self._check_harm(service, shown, since)
         small = outcome_of(self._board.text(service, SMALL))
         for label, cell in (*shown.items(), ("wait", f"{waiting}")):
             value = cell.split()[0]
-            phrase = rf"down (for )?{value} s" if label == "down" else rf"\b{value}( of \S+)?( \w+){{0,2}} {label}"
+            phrase = rf"down (for )?{value} m?s" if label == "down" else rf"\b{value}( of \S+)?( \w+){{0,2}} {label}"
             is_shown = bool(re.search(phrase, small))
             self._claim("a small tile has what is not zero", is_shown == (value not in ("0", "-")), label, small)
 
@@ -109,19 +115,22 @@ class Audit:
         outcome = "given up" if stops else "open"
         return operation.invoked_at, end, outcome if end - operation.invoked_at >= PATIENCE else "young"
 
-    def _check_down(self, service, tile, requests, since, until):
+    def _check_down(self, service, tile, shown, requests, since, until):
         """A history does not name the shards of failed requests, so it only bounds the time. The report has it."""
-        down = float(figures_of(tile)["down"].split()[0].replace("-", "0")) * 1e6
+        down = microseconds(shown["down"])
         told = self._checked.experiences(service)[service].summary(since, self._board.run.now + 1)
         reported = told.longest_outage or 0
         is_rounded_down = told.outage is not None and told.outage.is_open and reported >= 2 * ROUNDING
         middle = down + ROUNDING if is_rounded_down else down
         self._claim("down as reported", abs(middle - reported) <= ROUNDING, service, down, reported)
         words = outcome_of(tile)
-        if found := re.search(r"outages \(([\d.]+) s in all", words):
-            self._claim("total as reported", abs(float(found[1]) * 1e6 - told.total_outage) <= ROUNDING, service, words)
+        if found := re.search(r"outages \(([\d.]+ m?s) in all", words):
+            self._claim(
+                "total as reported", abs(microseconds(found[1]) - told.total_outage) <= ROUNDING, service, words
+            )
         is_partial = told.peak is not None and bool(told.peak.shards or told.peak.only)
-        self._claim("partial as reported", is_partial == bool(re.search(r"\boutage\b", words)), service, words)
+        says_partial = bool(re.search(r"\boutage\b|partly down", words))
+        self._claim("partial as reported", is_partial == says_partial, service, words)
         successes = sorted(end for _, end, outcome in requests if outcome in ("ok", "refused") and end > since)
         silent = []
         for begin, end in pairwise((since, *successes, until)):

@@ -174,7 +174,7 @@ def counted_on_screen(recording, service, effect):
     play_again(run.session, recording, effect.since - 1)
     account = Account(watched.meter, watched.harm, effect.since)
     play_again(run.session, recording, effect.history.until)
-    return account.cost(run.now).figures
+    return replace(account.cost(run.now).figures, moves=tuple(run.monitor.balance[service].moves_since(effect.since)))
 
 
 def assert_true_of_both_runs(found, seed):
@@ -258,8 +258,8 @@ async def test_a_question_leads_to_its_answer_then_to_both_runs_and_then_into_th
         await let_pass(app, pilot, 1_200 * MS)
         answer(app, "kill leader")
         await press(pilot, "W", "enter")
-        stated = re.search(r"Down for (\S+) s instead of (\S+) s\.", shown(app))
-        assert float(stated[1]) >= 0.4 > float(stated[2])
+        stated = re.search(r"Down for (\d+) ms instead of (\d+) ms\.", shown(app))
+        assert int(stated[1]) >= 400 > int(stated[2])
         await press(pilot, "W", "m", "7", "enter")
         assert "What if nodes were set to 7?" in shown(app)
         await press(pilot, "W", "1", "enter")
