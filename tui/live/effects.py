@@ -66,9 +66,16 @@ class Effect(Struct, frozen=True):
 
 
 class EffectMeter:
-    """Measures one service as its tile does. `measurement` and `watcher` have seen the session, but no longer do."""
+    """Measures one service as its tile does. The meters and the `watcher` have seen the session, but no longer do."""
 
-    def __init__(self, session: Session, service: str, measurement: Measurement, watcher: Watcher) -> None:
+    def __init__(
+        self,
+        session: Session,
+        service: str,
+        measurement: Measurement,
+        watcher: Watcher,
+        balance: BalanceMeter | None = None,
+    ) -> None:
         self.meter = measurement.meter
         self._measurement = measurement
         self._recovery = RecoveryWork(session, service)
@@ -76,7 +83,9 @@ class EffectMeter:
         if hasattr(watcher, "harm"):  # Any other watcher only checks invariants.
             session.world.add_observer(Watch(getattr(watcher, "observe_harm", watcher.observe), service))
         session.world.add_observer(self.meter.watch(self._observe))
-        self._balance = BalanceMeter(session, service, self.meter, partial(removed_nodes, session))
+        if balance is not None:  # A new one would not know whose partitions a rebalance under way hands on.
+            balance.attach()
+        self._balance = balance or BalanceMeter(session, service, self.meter, partial(removed_nodes, session))
         self.begin(session.world.now)
 
     @classmethod
@@ -142,7 +151,7 @@ class Aftermath:
             return cls.from_start(session, partial(play_again, session, recording), services)
         session, (_, watchers, monitor) = keyframe.restore()
         meters = {
-            name: EffectMeter(session, name, watched.measurement, watcher)
+            name: EffectMeter(session, name, watched.measurement, watcher, monitor.balance.get(name))
             for (name, watched), watcher in zip(monitor.services.items(), watchers, strict=True)
             if name in services
         }

@@ -330,12 +330,7 @@ def of_role(graph: Graph, node: str, service: str) -> Explanation:
         role = inspection.current_role(session.world, service, node) if node in session.world.nodes else None
         return None if role is None else tell(role).replace("_", "-")
 
-    found = _last_change(graph, f"role({node}, {service})", probe, graph.since)
-    for reason in found.reasons[:1]:  # After a restart, it is the boot that gives the role.
-        for each in graph.between(reason.at, reason.at):
-            if each.is_boot and (each.cause, each.node, each.service) == (reason.point, node, service):
-                return found._replace(reasons=chain(graph, each))
-    return found
+    return _last_change(graph, f"role({node}, {service})", probe, graph.since)
 
 
 def of_message(graph: Graph, flight: Flight) -> Explanation:
@@ -460,6 +455,9 @@ def _last_change(graph: Graph, subject: str, probe: Probe, since: int) -> Explan
     for point in graph.play():
         if point.at >= since and [value := _tried(probe, graph.session)] != values[-1:]:
             values, change = [*values[-1:], value], point if values else None
+    if change is not None and (role := ROLE.match(subject)):  # After a restart, it is the boot that gives the role.
+        boots = [each for each in graph.between(change.at, change.at) if each.is_boot and each.cause is change]
+        change = next((each for each in boots if (each.node, each.service) == role.groups()), change)
     now, subject = probe(graph.session), ROLE.sub(r"\1's role in \2", subject)
     if values and now != values[-1]:
         return Explanation(graph, f"{subject} is {_told(now)}: time has changed it since the last turn", [])
