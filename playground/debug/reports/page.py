@@ -94,14 +94,7 @@ def chapter(
         headline=" ".join((*own_words(result), headline(result))).strip(),
         timeline=timeline_of_run(result, verbose=False),
         rows=as_texts(run_rows(overview)) if overview and overview.has_load else (),
-        remarks=[
-            *(idle_lines(overview) if overview else ()),
-            *why_lines(result),
-            *design_lines(result, accepted=False),
-            *design_lines(result, accepted=True),
-            *shortfall_lines(result, verbose=True),
-            *filter(None, [result.cluster_line or result.short_timeouts]),
-        ],
+        remarks=_remarks(result),
         plot=LatencyPlot(overview).svg() if overview and overview.has_load else "",
         holdings=list(holdings_tables(changed, WIDEST)),
         holdings_plot=holdings_plot(moved, overview.until) if overview and moved else "",
@@ -135,6 +128,17 @@ def chapter(
         excerpt=(max(0, graph.since), graph.recording.until) if isinstance(trace, Excerpt) else None,
     )
     return Chapter(result.scenario, result.outcome, html)
+
+
+def _remarks(result: RunResult) -> list[str]:
+    return [
+        *(idle_lines(result.overview) if result.overview else ()),
+        *why_lines(result),
+        *design_lines(result, accepted=False),
+        *design_lines(result, accepted=True),
+        *shortfall_lines(result, verbose=True),
+        *filter(None, [result.cluster_line or result.short_timeouts]),
+    ]
 
 
 def _from_zero(bands: Iterable[tuple[int, int, str]]) -> list[tuple[int, int, str]]:
