@@ -71,7 +71,7 @@ def test_the_first_page_of_help_has_the_twelve_keys() -> None:
     assert {key.action for key in TWELVE} - {action for group in FIRST_PAGE.values() for action in group} == {"help"}
 
 
-@pytest.mark.parametrize("columns", cases(slow=[80], long=[48, 120, 200]))
+@pytest.mark.parametrize("columns", cases(slow=[48, 80], long=[40, 64, 120, 200]))
 async def test_after_an_action_the_footer_offers_the_diagram_unless_there_is_something_to_heal(columns):
     app = without_frames(newcomer())
     async with app.run_test(size=(columns, 24)) as pilot:

@@ -35,7 +35,7 @@ from tui.screens.inquiry import Inquiry
 from tui.screens.restarting import Restarting, Shown
 from tui.screens.tools import Tools
 from tui.views.dashboard import DashboardView
-from tui.widgets.keybar import Button, KeyBar
+from tui.widgets.keybar import ONE_ROW, Button, KeyBar
 from tui.widgets.part import Part
 
 NARROW = (100, 30)
@@ -49,8 +49,10 @@ def _is_narrow(size: Size) -> bool:
     return size.width < NARROW[0] or size.height < NARROW[1]
 
 
-def _with_diagram(partition: Button, heal: Button, key: str) -> dict[str, Button]:
+def _with_diagram(partition: Button, heal: Button, key: str, columns: int) -> dict[str, Button]:
     """Puts the diagram in the place of healing. Its neighbour gives up some columns, so that no other key moves."""
+    if columns < ONE_ROW:  # The neighbour may stand in another row.
+        return {"heal": Button(key, "Draw", "diagram")}
     diagram = Button(key, BY_ACTION["diagram"].label, "diagram")
     room = len(partition.label) + heal.width - diagram.width
     return {"partition": partition._replace(label="Split", room=room), "heal": diagram}
@@ -194,7 +196,7 @@ class MainScreen(SteadyScreen[None]):
             if action in names and labels[action]
         }
         if "heal" in useless and "diagram" not in useless and {"diagram", "heal", "partition"} <= names.keys():
-            buttons |= _with_diagram(buttons["partition"], buttons["heal"], names["diagram"])
+            buttons |= _with_diagram(buttons["partition"], buttons["heal"], names["diagram"], self.app.size.width)
         return tuple(buttons.values())
 
     def translated(self, label: str) -> str:
