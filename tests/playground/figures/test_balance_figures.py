@@ -136,7 +136,8 @@ def hashed_ring(seed, nodes, tokens):
 @pytest.mark.parametrize(("seed", "nodes"), cases(slow=[(1, 4)], long=[(2, 3), (3, 5), (4, 7), (5, 9)]))
 def test_a_join_moves_one_share_on_a_ring_and_all_others_with_hash_mod_n(seed, nodes):
     ring = figures_of(hashed_ring(seed, nodes, 128) + "add node; wait 3s", seed)
-    modulo = figures_of(hashed_ring(seed, nodes, 1) + "set ring.placement=modulo; add node; wait 3s", seed)
+    buckets = f"set ring.buckets={nodes * (nodes + 1)}; "  # The theory needs a number that both sizes divide.
+    modulo = figures_of(hashed_ring(seed, nodes, 1) + buckets + "set ring.placement=modulo; add node; wait 3s", seed)
     (move,) = ring.moves
     assert ring.moved_share == pytest.approx(100 / (nodes + 1), rel=0.3)  # Three standard deviations.
     assert move.by_modulo / move.total == pytest.approx(nodes / (nodes + 1), abs=0.04)
