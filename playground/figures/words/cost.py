@@ -84,8 +84,11 @@ def _down(cost: Cost) -> Figure:
     is_rest_of_start = cost.since > 0 and not figures.total_outage
     if figures.outage is None or is_rest_of_start:
         return Figure(Weight.NOTHING, (), "down", ("-" if figures.longest_outage is None else "0 s",))
-    time = outage_time(figures.outage)
-    cells = (time, f"{figures.outage.length // SECOND} s")
+    # Rounded down, an outage that has just become the longest would seem shorter than the one before it.
+    has_rivals = (figures.outage_count or 0) > 1 or figures.outage.shard_count > 1
+    length = figures.outage.length
+    time = lasting(length) if has_rivals and length < SECOND else outage_time(figures.outage)
+    cells = (time, f"{length // SECOND} s")
     if not (extent := _partial_extent(figures)):
         return Figure(Weight.GRAVE, (f"down for {time}", f"down {time}"), "down", cells)
     phrases = (

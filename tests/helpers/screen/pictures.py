@@ -75,6 +75,11 @@ def figures_of(text):
     return {labels[x:end].strip(): cells[x:end].strip() for x, end in pairwise((*starts, None))}
 
 
+def microseconds(cell):
+    """The time in a cell such as `0.2 s`, `208 ms` or `-`."""
+    return round(float(cell.split()[0].replace("-", "0")) * (1e3 if cell.endswith("ms") else 1e6))
+
+
 def played(name):
     """A built-in scenario at its start, to be used in a `with` statement."""
     scenario = load(name)

@@ -8,7 +8,7 @@ import pytest
 from helpers.play import MS, random_play
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import spec_of
-from helpers.screen.pictures import figures_of, outcome_of
+from helpers.screen.pictures import figures_of, microseconds, outcome_of
 from helpers.screen.truth import Truth
 from helpers.tiers import cases
 
@@ -26,10 +26,6 @@ from tui.live.runs import fresh
 LARGE, SMALL = (66, 30), (26, 16)
 ROUNDING = 50 * MS
 SETTLING = 3_000 * MS
-
-
-def microseconds(cell):
-    return float(cell.split()[0].replace("-", "0")) * (MS if cell.endswith("ms") else 1e6)
 
 
 class Audit:
@@ -121,7 +117,7 @@ class Audit:
         told = self._checked.experiences(service)[service].summary(since, self._board.run.now + 1)
         reported = told.longest_outage or 0
         is_rounded_down = told.outage is not None and told.outage.is_open and reported >= 2 * ROUNDING
-        middle = down + ROUNDING if is_rounded_down else down
+        middle = down + ROUNDING if is_rounded_down and not shown["down"].endswith("ms") else down
         self._claim("down as reported", abs(middle - reported) <= ROUNDING, service, down, reported)
         words = outcome_of(tile)
         if found := re.search(r"outages \(([\d.]+ m?s) in all", words):

@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import LOOK, Watched, alone
 from helpers.screen.hunting import MS, spec_of
-from helpers.screen.pictures import figures_of, outcome_of
+from helpers.screen.pictures import figures_of, microseconds, outcome_of
 from helpers.tiers import cases
 
 from algorithms.machine import Unknown
@@ -62,7 +62,7 @@ def test_the_figures_count_from_the_first_fault_to_the_recovery_and_stay_until_t
     assert "_" in board.text("raft", WIDE).splitlines()[-1]
     board.do(f"restart {old}", then=1_000 * MS)
     paid = figures(board)
-    assert paid["down"] == f"{outage / 1e6:.1f} s"
+    assert paid["down"] == f"{outage / MS:.0f} ms"
     board.do("heal", "calm", then=500 * MS)
     assert figures(board) == paid
     assert f"since you killed {old} at {killed_at / 1e6:.1f} s, until " in board.text("header", (120, 1))
@@ -257,7 +257,7 @@ def times_that_fell(service, seed, actions):
             for _ in range(40):
                 board.do(then=30 * MS)
                 down = main_figures(board.run.monitor.services[service].outcome().cost)[0]
-                time = float(down.cells[0].split()[0].replace("-", "0"))
+                time = microseconds(down.cells[0])
                 if time < longest:
                     fallen.append((board.run.now, longest, time))
                 longest = time
