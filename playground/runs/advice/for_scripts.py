@@ -47,6 +47,7 @@ BARE_WORDS = {
     r"\bno leader\(": "not leader(",
     r"\b(?:healthy|stable|recovery|rebalance)(?![\w(])": "health() == ok",
     r"\blongest[ _-]outage\b": "outage",
+    r"\bconsumer[ _-]lag\b": "unread-for",
     r"\b(unread|peak|lost|stale|full|total|never|read)[ _](for|lag|writes|reads|outage|read|twice)\b": r"\1-\2",
     r"\b(held|stayed)[ _-](back|down)(?:[ _-]for)?\b": r"\1-\2-for",
     r"\bserved[ _-](?:with)?in[ _-](\d+)[ _-]?(m?s)\((\w+)\)": r"served-within(\3, \1\2)",

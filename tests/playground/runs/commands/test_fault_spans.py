@@ -45,7 +45,9 @@ def test_a_fault_has_one_span_and_its_repair_has_none(fault):
 @pytest.mark.parametrize(("first", "second"), OVERLAPS)
 def test_overlapping_faults_keep_their_own_times_also_in_a_saved_run(first, second, lasts):
     run = ran(f"at 100ms {first} for 300ms; at 200ms {second} for {lasts}ms")
-    assert spans(run) == [(first, 100, 400), (second, 200, 200 + lasts)]
+    # A partition replaces the one before it, which comes back only if it outlasts the later one.
+    is_replaced = first.startswith("partition") and second.startswith("partition") and 200 + lasts > 400
+    assert spans(run) == [(first, 100, 200 if is_replaced else 400), (second, 200, 200 + lasts)]
     assert spans(Run.of(load(save(run.recording_before_settling), "file")).play()) == spans(run)
 
 
