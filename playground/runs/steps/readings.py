@@ -37,5 +37,7 @@ def open_questions(condition: Condition) -> Iterator[Call]:
     Figures are left out, because they are costly and the report has them anyway.
     """
     for part in parts_of(condition):
+        if isinstance(part, Both):
+            yield from open_questions(part)
         sides = (part.left, part.right) if isinstance(part, ValueComparison) and part.operator != "==" else (part,)
         yield from (side for side in sides if isinstance(side, Call) and side.function not in FIGURES)

@@ -4,7 +4,7 @@ import re
 from functools import cache
 
 import pytest
-from helpers.measured import flowing, report, toml_scenario
+from helpers.measured import flowing, report, script, toml_scenario
 from helpers.tiers import cases
 from msgspec.structs import replace
 
@@ -116,3 +116,9 @@ def test_an_outage_under_a_fault_does_not_begin_with_the_start_of_the_cluster():
     entries = timeline_of_run(built_in("raft-transfer-order-late"), False).entries
     (transfer,) = (entry for entry in entries if "transfer" in entry.heading)
     assert transfer.lines[0][1].startswith("Down for")
+
+
+def test_a_condition_with_nested_parts_is_confirmed():
+    _, result = script("expect (up(n1) and term(raft) > 0) and up(n2)", 'services=["raft"]')
+    (line,) = (each for each in first_lines(result) if each.startswith("✓"))
+    assert re.search("n1.*term.*n2", line)
