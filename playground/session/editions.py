@@ -61,6 +61,8 @@ class ProductionRules(NamedTuple):
     """etcd answers with an error when it gives a request up."""
     guards_wiped: bool = False
     """A server whose disk was wiped does not start if the real one would not."""
+    has_zookeeper: bool = False
+    """The keeper has ZooKeeper's defaults, client and workload. Without it, it keeps its short timeouts."""
 
 
 _OF_0_8 = ProductionRules(release="0.8.0")
@@ -76,7 +78,11 @@ _OF_1_0 = _OF_0_9._replace(
     answers_expired=True,
     guards_wiped=True,
 )
-PRODUCTION = {1: _OF_0_8, 2: _OF_0_9, 3: _OF_1_0}
+_OF_1_1 = _OF_1_0._replace(
+    release="1.1.0",
+    has_zookeeper=True,
+)
+PRODUCTION = {1: _OF_0_8, 2: _OF_0_9, 3: _OF_1_0, 4: _OF_1_1}
 LATEST_PRODUCTION = max(PRODUCTION)
 """What `use production` gives."""
 

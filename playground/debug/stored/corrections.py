@@ -104,6 +104,13 @@ CORRECTIONS = (
         "production's random faults, full disks and head start; production_edition=2 gives the run of 0.9.0",
         production_edition=3,
     ),
+    # A paused leader cost 0.6 s, against 11 to 20 s in ZooKeeper.
+    Correction(
+        "1.1.0",
+        ("keeper",),
+        "production's timeouts and clients; production_edition=3 gives the run of 1.0.0",
+        production_edition=4,
+    ),
 )
 
 
