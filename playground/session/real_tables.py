@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from playground.io.errors import BadInput, together
-from playground.io.tables import DEEPEST, Table
+from playground.io.tables import DEEPEST, Table, merged
+from playground.session.product_names import ProductNames
 from playground.session.real_names import Reading, as_setting, outline, read_setting, translated
 from playground.session.recording import cluster_table
 from playground.session.setting_names import real_names_of, why_no_setting
@@ -25,6 +27,37 @@ class _Entry(NamedTuple):
         return ".".join(self.parts)
 
 
+def translate_products(root: Table, base: Spec | None = None) -> None:
+    """Replace the products' names for services with ours, in a file's [cluster] and [workload]. Raises BadInput."""
+    cluster = root.table("cluster")
+    names = ProductNames(base or _usual_base(cluster), {entry.key: entry.value for entry in _entries(cluster.values)})
+    for word in cluster.texts("services", ()):
+        if names.service(word) != word and _heading("cluster", word).search(root.source):
+            _rename_table(root, "cluster", word, names.service(word))
+    for entry in list(_entries(cluster.values)):
+        key, value = names.key(entry.key), names.value(entry.key, entry.value)
+        if (key, value) != (entry.key, entry.value):
+            _remove(cluster.values, entry.parts)
+            _put(cluster, key, value)
+    workload = root.table("workload").values
+    for key, value in list(workload.items()):
+        if key == "service" and isinstance(value, str):
+            workload[key] = names.service(value)
+        elif isinstance(value, dict) and names.service(key) != key:
+            _rename_table(root, "workload", key, names.service(key))
+
+
+def _heading(table: str, service: str) -> re.Pattern[str]:
+    return re.compile(rf"^[ \t]*\[{table}\.{service}\b", re.MULTILINE)
+
+
+def _rename_table(root: Table, table: str, product: str, service: str) -> None:
+    """Rename a service's table, also in the source, where the lines of mistakes are looked up."""
+    values = root.table(table).values
+    values[service] = merged(values.get(service), values.pop(product, {}))
+    root.source = _heading(table, product).sub(lambda _: f"[{table}.{service}", root.source)
+
+
 def translate_table(cluster: Table, base: Spec | None = None) -> list[str]:
     """Replace the real spellings in the table with ours. `base` has what the table leaves out.
 
@@ -32,8 +65,7 @@ def translate_table(cluster: Table, base: Spec | None = None) -> list[str]:
     """
     entries = list(_entries(cluster.values))
     asked = {entry.key: entry.value for entry in entries}
-    if base is None:
-        base = Spec(services=()) if "services" in asked else Spec()  # No system is loaded in vain.
+    base = base or _usual_base(cluster)
     spec = outline(base, asked)
     unread = {*cluster.texts("services", ())} - {each.name for each in spec.services if real_names_of(each.kind)}
     read = _readings(cluster, [each for each in entries if each.parts[0] not in unread], spec)
@@ -51,6 +83,10 @@ def translate_table(cluster: Table, base: Spec | None = None) -> list[str]:
     for key, value in values.items():
         _put(cluster, key, value)
     return [as_setting(reading.meaning.full_name, entry.value) for entry, reading in read]
+
+
+def _usual_base(cluster: Table) -> Spec:
+    return Spec(services=()) if "services" in cluster.values else Spec()  # No system is loaded in vain.
 
 
 def _entries(values: dict[str, Any], above: tuple[str, ...] = ()) -> Iterator[_Entry]:

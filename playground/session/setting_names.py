@@ -15,7 +15,7 @@ from typing import NamedTuple
 from algorithms.machine import Record
 from playground.io.errors import LONGEST, did_you_mean
 from playground.io.escaping import brief
-from playground.session.plugin.catalogue import BUILT_IN, IMITATIONS
+from playground.session.plugin.catalogue import BUILT_IN, IMITATIONS, other_names
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.spelling import CLIENT, Notation, Spelling
 from playground.session.real_values import TIME_UNITS
@@ -166,6 +166,8 @@ def why_no_setting(key: str, spec: Spec) -> str:
     if meant := _similar_name(name[:LONGEST], spec):
         return f'there is no setting "{brief(key)}"{did_you_mean(key.removesuffix(name) + meant)}'
     first = name[:LONGEST].partition(".")[0]
+    if name == key and first in other_names() and all(each.kind != other_names()[first] for each in spec.services):
+        return f'this cluster has no service "{first}"; add it to "services"'
     ours = (*OF_THE_CLUSTER, *BUILT_IN, *(service.name for service in spec.services))
     if name.isalnum() or key.removesuffix(name).endswith(CLIENT) or get_close_matches(first, ours, cutoff=0.7):
         return ""

@@ -16,7 +16,7 @@ from nodes.world import USUAL_LATENCY
 from playground.session import editions
 from playground.session.language.grammar import parse
 from playground.session.language.values import Ask
-from playground.session.plugin.catalogue import BUILT_IN, in_use
+from playground.session.plugin.catalogue import BUILT_IN, in_use, kind_called
 from playground.session.workload import WorkloadSpec
 
 SERVICE_TIME = 20
@@ -59,6 +59,7 @@ class ServiceSpec(Record, frozen=True):
 
 def service_of(kind: str, name: str = "") -> ServiceSpec:
     """A service of this system with default settings, named after the system unless `name` is given."""
+    kind = kind_called(kind)
     system = in_use(kind)
     return ServiceSpec(name or kind, kind, system.machines.settings(), system.machines.client_settings())
 

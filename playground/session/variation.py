@@ -20,6 +20,7 @@ from playground.session.language import read_duration, write_duration
 from playground.session.plugin.catalogue import system_called
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
+from playground.session.product_names import ProductNames, without_products
 from playground.session.production import derived_settings, head_start_for
 from playground.session.real_names import in_our_spelling, outline
 from playground.session.real_names import key_of as key_of
@@ -41,19 +42,21 @@ def varied(spec: Spec, settings: Sequence[str], where: str = "--set", places: Ma
     """As `changed`, but settings that only repeat a changed one follow it, unless they are given too.
 
     So `nodes=3` also takes the vote from the nodes that are gone. With `use=NAME`, the other settings apply to that
-    cluster instead. Settings may have the real systems' names.
+    cluster instead. Settings and services may have the real systems' names.
 
     Raises BadInput, with a note for each further mistake. `places` says where single settings stand.
     """
     if (name := asked_by(settings).get(USE)) is not None:
         spec = named_cluster(str(name), where)
         settings = [setting for setting in settings if key_of(setting) != USE]
+    typed_at = [(places or {}).get(each, where) for each in settings]
+    settings = without_products(spec, settings)
     try:
         return _varied(spec, settings, where)
     except BadInput:
         if len(settings) > MOST_EXAMINED:
             raise
-        mistakes = _mistakes(spec, settings, {each: (places or {}).get(each, where) for each in settings})
+        mistakes = _mistakes(spec, settings, dict(zip(settings, typed_at, strict=True)))
         if not mistakes:
             raise
         raise together(mistakes) from None
@@ -189,6 +192,7 @@ def is_setting(spec: Spec, name: str, value: str) -> bool:
 
 def is_other_name_of_setting(spec: Spec, name: str) -> bool:
     """Whether this is a setting's short name, or its name in the real system."""
+    name = ProductNames(spec, {}).key(name)
     return bool(meanings_of(name, spec) or (spec.production and why_unmodelled(name, spec)))
 
 

@@ -122,8 +122,17 @@ def _served_within(inquiry: Subjects, service: str, time: str) -> float | None:
     return experience.served_within(round(float(time) * MS))
 
 
+def _service_or_group(inquiry: Subjects, name: str) -> str:
+    """A product such as `kafka` stands for its service, unless a group has that name."""
+    service = inquiry.service_called(name)
+    if service == name or any(name in found.groups for found in _figures(inquiry, service)):
+        return name
+    return service
+
+
 def _groups(inquiry: Subjects, name: str) -> list[GroupFigures]:
     """The consumer groups of a service, those with this name, or all."""
+    name = _service_or_group(inquiry, name)
     is_service = name in inquiry.services()
     services = _figures(inquiry, name if is_service else "")
     return [own for found in services for group, own in found.groups.items() if is_service or name in ("", group)]
@@ -145,6 +154,7 @@ def _misread(kind: str, inquiry: Subjects, name: str = "") -> int | None:
     """The records of this kind of `Misread` in a service, in a group, or in all; None if there is no such group."""
     if not _groups(inquiry, name):
         return None
+    name = _service_or_group(inquiry, name)
     is_service = name in inquiry.services()
     services = _run(inquiry).misread(*inquiry.services(name if is_service else ""))
     found = (each for misread in services.values() for each in misread if each.kind == kind)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from playground.io.errors import BadInput
 from playground.session.language.names import no_such
+from playground.session.plugin.catalogue import service_called
 from playground.session.plugin.registry import system_of
 
 if TYPE_CHECKING:
@@ -42,6 +43,10 @@ class Subjects:
         if name not in self._kinds:
             raise BadInput(no_such("service", name, self._kinds, self._kinds))
         return name
+
+    def service_called(self, word: str) -> str:
+        """The service that a product such as `kafka` stands for. Any other word stays."""
+        return service_called(word, self._kinds)
 
     def subject(self, name: str) -> str:
         """`name`, if it is the name of a service or a node. Raises BadInput."""

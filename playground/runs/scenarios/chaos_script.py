@@ -50,6 +50,7 @@ from playground.session.language.steps import (
     requests,
 )
 from playground.session.language.values import Named
+from playground.session.product_names import without_products
 from playground.session.production import longest_reaction
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, REAL_START
@@ -142,6 +143,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     if all_settings:  # They depend on each other, as a ring's n and w do, so they are checked together.
         places = {setting: f"{place}, line {number}" for number, setting in header.settings.items()}
         spec = varied(spec, all_settings, place if further else _lines_of(header.settings, where), places)
+        all_settings = tuple(without_products(spec, all_settings))
     written = with_fault(tuple(read_steps(steps, spec, place)), spec, settings, where)
     lines = with_waits(tuple(with_time_to_follow(written, spec)), spec)
     _refuse_unknown_names(lines, spec, place)

@@ -66,7 +66,7 @@ from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, pro
 from playground.session.plugin.catalogue import HOSTS, INTRODUCTIONS, OWN_CODE, PROGRAM, other_names, system_called
 from playground.session.plugin.faults import write_list
 from playground.session.production import derived_settings
-from playground.session.real_tables import translate_table
+from playground.session.real_tables import translate_products, translate_table
 from playground.session.recording import FORMAT, cluster_table, workload_table
 from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
@@ -403,6 +403,7 @@ def read_scenario(source: str, name: str, where: str, edition: int | None = None
     story = visible_lines(root.text("story", "")).strip()
     seed = root.whole("seed", 1)
     base = named_cluster(root.one_of("use", CLUSTERS), where) if root.has("use") else None
+    translate_products(root, base)
     stated = translate_table(root.table("cluster"), base)
     switches = _fill_in_cluster(root, base, stated) if base else []
     spec = read_spec(root.table("cluster"))

@@ -31,6 +31,7 @@ from playground.session.language.resolve import concerned
 from playground.session.language.steps import Show, commands_in
 from playground.session.language.validity import checks_of
 from playground.session.language.values import AnyOf, Partition
+from playground.session.product_names import without_products
 from playground.session.real_names import outline, relative_settings
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, time_to_settle
@@ -99,9 +100,10 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
     if USE in asked_by(settings) and (scenario.lines or scenario.chaos):
         reason = "only a chaos script or the dashboard can move to another cluster"
         raise BadInput(f'{scenario.name} states its own cluster; {reason}. In TOML, write use = "production"')
+    told = in_words(settings)
+    settings = without_products(scenario.spec, settings)
     again = relative_settings(outline(scenario.spec, asked_by(settings)), scenario.stated)
     spec = varied(scenario.spec, [*again, *without_fault(settings)], where)
-    told = in_words(settings)
     _check(scenario, spec, where)
     lines = with_fault(scenario.lines, spec, settings, scenario.where)
     settle = scenario.expect.settle

@@ -27,7 +27,7 @@ from playground.session.language.requests import whole_shutdown
 from playground.session.language.steps import HOLDINGS
 from playground.session.language.table import asked_of_services, language, question_for
 from playground.session.language.words import GrammarError, Words
-from playground.session.plugin.catalogue import all_forms
+from playground.session.plugin.catalogue import all_forms, service_called
 
 _ARGUMENT = re.compile(r"[A-Z]+(?: \| [A-Z]+)?")
 """The placeholders of arguments in a question's form: "NODE", "SERVICE | NODE"."""
@@ -204,25 +204,27 @@ class Builder(Words):
             self._known(function, "question", asked_of_services(), (*asked_of_services(), *questions), questions)
         least, most = (question.least, question.most) if question else (1, 1)
         form = question.form if question else f"{function}(SERVICE)"
-        own = arguments
+        own = list(arguments)
+        service = []
         last = arguments[-1] if question in language().of_systems and len(arguments) > least else None
         if isinstance(last, conditions.Word) and (len(own) == most + 1 or self._is_service(last.text)):
-            self._must_be(function, last.text, "SERVICE")
-            own = arguments[:-1]
+            service.append(self._argument(function, last.text, "SERVICE"))
+            own.pop()
         if not least <= len(own) <= most:
             raise GrammarError(function, f"{function} takes other arguments; write {form}")
-        for argument, kind in zip(own, _ARGUMENT.findall(form.partition("(")[2]), strict=False):
+        kinds = _ARGUMENT.findall(form.partition("(")[2])
+        for place, (argument, kind) in enumerate(zip(own, kinds, strict=False)):
             if isinstance(argument, conditions.Word):
-                self._must_be(function, argument.text, kind)
-        return conditions.Call(meant, arguments)
+                own[place] = self._argument(function, argument.text, kind)
+        return conditions.Call(meant, (*own, *service))
 
     def _is_service(self, word: str) -> bool:
         return self._names is not None and word in self._names.services
 
-    def _must_be(self, function: Token, word: str, kind: str) -> None:
-        """Check that the argument of `function` is known, if `kind` is something that a cluster has."""
+    def _argument(self, function: Token, word: str, kind: str) -> conditions.Word:
+        """An argument of `function`, which must be known if `kind` is something that a cluster has."""
         if self._names is None:
-            return
+            return conditions.Word(word)
         nodes, services = (*self._names.nodes, IT), self._names.services
         known = {
             "NODE": nodes,
@@ -232,8 +234,11 @@ class Builder(Words):
             "MESSAGE": self._names.messages or None,
             "CHECK": self._names.checks or None,
         }.get(kind)
+        if kind in ("SERVICE", "SERVICE | NODE") and word not in nodes:
+            word = service_called(word, kinds_in(self._names))
         if known is not None and word not in known:
             raise GrammarError(function, no_such(kind.lower().replace("|", "or"), word, known, known))
+        return conditions.Word(word)
 
     def word(self, token: Token) -> conditions.Term:
         return conditions.Word(str(token))

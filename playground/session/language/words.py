@@ -20,6 +20,7 @@ from playground.session.language import values
 from playground.session.language.names import IT, Names, kinds_in, no_such, no_such_zone
 from playground.session.language.namesakes import is_role_of
 from playground.session.language.table import language, no_such_node, roles
+from playground.session.plugin.catalogue import service_called
 
 if TYPE_CHECKING:
     from playground.session.language.names import Saying
@@ -80,7 +81,8 @@ class Words(Transformer[Token, Any]):
 
     def _service(self, token: Token) -> str:
         known = self._names.services if self._names else None
-        return self._known(token, "service", known, known or ())
+        meant = token.update(value=service_called(str(token), kinds_in(self._names)))
+        return self._known(meant, "service", known, known or ())
 
     def _known(
         self,

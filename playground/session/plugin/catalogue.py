@@ -84,7 +84,7 @@ class Introduction(NamedTuple):
     lesson: str
     """The lesson to begin with."""
     products: tuple[str, ...] = ()
-    """Well-known products of the same design, in lower case. The command line takes them for the system's name."""
+    """Well-known products of the same design, in lower case. People may write them for the system's name."""
 
 
 INTRODUCTIONS = {
@@ -151,6 +151,22 @@ def system_called(word: str) -> str:
     return word if word in INTRODUCTIONS else other_names().get(word, "")
 
 
+def kind_called(word: str) -> str:
+    """The system for a product such as `kafka`, unless a plug-in has that name. Any other word stays."""
+    system = other_names().get(word.casefold())
+    return system if system and word not in _from_elsewhere() else word
+
+
+def service_called(word: str, kinds: Mapping[str, str]) -> str:
+    """The service that a product stands for, given the system of each. Any other word stays, as does an unclear one."""
+    if word in kinds or (wanted := kind_called(word)) == word:
+        return word
+    alike = [service for service, kind in kinds.items() if kind == wanted]
+    if wanted in alike:
+        return wanted
+    return alike[0] if len(alike) == 1 else word
+
+
 @cache
 def _from_elsewhere() -> dict[str, EntryPoint]:
     """The systems of installed packages. None takes the place of a built-in one."""
@@ -193,7 +209,7 @@ def load(name: str) -> Installed:
         found: Installed = import_module(module_of(name, "system")).SYSTEM
         return found
     if name not in _from_elsewhere():
-        meant = nearest(system_called(name) or name, (*names(), *HOSTS))
+        meant = nearest(system_called(name) or name, (*names(), *HOSTS, *other_names()))
         hint = meant or f"; there are {', '.join(names())}"
         raise BadInput(f'there is no service of kind "{name}"{hint}')
     return _loaded(_from_elsewhere()[name])

@@ -19,6 +19,7 @@ from playground.session.language import names_of
 from playground.session.own_code import is_hosted
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.plugin.catalogue import OWN_CODE
+from playground.session.real_tables import translate_products
 from playground.session.spec_tables import read_spec, with_workloads
 from playground.session.variation import varied
 from playground.teaching.lessons import showing, tasks
@@ -82,6 +83,7 @@ def _seeds(front: Table) -> tuple[int, ...]:
 
 
 def _setup(table: Table, seed: int) -> Setup:
+    translate_products(table)
     spec = read_spec(table.table("cluster"))
     if table.has("workload"):
         spec = with_workloads(spec, table.table("workload"))

@@ -33,7 +33,7 @@ def test_settings_that_repeat_a_changed_one_follow_it():
         (["nodes=many"], '"nodes" must be a whole number'),
         (["broker.num_partitions=0"], '"num_partitions" must be at least 1'),
         (["broker.client.acks=2"], '"acks"'),
-        (["kafka.members=1"], 'no service "kafka"; it has ring, raft, broker'),
+        (["redis.members=1"], 'no service "redis"; it has ring, raft, broker'),
         (["ring.w"], "takes a setting and its value"),
     ],
 )
