@@ -17,8 +17,8 @@ MARGIN = 0.1
 DEVIATIONS = 2.5
 """A lead of fewer standard deviations may be luck. Two would be too few, because several strategies are tried."""
 
-YES = re.compile(r"Yes\b|(是|会|能|有|可以)[。，：]")
-NO = re.compile(r"No\b|(不|不是|不会|不能|没有|不可以)[。，：]")
+YES = re.compile(r"Yes\b|(是|会|能|有可能)[。，：]")
+NO = re.compile(r"No\b|(否|不会|不能|不可能)[。，：]")
 REASON = re.compile(r"[,:;.] \w|\b(because|since)\b|[，：；。]\w")
 """A second clause, which mostly gives a reason."""
 
@@ -88,4 +88,4 @@ def advice_on_options(choices: Sequence[Choice]) -> Iterator[str]:
     expected = chance(choices)
     deviation = math.sqrt(expected * (1 - expected) / len(choices))
     for strategy, share in winners(choices, max(MARGIN, DEVIATIONS * deviation)).items():
-        yield f"always choosing {strategy} gets {share:.0%} of {len(choices)} questions right; chance gets {expected:.0%}"
+        yield f"{strategy} wins {share:.0%} of {len(choices)} questions, and a random guess only {expected:.0%}"
