@@ -77,9 +77,7 @@ HUNTS = (
     "hunt-second-failover",
 )
 
-BEFORE_THE_LABS = "your-own-server"
-
-PUZZLES = (*HUNTS, BEFORE_THE_LABS)
+PUZZLES = HUNTS
 
 SECTIONS = {"first-hour": tuple(FIRST_HOUR), "second-hour": tuple(SECOND_HOUR), "deeper": DEEPER, "puzzles": PUZZLES}
 """The lessons under each heading of a list, by the id of its words."""
@@ -103,6 +101,11 @@ MERGED = {
 
 Their files stay as they were released, so that they still open, progress counts, and no lesson changes its number.
 """
+
+BEFORE_THE_LABS = "your-own-server"
+
+UNLISTED = frozenset((*MERGED, BEFORE_THE_LABS))
+"""The lessons that open only by name or number, because another lesson or the labs cover them."""
 
 FIRST_STEPS = {
     ("The first hour", "how five systems work"): tuple(

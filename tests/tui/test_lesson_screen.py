@@ -310,7 +310,8 @@ async def test_what_is_done_on_the_screen_is_saved_at_once_and_replays() -> None
         assert ("Accepted:" in reader.sees, reader.screen.run.now) == (True, began + 30_000)
         await reader.press("home", "b")
         Path("record.json").write_bytes(msgspec.json.encode(ProgressStore().attempt(sitting.key)))
-        assert "will open on page 2" in reader.screen.farewell()
+        assert "will open where you left off" in reader.screen.farewell()
+        assert ProgressStore().standings()[sitting.key].page == 2
     graded = grade(sitting.lesson, "record.json")
     assert (graded.verified, graded.points) == (True, 4)
 

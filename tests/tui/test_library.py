@@ -8,7 +8,7 @@ import pytest
 from helpers.screen.piloting import opened, press, shown, texts
 
 from playground.runs.scenarios.built_in import EXAMPLES, all_names
-from playground.teaching.first_steps import MERGED, SHORT_PATH
+from playground.teaching.first_steps import SHORT_PATH, UNLISTED
 from playground.teaching.lessons import names
 from tui.screens.lesson import LessonScreen
 from tui.screens.shelves import search, shelves, short_list
@@ -27,7 +27,7 @@ async def replaced(app, pilot, *keys):
 @pytest.mark.slow
 def test_every_lesson_and_scenario_is_listed_once_and_has_a_system():
     items = [item for shelf in shelves().values() for item in shelf]
-    assert sorted(item.name for item in items if item.number) == sorted(names() - MERGED.keys())
+    assert sorted(item.name for item in items if item.number) == sorted(set(names()) - UNLISTED)
     assert sorted(item.name for item in items if item.sort == "scenario") == sorted(all_names())
     assert [item.name for item in items if not item.systems] == []
 

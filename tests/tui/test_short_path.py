@@ -8,7 +8,7 @@ from helpers.lesson_texts import AIM, source
 from helpers.screen.readers import reading
 from helpers.warm import run_python
 
-from playground.teaching.first_steps import DEEPER, FIRST_HOUR, HUNTS, MERGED, SECOND_HOUR, SHORT_PATH, WHOLE_COURSE
+from playground.teaching.first_steps import DEEPER, FIRST_HOUR, HUNTS, SECOND_HOUR, SHORT_PATH, UNLISTED, WHOLE_COURSE
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import next_to_take, offers_after, short_path
 from playground.teaching.lessons.parser import read_lesson
@@ -39,8 +39,8 @@ def test_the_first_offers_lead_through_the_path_and_then_through_the_rest():
     assert taken_after(PATH[0]) == list(WHOLE_COURSE)
 
 
-def test_each_file_has_one_place_in_the_course_or_is_merged():
-    assert sorted([*WHOLE_COURSE, *MERGED]) == sorted(cover.name for cover in COURSE.covers)
+def test_each_file_has_one_place_in_the_course_or_is_unlisted():
+    assert sorted([*WHOLE_COURSE, *UNLISTED]) == sorted(cover.name for cover in COURSE.covers)
 
 
 @pytest.mark.slow
@@ -74,10 +74,11 @@ def test_a_teachers_course_keeps_its_order_even_with_our_names():
 
 
 @pytest.mark.slow
-def test_a_small_terminal_shows_the_path_at_the_end_of_the_list():
-    in_sight = run_python("-m", "playground", "learn").stdout.splitlines()[-23:]
-    assert max(map(len, in_sight)) <= 80
-    assert [line.split()[1] for line in in_sight[:-1]] == ["first", *FIRST_HOUR, "second", *SECOND_HOUR]
+def test_the_list_has_the_course_in_its_order_and_ends_with_the_next_lesson():
+    lines = run_python("-m", "playground", "learn").stdout.splitlines()
+    assert max(map(len, lines)) <= 80
+    assert [line.split()[0] for line in lines if line.startswith(" ")] == list(WHOLE_COURSE)
+    assert lines[-1] == f"Next: playground learn {PATH[0]}"
 
 
 def one_page_of(name):

@@ -149,7 +149,7 @@ class Library(Sheet):
         if item is None:
             draw_box(canvas, "nothing found")
             return
-        draw_box(canvas, f"lesson {item.number}, {item.minutes} minutes" if item.number else item.sort)
+        draw_box(canvas, f"lesson, {item.minutes} minutes" if item.number else item.sort)
         lines = [(line, colors.text) for line in wrap(item.about, width)]
         if room > 12:
             command, gap = hint(item.command, ""), [("", "")]

@@ -18,10 +18,11 @@ from playground.io.notices import inform
 from playground.io.output_file import Output
 from playground.io.terminal import can_show_screen, confirm, say, say_file, say_json, tell
 from playground.session.plugin.catalogue import INTRODUCTIONS, system_called
-from playground.teaching.first_steps import MERGED, WHOLE_COURSE
+from playground.teaching.first_steps import UNLISTED, WHOLE_COURSE
 from playground.teaching.lessons.catalogue import HOME, Phrases, drift, template
 from playground.teaching.lessons.check import Flaw, prove
 from playground.teaching.lessons.consent import ask_about_programs
+from playground.teaching.lessons.guessing import advice_on_options, choices_in
 from playground.teaching.lessons.lesson import ENGLISH
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import offers_after
@@ -114,8 +115,8 @@ def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) 
         say_json(json.dumps(records))
     elif csv:
         say_file(as_csv(records))
-    else:  # A merged lesson counts only for those who have begun it, or ask for it.
-        counted = [each for each in records if names or each["page"] or course.key(str(each["lesson"])) not in MERGED]
+    else:  # An unlisted lesson counts only for those who have begun it, or ask for it.
+        counted = [each for each in records if names or each["page"] or course.key(str(each["lesson"])) not in UNLISTED]
         say(table_text(counted))
 
 
@@ -126,6 +127,7 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
     for lesson in lessons.values():
         ask_about_programs(lesson, confirm)
     misplaced, proofs = [] if names else course.misplaced(), []
+    choices = []
     for name, lesson in lessons.items():
         proofs.append(proof := prove(lesson, seeds or SEEDS))
         if catalogue := course.catalogue(name):
@@ -133,13 +135,18 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
         proof.ok = not proof.flaws
         if proof.ok:  # The pictures of an untrue lesson are not those that its author means.
             proof.advice += advice_on_pictures(Sitting(course, name))
+            choices += choices_in(course.in_language(lesson, name))
         if not as_json:
             say(proof.report(whole=bool(names)))
     good = sum(each.ok for each in proofs)
     ok = good == len(proofs) and not misplaced
+    advice = list(advice_on_options(choices))
     if as_json:
-        say_json(msgspec.json.encode({"ok": ok, "lessons": proofs, "course": misplaced}).decode())
-    elif len(names) != 1:
+        say_json(msgspec.json.encode({"ok": ok, "lessons": proofs, "course": misplaced, "advice": advice}).decode())
+        return int(not ok)
+    for sentence in advice:
+        say(f"advice: {sentence}")
+    if len(names) != 1:
         say("\n".join([*(f"✗ {each}" for each in misplaced), f"{good} of {len(proofs)} lessons are true"]))
     return int(not ok)
 

@@ -9,7 +9,16 @@ from __future__ import annotations
 from collections.abc import Sequence, Set
 from typing import NamedTuple
 
-from playground.teaching.first_steps import DEEPER, FIRST_HOUR, HUNTS, MERGED, SECOND_HOUR, SHORT_PATH, WHOLE_COURSE
+from playground.teaching.first_steps import (
+    DEEPER,
+    FIRST_HOUR,
+    HUNTS,
+    MERGED,
+    SECOND_HOUR,
+    SHORT_PATH,
+    UNLISTED,
+    WHOLE_COURSE,
+)
 from playground.teaching.lessons.catalogue import HOME
 from playground.teaching.lessons.lesson import Cover, Lesson
 from playground.teaching.lessons.library import Course
@@ -48,7 +57,7 @@ def next_by_number(course: Course, key: str, done: Set[str]) -> Cover | None:
     if course.folder != HOME or key not in LEAD_ON_BY_NUMBER:
         return None
     place = [cover.name for cover in course.covers].index(key)
-    listed = (cover for cover in course.covers[place + 1 :] if cover.name not in MERGED)
+    listed = (cover for cover in course.covers[place + 1 :] if cover.name not in UNLISTED)
     return next((cover for cover in listed if cover.name not in done), None)
 
 

@@ -23,7 +23,7 @@ from playground.io.escaping import as_cell, visible
 from playground.io.folders import data_folder
 from playground.io.input_file import read_text
 from playground.io.output_file import Output
-from playground.teaching.first_steps import BEFORE_THE_LABS
+from playground.teaching.first_steps import BEFORE_THE_LABS, WHOLE_COURSE
 from playground.teaching.lessons.attempt import Attempt, Score, read_attempt
 from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.lesson import Cover, Lesson
@@ -201,7 +201,7 @@ class Sitting:
     @property
     def leads_to_labs(self) -> bool:
         """Whether the lesson's end names `playground lab`, for which a browser has no shell."""
-        return self.key == BEFORE_THE_LABS and not IN_BROWSER
+        return self.key in (WHOLE_COURSE[-1], BEFORE_THE_LABS) and not IN_BROWSER
 
     def greeting(self, player: LessonPlayer) -> str:
         """What to say when the lesson opens; often nothing."""
@@ -209,7 +209,7 @@ class Sitting:
             return self.trouble
         if self.is_outdated:
             return player.say("older-edition-in-browser" if IN_BROWSER else "older-edition")
-        return player.say("resumed", player.number + 1) if player.number else ""
+        return player.say("resumed") if player.number else ""
 
     def prerequisites(self, player: LessonPlayer) -> str:
         """A sentence on the lessons that this one builds on, and that the reader has not finished; often nothing."""
@@ -226,7 +226,7 @@ class Sitting:
             return self.trouble or player.say("nothing-kept")
         score, lesson = self.attempt.score(self.lesson), self.lesson
         points = player.say("points", score.points, score.most)
-        return player.say("kept-done" if self.attempt.done else "kept", lesson.name, points, player.number + 1)
+        return player.say("kept-done" if self.attempt.done else "kept", lesson.name, points)
 
 
 def rows(course: Course, progress: ProgressStore, names: tuple[str, ...] = ()) -> list[dict[str, object]]:

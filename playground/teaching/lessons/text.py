@@ -20,30 +20,20 @@ from playground.teaching.lessons.wording import demands
 
 
 def list_text(course: Course, standings: Mapping[str, AttemptSummary], notes: Sequence[str] = ()) -> str:
-    """The course with a tick at the finished lessons, the `notes`, and the lesson to take next.
-
-    The two hours are at the end, because that is all that a small terminal shows. They have no empty lines, so that
-    both fit in 24 rows.
-    """
+    """The course with a tick at the finished lessons, the `notes`, and the lesson to take next."""
     say = Phrases(course.language)
     rows = _rows(course, standings)
-
-    def section(heading: str) -> list[str]:
-        return [say(heading), *(rows[name] for name in SECTIONS[heading])]
-
     lines = [course.notice]
-    hours = []
     if course.folder == HOME:
-        lines += ["", *section("deeper"), "", *section("puzzles")]
-        hours = section("first-hour") + section("second-hour")
+        for heading, names in SECTIONS.items():
+            lines += ["", say(heading), *(rows[name] for name in names)]
     else:
         lines += _under_their_parts(course, rows)
     if notes:
         lines += ["", *notes]
-    lines += ["", *hours]
     upcoming = next_to_take(course, {key for key, each in standings.items() if each.done})
     end = say("list-next", opening(course, upcoming.name)) if upcoming else say("list-end")
-    return "\n".join([*lines, end]).lstrip("\n")
+    return "\n".join([*lines, "", end]).lstrip("\n")
 
 
 def _under_their_parts(course: Course, rows: Mapping[str, str]) -> Iterator[str]:
@@ -62,10 +52,15 @@ def _rows(course: Course, standings: Mapping[str, AttemptSummary]) -> dict[str, 
     for number, cover in course.listed.items():
         at = standings.get(course.key(cover.name), AttemptSummary())
         say = Phrases(course.language_of(cover.name))
-        state = say("list-done", at.score.points, at.score.most) if at.done else say("list-page", at.page, at.pages)
         minutes = say("minutes", cover.minutes) if cover.minutes else ""
-        line = f"{'✓' if at.done else ' '}{number:3}  {cover.name:{width}} {minutes}  {cover.title}"
-        rows[cover.name] = f"{line} ({state})" if at.page else line
+        # A built-in lesson keeps its released number, which is not its place in the course.
+        place = "" if course.folder == HOME else f"{number:3} "
+        line = f"{'✓' if at.done else ' '}{place} {cover.name:{width}} {minutes}  {cover.title}"
+        if at.done:
+            line += f" ({say('list-done', at.score.points, at.score.most)})"
+        elif at.page:
+            line += f" ({say('list-begun', (at.page - 1) / at.pages)})"
+        rows[cover.name] = line
     return rows
 
 

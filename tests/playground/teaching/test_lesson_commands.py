@@ -53,6 +53,15 @@ def test_check_without_a_name_checks_the_whole_course(shell: Shell) -> None:
     assert report["course"] == ['one requires "two", which is no lesson before it']
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("questions", "is_advised"), [(3, False), (8, True)])
+def test_check_advises_of_guessable_options_unless_the_questions_are_few(shell: Shell, questions, is_advised) -> None:
+    Path("quiz.md").write_text(source("```quiz\nIs it safe?\n- Yes, as n1 is up.\n- No. {right}\n```\n" * questions))
+    check = "learn quiz.md --check --seeds 1"
+    assert ("advice: the shortest option wins 100%" in shell(check)) == is_advised
+    assert bool(json.loads(shell(f"{check} --json"))["advice"]) == is_advised
+
+
 def test_the_text_gives_nothing_away(shell: Shell) -> None:
     text = shell("learn one.md --text")
     assert "Will n1 be up?" in text
@@ -62,9 +71,10 @@ def test_the_text_gives_nothing_away(shell: Shell) -> None:
 @pytest.mark.slow
 def test_a_lesson_is_taken_up_where_it_was_left_and_gets_its_tick(shell: Shell) -> None:
     assert "builds on one" in shell("learn two.md --plain")
-    assert "one will open on page 3" in shell("learn one.md --plain", "\n2\nhint\n")
+    assert "one will open where you left off" in shell("learn one.md --plain", "\n2\nhint\n")
     said = shell("learn 1 --course . --plain", "kill n2\n\n")
-    assert "You left off on page 3" in said
+    assert "You left off here" in said
+    assert re.findall(r"Page \d", said) == ["Page 3"]
     assert "Finished: 3 of 4 points" in said
     listed = shell("learn --course .").splitlines()
     assert (listed[0][0], listed[1][0], listed[-1]) == ("✓", " ", "Next: playground learn two --course .")
@@ -155,7 +165,7 @@ def test_progress_and_records_survive_an_edition_that_replaces_theirs(shell: She
     Path("one.md").write_text(source(body))
     assert "You left off" not in shell("learn one.md --plain")
     Path("one.md").write_text(source(body, f'replaces = ["{json.loads(record)["edition"]}"]\n'))
-    assert "You left off on page 3" in shell("learn one.md --plain")
+    assert "Page 3 of 3" in shell("learn one.md --plain")
     assert "1 of 4 points; the record replays" in shell("grade one.md record.json")
 
 

@@ -8,7 +8,7 @@ import pytest
 from helpers.warm import run_python
 
 from playground.session.plugin.catalogue import INTRODUCTIONS
-from playground.teaching.first_steps import MERGED
+from playground.teaching.first_steps import MERGED, UNLISTED
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import offers_after
 from playground.teaching.lessons.plain import converse
@@ -20,16 +20,17 @@ RECORDS = Path(__file__).parents[2] / "released" / "cdfbf4b6" / "lesson-records.
 """One record for each lesson, in the order of that release's list."""
 
 
-def test_a_released_number_opens_the_same_lesson_and_the_list_skips_the_merged_ones():
+def test_a_released_number_opens_the_same_lesson_and_the_list_skips_the_unlisted_ones():
     lines = RECORDS.read_text("utf-8").splitlines()
     released = {str(number): json.loads(line)["lesson"] for number, line in enumerate(lines, 1)}
     assert {number: COURSE.key(number) for number in released} == released
-    listed = dict(re.findall(r"(?m)^ +(\d+)  (\S+)", list_text(COURSE, {})))
-    assert {name for number, name in released.items() if listed.get(number) != name} == MERGED.keys()
+    listed = re.findall(r"(?m)^  (\S+)", list_text(COURSE, {}))
+    assert set(released.values()) - set(listed) == UNLISTED
 
 
 def test_nothing_leads_to_a_merged_lesson():
-    reached = {*MERGED.values(), *(each.lesson for each in INTRODUCTIONS.values())}
+    assert {each.lesson for each in INTRODUCTIONS.values()} <= {cover.name for cover in COURSE.covers} - MERGED.keys()
+    reached = set(MERGED.values())
     for cover in COURSE.covers:
         reached |= {offer.cover.name for offer in offers_after(COURSE, cover.name)}
     assert reached <= {cover.name for cover in COURSE.listed.values()}
