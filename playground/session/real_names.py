@@ -147,11 +147,30 @@ def as_setting(key: str, value: Any) -> str:
 
 def relative_settings(spec: Spec, settings: Sequence[str]) -> Iterator[str]:
     """The settings whose values can depend on others, as that of `ring.w=ALL` does on `ring.n`."""
+    for setting, meaning in _with_meanings(spec, settings):
+        if meaning.path in spelling_of(meaning.service.kind).relative:
+            yield setting
+
+
+def conflicts_in(spec: Spec, settings: Sequence[str]) -> tuple[str, ...]:
+    """A remark for what real clients would refuse in this cluster, of which a user has stated these settings."""
+    meanings = [meaning for _, meaning in _with_meanings(spec, settings)]
+    remarks: list[str] = []
+    for service in spec.services:
+        if conflicts := spelling_of(service.kind).conflicts:
+            own = [each for each in meanings if each.service.name == service.name]
+            for client in spec.clients:
+                stated = [each.path for each in own if each.client in ("", client)]
+                remarks += conflicts(service.client_settings(client), stated)
+    return tuple(dict.fromkeys(remarks))
+
+
+def _with_meanings(spec: Spec, settings: Sequence[str]) -> Iterator[tuple[str, Meaning]]:
+    """Those of the settings that belong to a service, each with what it sets."""
     for setting in settings:
         with suppress(BadInput):
-            reading = read_setting(spec, key_of(setting), value_of(setting.partition("=")[2]))
-            if reading and reading.meaning.path in spelling_of(reading.meaning.service.kind).relative:
-                yield setting
+            if reading := read_setting(spec, key_of(setting), value_of(setting.partition("=")[2])):
+                yield setting, reading.meaning
 
 
 def real_spelling(spec: Spec, setting: str) -> str:

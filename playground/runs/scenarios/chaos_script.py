@@ -52,6 +52,7 @@ from playground.session.language.steps import (
 from playground.session.language.values import Named
 from playground.session.product_names import without_products
 from playground.session.production import longest_reaction
+from playground.session.real_names import conflicts_in
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, REAL_START
 from playground.session.variation import (
@@ -159,7 +160,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
         settle=settle,
         alternatives=alternatives,
         cluster=asked_by(all_settings).get(USE, header.cluster),
-        remarks=(*doubts, *remarks_on(spec, all_settings)),
+        remarks=(*doubts, *remarks_on(spec, all_settings), *conflicts_in(spec, all_settings)),
         settings=all_settings,
     )
 

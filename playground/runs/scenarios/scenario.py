@@ -66,6 +66,7 @@ from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, pro
 from playground.session.plugin.catalogue import HOSTS, INTRODUCTIONS, OWN_CODE, PROGRAM, other_names, system_called
 from playground.session.plugin.faults import write_list
 from playground.session.production import derived_settings
+from playground.session.real_names import conflicts_in
 from playground.session.real_tables import translate_products, translate_table
 from playground.session.recording import FORMAT, cluster_table, workload_table
 from playground.session.saved_files import keep_new
@@ -431,6 +432,7 @@ def read_scenario(source: str, name: str, where: str, edition: int | None = None
         expect=expect,
         compare=compare,
         cluster=root.text("use", ""),
+        remarks=conflicts_in(spec, stated),
         stated=tuple(stated),
     )
 

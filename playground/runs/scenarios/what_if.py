@@ -32,7 +32,7 @@ from playground.session.language.steps import Show, commands_in
 from playground.session.language.validity import checks_of
 from playground.session.language.values import AnyOf, Partition
 from playground.session.product_names import without_products
-from playground.session.real_names import outline, relative_settings
+from playground.session.real_names import conflicts_in, outline, relative_settings
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, time_to_settle
 from playground.session.variation import USE, as_options, asked_by, in_words, key_of, remarks_on, varied
@@ -117,10 +117,20 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
         stated=(*scenario.stated, *without_fault(settings)),
         lines=lines,
         expect=replace(scenario.expect, settle=settle),
-        remarks=(*scenario.remarks, *remarks_on(spec, settings)) if spec.script_rules else (),
+        remarks=_remarks(scenario, spec, settings),
         title=f"{scenario.title} (with {told})",
         story=scenario.story and f"This run has {told}. Without that:\n\n{scenario.story}",
     )
+
+
+def _remarks(scenario: Scenario, spec: Spec, settings: Sequence[str]) -> tuple[str, ...]:
+    """The remarks once the settings have given the scenario this cluster. They may make a conflict, or end one."""
+    conflicts = conflicts_in(spec, (*scenario.stated, *settings))
+    if not spec.script_rules:
+        return conflicts
+    outdated = conflicts_in(scenario.spec, scenario.stated)
+    kept = (each for each in scenario.remarks if each not in outdated)
+    return (*kept, *remarks_on(spec, settings), *conflicts)
 
 
 def refuse_too_few_nodes(scenario: Scenario, where: str) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 if TYPE_CHECKING:
@@ -65,3 +65,5 @@ class Spelling(NamedTuple):
     """The paths whose values, such as QUORUM, are read again when other settings change."""
     completed: Callable[[Changes], Mapping[str, Any]] | None = None
     """Gives the values that depend on other settings, by path. Raises BadInput."""
+    conflicts: Callable[[Any, Collection[str]], Iterable[str]] | None = None
+    """From a client's settings and the paths that a user has stated: a remark if the real client would refuse them."""

@@ -10,6 +10,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import CENTURY, COUNT, WHOLE
 from playground.session.plugin.spelling import Changes, Notation, Spelling
+from playground.systems.broker.idempotence import conflicts
 from playground.systems.broker.settings import CLIENT_RANGES
 
 SYNONYMS = {
@@ -206,4 +207,5 @@ SPELLING = Spelling(
     unmodelled=UNMODELLED,
     instead=INSTEAD,
     completed=completed,
+    conflicts=conflicts,
 )
