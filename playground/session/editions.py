@@ -63,6 +63,8 @@ class ProductionRules(NamedTuple):
     """A server whose disk was wiped does not start if the real one would not."""
     has_zookeeper: bool = False
     """The keeper has ZooKeeper's defaults, client and workload. Without it, it keeps its short timeouts."""
+    queues_fetches: bool = False
+    """Kafka's consumer delivers fetches as they arrived. Without it, a slow one starves its last partitions."""
 
 
 _OF_0_8 = ProductionRules(release="0.8.0")
@@ -81,6 +83,7 @@ _OF_1_0 = _OF_0_9._replace(
 _OF_1_1 = _OF_1_0._replace(
     release="1.1.0",
     has_zookeeper=True,
+    queues_fetches=True,
 )
 PRODUCTION = {1: _OF_0_8, 2: _OF_0_9, 3: _OF_1_0, 4: _OF_1_1}
 LATEST_PRODUCTION = max(PRODUCTION)

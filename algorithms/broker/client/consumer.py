@@ -51,10 +51,12 @@ NO_MEMBER = (Error.UNKNOWN_MEMBER_ID, Error.ILLEGAL_GENERATION)
 class Consumer:
     """One consumer; it is in one group at a time, or reads without one."""
 
+    fetcher_type = Fetcher
+
     def __init__(self, session: Session, outcomes: Outcomes) -> None:
         self._session, self._outcomes = session, outcomes
         self._membership = Membership(session)
-        self._fetcher = Fetcher(session)
+        self._fetcher = self.fetcher_type(session)
         self._delivery = Delivery(session, outcomes, self._fetcher)
         self._commits = Commits(session, outcomes, self._membership, self._fetcher)
         self._reads = Reads(session, outcomes)

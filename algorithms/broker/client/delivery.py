@@ -60,7 +60,7 @@ class Delivery:
         """Take buffered records, at most `max_poll_records`."""
         limit = self._session.settings.max_poll_records
         records: list[Consumed] = []
-        for each in self._fetcher.positions.values():
+        for each in self._fetcher.in_order_of_delivery():
             records += each.take_records(limit - len(records))
         self.count += len(records)
         return tuple(records)

@@ -6,6 +6,8 @@ continues; if the log was truncated, its leader epochs do.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from algorithms.broker import rules
 from algorithms.broker.client.positions import UNKNOWN, Position
 from algorithms.broker.client.session import Pending, Session
@@ -31,17 +33,19 @@ class Fetcher:
         self._windows: dict[str, FetchWindow] = {}
         """By broker."""
 
+    def in_order_of_delivery(self) -> Iterable[Position]:
+        """The partitions in the order in which a poll takes their records."""
+        return self.positions.values()
+
     # ------------------------------------------------------------ asking
 
     def fetch(self) -> None:
         """Send a fetch to every broker that leads some of the partitions and has none under way."""
         by_target: dict[str, list[Position]] = {}
-        for each in self.positions.values():
-            if each.position == UNKNOWN or len(each.buffer) >= self._session.settings.max_poll_records:
+        for each in self._with_room():
+            if each.position == UNKNOWN or each.wait_until > self._session.now or each.is_revoked:
                 continue
-            if each.wait_until > self._session.now or each.is_revoked:
-                continue
-            target = each.preferred or self._session.leader(each.partition)
+            target = self._source(each)
             if target and target not in self._out:
                 by_target.setdefault(target, []).append(each)
             elif not target:
@@ -49,6 +53,15 @@ class Fetcher:
         for target, positions in by_target.items():
             request = self._request(positions, self._window(target).max_bytes)
             self._out[target] = self._session.ask(target, request, "consumer", "fetch")
+
+    def _with_room(self) -> list[Position]:
+        """The partitions for which buffered records do not hold back the next fetch."""
+        limit = self._session.settings.max_poll_records
+        return [each for each in self.positions.values() if len(each.buffer) < limit]
+
+    def _source(self, position: Position) -> str:
+        """The broker to fetch from; empty if none is known."""
+        return position.preferred or self._session.leader(position.partition)
 
     def _window(self, target: str) -> FetchWindow:
         settings = self._session.settings

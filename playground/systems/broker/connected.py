@@ -8,6 +8,7 @@ from algorithms.broker.client.without_tcp import ClientWithoutTcp
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.tcp.broker import TcpBroker
 from algorithms.broker.tcp.client import JavaClient, TcpClient
+from algorithms.broker.tcp.fetch_queue import QueueingClient
 from algorithms.broker.tcp.phases import PERIODIC, Phases
 from algorithms.broker.without_tcp import BrokerWithoutTcp
 from algorithms.units import SECOND
@@ -31,7 +32,8 @@ def with_connections(factory: Factory, spec: Spec, seed: str) -> Factory:
     if spec.has_tcp:
         # A rebalance starts the timers of all members together, so they share their phases.
         phases = _phases(spec, seed, settings.group_id or name)
-        return partial(JavaClient if settings.keep_connections else TcpClient, name, nodes, settings, phases)
+        java = QueueingClient if spec.rules.queues_fetches else JavaClient
+        return partial(java if settings.keep_connections else TcpClient, name, nodes, settings, phases)
     return partial(ClientWithoutTcp, name, nodes, settings) if settings.keep_connections else factory
 
 

@@ -6,10 +6,10 @@ from msgspec.structs import replace
 from algorithms.broker.client.backoff import backoff_timer
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Polled, Produced, ProduceRecord
-from algorithms.broker.messages import JoinGroupRequest, OffsetCommitRequest
+from algorithms.broker.messages import FetchRequest, FetchResponse, JoinGroupRequest, OffsetCommitRequest
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Answer, Send
+from algorithms.machine import Answer, Received, Send
 from algorithms.units import MS, SECOND
 from nodes.faults import Kill, ShutDown
 from nodes.observation import Turn
@@ -262,3 +262,32 @@ def test_the_seed_decides_when_heartbeats_are_due_and_a_group_stays_in_step(tmp_
     assert max(brokers) - min(brokers) > HEARTBEAT / 2
     assert max(consumers) - min(consumers) > CLIENT.heartbeat_interval / 2
     assert consumers == due("c2", "consumer heartbeat")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("edition", "is_fair"), [(3, False), (4, True)])
+def test_a_slow_consumer_drains_its_fetches_in_order_and_fetches_only_from_drained_brokers(edition, is_fair):
+    cluster = Cluster(edition, max_poll_records=1, process_time=200 * MS)
+    cluster.session.do("consume orders on c2")
+    cluster.wait(SECOND)
+    for _ in range(20):  # Each partition alone gets more than the consumer can process.
+        for record in cluster.image.of_topic("orders"):
+            cluster.produce(record.partition)
+        cluster.wait(150 * MS)
+    buffered, asked_early, overtaken = [], 0, 0
+    leaders = {each.partition: each.leader for each in cluster.image.of_topic("orders")}
+    for turn in (each for each in cluster.turns if each.node == "c2"):
+        match turn.event:
+            case Received(message=FetchResponse(partitions=fetched)):
+                batches = [(each.partition, batch) for each in fetched for batch in each.batches]
+                buffered += [(turn.at, partition) for partition, batch in batches for _ in batch.records]
+        for effect in turn.effects:
+            match effect:
+                case Answer(result=Polled(records=[record])):
+                    arrived = next(at for at, partition in buffered if partition == record.partition)
+                    overtaken += arrived > buffered[0][0]
+                    buffered.remove((arrived, record.partition))
+                case Send(target, FetchRequest()):
+                    asked_early += any(leaders[partition] == target for _, partition in buffered)
+    assert buffered
+    assert (overtaken == 0, asked_early == 0) == (is_fair, is_fair)
