@@ -21,6 +21,7 @@ from playground.status.details import SPOILERS, Detail
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.check import guarded
 from playground.teaching.lessons.glossary import terms_in, terms_of
+from playground.teaching.lessons.free_hint import has_free_hint
 from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Predict, Quiz
 from playground.teaching.lessons.player import LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, truths
@@ -163,7 +164,12 @@ class _Author:
         needs = checklist(goal, player)
         live = Passage("muted", say("web-try", f"playground learn {player.lesson.name}"))
         task = Passage("ask", goal.text, say("your-turn"))
-        yield "<aside>" + _html([task, *needed(player.as_typed(goal), say), *needs, *rules(goal, say), live])
+        commands = needed(player.as_typed(goal), say)
+        terms = [*needs, *rules(goal, say), live]
+        if has_free_hint(player.lesson, goal):
+            yield "<aside>" + _html([task, *terms]) + _folded(say("free-hint"), _html(commands))
+        else:
+            yield "<aside>" + _html([task, *commands, *terms])
         for number, hint in enumerate(goal.hints, 1):
             yield _folded(say("hint", number, len(goal.hints)), _html([Passage("plain", hint)]))
         player.give_up()
