@@ -10,6 +10,7 @@ import math
 from collections.abc import Hashable, Iterator
 
 from playground.debug.causes.graph import Flight, Point
+from playground.debug.causes.roles import PAUSED
 from playground.debug.causes.summary import trigger_words
 from playground.debug.sequence.rows import (
     Arrow,
@@ -74,11 +75,12 @@ def _marks_in(stretch: Stretch) -> list[Mark]:
     return [*actions_in(stretch), *(Mark(point, note=note) for point in stretch.points for note in point.notes)]
 
 
-def arranged(stretch: Stretch, choice: Choice, has_folds: bool = True) -> SequenceDiagram:
-    """The rows of what is chosen."""
+def arranged(stretch: Stretch, choice: Choice, has_folds: bool = True, shows_waits: bool = False) -> SequenceDiagram:
+    """The rows of what is chosen. If it `shows_waits`, a message to a paused node stands where it began to wait."""
+    arrows = (_during_pause(each, stretch) if shows_waits else each for each in arrows_in(stretch))
     whole = Choice(marks=list(choice.marks))
     whole.add(Choice(marks=_marks_in(stretch)))
-    events: list[tuple[Arrow | Mark, bool]] = [(each, each.flight in choice.flights) for each in arrows_in(stretch)]
+    events: list[tuple[Arrow | Mark, bool]] = [(each, each.flight in choice.flights) for each in arrows]
     events += [(each, place < len(choice.marks)) for place, each in enumerate(whole.marks)]
     builder = _Builder(stretch.since, has_folds)
     for event, is_drawn in sorted(events, key=lambda pair: _place_in_run(pair[0])):
@@ -89,6 +91,19 @@ def arranged(stretch: Stretch, choice: Choice, has_folds: bool = True) -> Sequen
     builder.end_fold(stretch.until)
     _set_orders(builder.rows)
     return SequenceDiagram(stretch, builder.rows, tuple(map(visible, choice.preface)))
+
+
+def _during_pause(arrow: Arrow, stretch: Stretch) -> Arrow:
+    """Move an arrow up into the pause at whose end its target has read it. Any other arrow stays as it is."""
+    flight = arrow.flight
+    if arrow.arrival is None or arrow.is_duplicate:
+        return arrow
+    for since, until, state in stretch.bands(arrow.target):
+        at = max(since, flight.at)
+        # A node that resumes takes a moment to read all that has waited.
+        if state == PAUSED and at < until <= arrow.at <= until + TOGETHER:
+            return Arrow(flight, at, Fate.ARRIVED, unread_for=arrow.at - at)
+    return arrow
 
 
 def _place_in_run(event: Arrow | Mark) -> tuple[int, float, int]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from nodes.faults import FireTimer
@@ -53,7 +53,7 @@ class Conversation:
         if self._diagram is None or self._diagram.stretch.graph.recording != recording:
             self._diagram = self._arranged(self._played(recording))
         diagram = self._diagram
-        columns = self._columns(diagram.stretch.graph)
+        columns = self.columns(diagram.stretch.graph.nodes)
         if self.selection.clocks:
             everyone = [Column(each, (each,)) for each in diagram.stretch.graph.nodes]
             return EventLayout(diagram, width, columns or everyone, self.selection.clocks)
@@ -80,20 +80,22 @@ class Conversation:
         for reading in self.selection.readings:
             value = reading.read(graph.session)
             if value not in (None, "", self._values.get(reading)):
-                nodes = (node for each in self._columns(graph) if each.name == reading.column for node in each.nodes)
+                columns = self.columns(graph.nodes)
+                nodes = (node for each in columns if each.name == reading.column for node in each.nodes)
                 latest = next(each for each in reversed(graph.points) if each.turn)
                 point = replace(latest, number=len(graph.points) - 1, at=at, node=next(nodes, reading.column))
                 self._changes.append(Mark(point, brief(visible(f"{reading.label} {value}".strip()), LONGEST_READING)))
             self._values[reading] = value
 
-    def _columns(self, graph: Graph) -> list[Column]:
-        servers = (each for each in graph.nodes if each not in graph.recording.spec.clients)
+    def columns(self, nodes: Iterable[str]) -> list[Column]:
+        """The named columns, in a cluster of these nodes."""
+        servers = (each for each in nodes if each not in self._beginning.spec.clients)
         others = tuple(each for each in servers if each not in self._names)
         return [Column(name, others if name in self._grouped else (name,)) for name in self._names]
 
     def _arranged(self, graph: Graph) -> SequenceDiagram:
         stretch = Stretch(graph, self._beginning.until, graph.recording.until, self._only)
-        columns = self._columns(graph) or [Column(each, (each,)) for each in graph.nodes]
+        columns = self.columns(graph.nodes) or [Column(each, (each,)) for each in graph.nodes]
         column_of = {node: column.name for column in columns for node in column.nodes}
         whole = everything(stretch)
         flights = set()
@@ -102,7 +104,9 @@ class Conversation:
             if len(ends) == 2 and None not in ends and each.sender.number >= self._first and self._draws(each):
                 flights.add(each)
         changes = [each for each in self._changes if each.point.node in column_of]
-        diagram = arranged(stretch, Choice(flights, [*self._marks(whole.marks, column_of), *changes]), has_folds=False)
+        choice = Choice(flights, [*self._marks(whole.marks, column_of), *changes])
+        # With clocks, a message has a row for each of its ends.
+        diagram = arranged(stretch, choice, has_folds=False, shows_waits=not self.selection.clocks)
         for row in diagram.rows:
             self._reword(row)
         return diagram

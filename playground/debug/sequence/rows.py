@@ -94,6 +94,8 @@ class Arrow:
     fate: Fate
     arrival: Point | None = None
     order: Order = Order.AS_DRAWN
+    unread_for: int = 0
+    """If it is drawn where it began to wait for a paused target, and so without its `arrival`: how long it waited."""
 
     @property
     def source(self) -> str:

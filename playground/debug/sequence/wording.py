@@ -73,6 +73,8 @@ def remark_on(arrows: list[Arrow], has_times: bool = True) -> str:
         remarks.append(FATES[arrows[0].fate])
     if arrows[0].is_duplicate:
         remarks.append("duplicate")
+    if unread_for := min(each.unread_for for each in arrows):
+        remarks.append(f"read {lasting(unread_for)} later")
     for order, words in ORDERS.items():
         if early := [each for each in arrows if each.order is order and (not has_times or _is_notable(each))]:
             whose = f"{early[0].source}'s " if len({each.source for each in arrows}) > 1 else ""
