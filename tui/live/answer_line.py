@@ -18,9 +18,11 @@ def answer_line(run: LiveRun, number: int, outcome: Record) -> tuple[str, bool]:
     """A line such as `Raft answers "get x": 5` for the request with this number, and whether it is good news."""
     ask = run.session.answers.requests[number]
     opening = run.session.remark(number) or before_result(run.session, ask, outcome)
-    if own := run.log.displays[ask.service or ""].outcome(opening, outcome):
+    display = run.log.displays[ask.service or ""]
+    if own := display.outcome(opening, outcome):
         return own
-    return f"{opening}: {_result(ask.request, outcome)}", not isinstance(outcome, Failed | Unknown)
+    result = display.result(ask.request, outcome) or _result(ask.request, outcome)
+    return f"{opening}: {result}", not isinstance(outcome, Failed | Unknown)
 
 
 def _result(request: Record, outcome: Record) -> str:

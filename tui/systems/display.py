@@ -95,6 +95,10 @@ def _no_words(request: str, outcome: Record) -> None:
     """Outcomes that all systems have are reported in the same way."""
 
 
+def _no_result(request: Record, outcome: Record) -> str:
+    return ""
+
+
 def _no_questions(situation: Situation) -> Iterable[Question]:
     return ()
 
@@ -136,6 +140,8 @@ class Display:
     """The fields of a server's view that a learner asks for first. The inspector folds the others, if any are named."""
     short_names: Callable[[Any], Mapping[str, str]] = lambda state: {}
     """From the service's state: what its picture calls things, by their other names. The event log's come first."""
+    result: Callable[[Record, Record], str] = _no_result
+    """Words an outcome whose meaning depends on its request, such as a number that is a token; empty for others."""
 
     @property
     def speech(self) -> Speech:

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from algorithms.keeper.client.commands import FENCED
+from algorithms.keeper.commands import Elect, Guarded, Lock
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.view import view_of
-from algorithms.machine import Record
+from algorithms.keeper.zxid import zxid_of
+from algorithms.machine import Failed, Ok, Record
 from nodes.world import World
-from playground.systems.keeper.lookup import carried
+from playground.systems.keeper.lookup import carried, zxid_words
 from tui.systems.display import Display
 from tui.systems.keeper.tile import draw_tile
 from tui.systems.keeper.words import MESSAGES, alias
@@ -20,6 +23,17 @@ def light_view(world: World, node: str, service: str) -> Record | None:
     return machine.view() if machine is not None else None
 
 
+def result(request: Record, outcome: Record) -> str:
+    """A fencing token has the form that the pictures give a zxid. A refusal's own reason has another form."""
+    match request, outcome:
+        case Lock() | Elect(), Ok(int(token)):
+            return f"ok, with token {zxid_words(zxid_of(token))}"
+        case Guarded(), Failed(reason) if reason.startswith(FENCED):
+            return f"failed, {FENCED}: the resource has seen a newer token"
+        case _:
+            return ""
+
+
 DISPLAY = Display(
     name="keeper",
     help="The nodes and the clients' sessions, and the tree of the selected node with its watches and locks. Below "
@@ -27,6 +41,7 @@ DISPLAY = Display(
     "zxid 2_5 is entry 5 of epoch 2. Up and down, or a click, choose a znode to be shown in full.",
     picture=draw_tile,
     view=light_view,
+    result=result,
     messages=MESSAGES,
     alias=alias,
     unwrap=carried,
