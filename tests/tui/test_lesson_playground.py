@@ -39,13 +39,19 @@ def test_the_history_does_not_depend_on_the_frames_between_two_commands():
     assert histories[0] == histories[1] == histories[2]
 
 
-async def test_a_key_outside_the_script_gets_the_dashboards_sentence_and_enter_goes_on():
+async def test_a_key_outside_the_script_gets_a_caption_and_enter_goes_on():
     async with reading(written(f"One.\n\nTwo.\n{ELECT}"), SIZES[0]) as reader:
         await reader.press("x")
-        assert reader.screen.run.monitor.status("raft").sentence in reader.sees
-        assert reader.screen.run.session.leader("raft")
+        assert f"{reader.screen.run.session.leader('raft')} is now the leader." in reader.sees
         await reader.press("colon", "enter")
         assert (reader.sees, reader.screen.run.now) == ("Two.", 0)
+
+
+async def test_typing_the_command_of_the_wanted_key_is_the_step():
+    body = "Press x.\n```show\npress x\n```\n```run\nkill n1\nwait 10ms\n```\nEnd.\n"
+    async with reading(written(body), SIZES[0]) as reader:
+        await reader.type("kill n1")
+        assert reader.sees == "End."
 
 
 async def test_a_walk_that_the_reader_has_broken_into_begins_again():
@@ -113,9 +119,10 @@ async def test_enter_leads_from_a_stray_command_in_any_scene_to_the_scripted_one
                 lesson.action_answer("?")
             place = player.visits, lesson.view.index
             wanted = player.page.focus.press if lesson.wanted_action else ""
-            await reader.type(stray_command(player, rng))
+            if not player.asks_for(line := stray_command(player, rng)):
+                await reader.type(line)
             if not player.has_strayed:
-                await reader.type("kill all")
+                await reader.type("pause all" if player.asks_for("kill all") else "kill all")
             assert player.say("free-play") in reader.sees
             await reader.press("enter", *wanted)
             assert (player.visits, reader.screen.lesson.view.index) > place

@@ -16,6 +16,8 @@ from playground.session.plugin.running import Done
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
 from playground.teaching.lessons import LessonPlayer, Stage
+from playground.teaching.lessons.catalogue import Phrases
+from playground.teaching.lessons.experiment import Experiment
 from playground.teaching.lessons.progress import Sitting
 from playground.teaching.lessons.walk import walked_service
 from tui.capture.log import ScreenLog
@@ -83,6 +85,7 @@ class Taught:
         self.log.world, self.watchers = session.world, watching(session, None)
         self.monitor = Monitor(session.world, spec, self.watchers)
         self.monitor.follow(session)
+        self.experiment = Experiment(session, self.monitor, Phrases(self.sitting.lesson.language))
         return session
 
     def release(self, time_passes: bool = True) -> None:
@@ -210,7 +213,7 @@ class LessonRun(LiveRun):
             raise CannotNow("the lesson has gone on to another cluster")
         is_page_held = self.is_page_held
         player.is_before_goal |= is_page_held
-        with self.one_action():
+        with self.one_action(), self.taught.experiment.acting():
             yield
         self.has_cut_walk_short |= is_page_held
         if self.walk is not None:

@@ -1,4 +1,8 @@
-"""Opens the console for a reader who types a command without the colon. Its letters would fire dashboard keys."""
+"""Serves a reader who types commands where a lesson expects keys.
+
+A command without the colon opens the console, since its letters would fire dashboard keys. The command of a key that
+the slide waits for counts as that key.
+"""
 
 from __future__ import annotations
 
@@ -8,6 +12,7 @@ from textual import events
 from textual.actions import SkipAction
 from textual.timer import Timer
 
+from playground.runs.commands.implied_targets import in_view
 from tui.screens.lesson_keys import LessonControl
 from tui.screens.main import MainScreen
 
@@ -28,6 +33,16 @@ class CommandTyping:
         self._letter = ""
         """The last key, if it can begin a command."""
         self._timer: Timer | None = None
+        screen.console.readers.insert(0, self._read_wanted_command)
+
+    def _read_wanted_command(self, text: str) -> str | None:
+        lesson = self._lesson
+        meant = in_view(lesson.run.session, text, self._screen.controls.selection.service)
+        if not (lesson.wanted_action and lesson.player.asks_for(meant)):
+            return None
+        self._screen.console.close_if_open()
+        lesson.takes(lesson.wanted_action)
+        return lesson.words("is-the-step")
 
     async def takes(self, event: events.Key) -> bool:
         """Whether the key is, or may be, the beginning of a command."""

@@ -19,6 +19,7 @@ from tui.control.controls import Controls
 from tui.dashboard import layout
 from tui.dashboard.picture import Spotlight, Staging, Viewpoint, machines_of
 from tui.dashboard.regions import with_events
+from tui.dashboard.short_names import ShortNames
 from tui.input.key_commands import ACTION_OF_FORM
 from tui.live.lesson import LessonRun, PageWalk
 from tui.live.live import LiveRun
@@ -170,7 +171,9 @@ class LessonView:
         slide = self._slides[self.index]
         player.is_before_goal = bool(self.later)
         if player.has_strayed:
-            slide = Slide("play", tuple(free_play(player, [self._sentence()])))
+            service = self._selection.service
+            caption = ShortNames(self.run, service).in_text(self.run.taught.experiment.caption(service))
+            slide = Slide("play", tuple(free_play(player, [caption])))
         self._shown = slide if self.later or player.has_strayed else slide.followed_by(*self._closing_words())
         self._staging = staging_of(player, slide, self.later)
         if self._selection.is_on_node or (self.is_at_open_goal and self.actions_for_goal):
@@ -179,11 +182,6 @@ class LessonView:
         hide_details(view, player, slide)
         if player.stage is Stage.OVER and not self.is_reading:
             view.hidden = frozenset()
-
-    def _sentence(self) -> str:
-        """What the selected service's tile would say."""
-        watched = self.run.monitor.services[self._selection.service]
-        return watched.outcome().worst_first([watched.told().sentence])[0]
 
     def _take_step(self, walk: PageWalk) -> None:
         """The step is the caption. All else stays as it was when the run began."""

@@ -42,7 +42,7 @@ def hide_details(view: Viewpoint, player: LessonPlayer, slide: Slide) -> None:
     if player.has_strayed or (player.is_explaining and player.page.task is not None):
         view.modulo = ()
     if player.has_strayed:
-        view.hidden |= {"captions"}  # The tile's sentence is the caption.
+        view.hidden |= {"captions"}  # The caption has the tile's sentence, if that matters.
 
 
 def staging_of(player: LessonPlayer, slide: Slide, later: int) -> Staging:

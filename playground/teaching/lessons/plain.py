@@ -12,6 +12,8 @@ from operator import eq
 
 from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.narration.story.watchers import watching
 from playground.session.events.lines import text_lines
 from playground.session.events.run_log import RunLog
 from playground.session.events.sentences import is_routine
@@ -19,6 +21,8 @@ from playground.session.failure import crash_handler
 from playground.session.requests import comparable
 from playground.session.session import Session
 from playground.session.spec import Spec
+from playground.teaching.lessons.catalogue import Phrases
+from playground.teaching.lessons.experiment import Experiment
 from playground.teaching.lessons.glossary import terms_in, terms_of
 from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
 from playground.teaching.lessons.prediction import answer_in, rounded
@@ -66,7 +70,11 @@ class _Dialogue:
 
     def _open(self, spec: Spec, seed: int) -> Session:
         self.log, self.requests = RunLog(spec.services), {}
-        return Session(spec, seed, (self.log,))
+        session = Session(spec, seed, (self.log,))
+        monitor = Monitor(session.world, spec, watching(session, None))
+        monitor.follow(session)
+        self.experiment = Experiment(session, monitor, Phrases(self.sitting.lesson.language))
+        return session
 
     def hold(self, lines: Iterator[str]) -> None:
         player, sitting = self.player, self.sitting
@@ -155,10 +163,17 @@ class _Dialogue:
         if asked is not None and (" " not in line or answer_in(asked, line)):
             player.answer(line)
             self._advance()
-        elif is_step(line):
-            player.step(line)
+        elif asked is None and player.asks_for(line):
+            self._advance()
         else:
-            done = player.command(line)
+            with self.experiment.acting():
+                self._act(line)
+
+    def _act(self, line: str) -> None:
+        if is_step(line):
+            self.player.step(line)
+        else:
+            done = self.player.command(line)
             self.told = tuple(each for each in self.told if each.label != self.say("not-yet"))  # Each try is answered.
             if done.request_id is not None:
                 self.requests[done.request_id] = done.text
@@ -202,8 +217,8 @@ class _Dialogue:
         self._tell_replicas()
         player = self.player
         if player.has_strayed:
-            states = (each.state() for each in player.scene.session.timelines.values())
-            self.print("\n".join(map(spoken, free_play(player, (each.status.sentence for each in states)))))
+            caption = self.experiment.caption(*player.scene.session.timelines)
+            self.print("\n".join(map(spoken, free_play(player, [caption]))))
             return
         body, task = sheet(player, self.in_words)
         if self.visit != player.visits:

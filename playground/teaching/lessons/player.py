@@ -16,11 +16,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from enum import Enum
 
-from nodes.random_streams import RandomStream
+from msgspec.structs import replace
+
 from playground.io.errors import BadInput
 from playground.runs.steps.line import Line
-from playground.session.language import Command, bind, names_of, parse, parse_step, resolve, write
-from playground.session.language.steps import commands_in, is_one_command
+from playground.session.language import Command, bind, names_of, parse, parse_step, write
+from playground.session.language.steps import After, At, Changes, Every, Now, commands_in, is_one_command
 from playground.session.plugin.running import Done
 from playground.session.session import Session
 from playground.teaching.lessons.attempt import Attempt, Move, Verb
@@ -147,6 +148,17 @@ class LessonPlayer:
         if self.goal is None or self.stage is not Stage.TRYING or self.has_strayed:
             return False
         return self._is_race(self.goal)
+
+    def asks_for(self, text: str) -> bool:
+        """Whether this line is the command for which the page asks the reader to press a key."""
+        task = self.page.task
+        if not (self.page.focus.press and isinstance(task, Demonstration)) or self.has_strayed:
+            return False
+        wanted = next(command for line in task.lines for command in commands_in(line.step))
+        try:
+            return self.scene.resolved(parse(self._in_standard_spelling(text))) == self.scene.resolved(wanted)
+        except BadInput:
+            return False
 
     def as_typed(self, goal: Goal) -> Goal:
         """This page's goal for display: its solution has only the waits that the reader has to type."""
@@ -297,8 +309,7 @@ class LessonPlayer:
         session, command = self.scene.session, bind(parse(text), self.scene.names)
         is_free = self._is_outside_script()
         if self.scene.goal is not None and not is_free:
-            # A random stream of its own, so that a refusal changes nothing.
-            resolved = write(resolve(command, session.world, session.spec, RandomStream(session.seed, "trial")))
+            resolved = write(self.scene.resolved(command))
             if broken := breach(self.scene.goal, [*self.scene.commands, resolved]):
                 raise BadInput(self.say(*broken))
         if not is_free:
@@ -321,7 +332,12 @@ class LessonPlayer:
         """Begin a step of the reader, such as a `wait`. Raises BadInput."""
         self._await_turn(at_once)
         session = self.scene.session
-        step = parse_step(text, names=names_of(session.spec).and_nodes((*session.world.names, *self.scene.names)))
+        columns = self.scene.column_names
+        nodes = (*session.world.names, *self.scene.names, *columns)
+        step = parse_step(text, names=names_of(session.spec).and_nodes(nodes))
+        if isinstance(step, Now | At | After | Every | Changes):
+            actions = (replace(each, command=bind(each.command, columns)) for each in step.actions)
+            step = replace(step, actions=tuple(actions))
         if not self._is_outside_script():
             self._open_goal()
             self._note("step", text)
@@ -331,7 +347,9 @@ class LessonPlayer:
 
     def _in_standard_spelling(self, text: str) -> str:
         meant = self.scene.session.among_nodes(text, self.scene.names)
-        return text if meant is None else write(meant)
+        command = meant or parse(text)
+        on_nodes = bind(command, self.scene.column_names)
+        return text if meant is None and on_nodes == command else write(on_nodes)
 
     def _await_turn(self, at_once: bool) -> None:
         self.catch_up()

@@ -28,8 +28,8 @@ from playground.runs.steps.line import Claim, Line
 from playground.runs.steps.script import Script
 from playground.runs.steps.state import GRID
 from playground.session.language.conditions import Condition, Term, asks
-from playground.session.language.resolve import bind_node, resolve_node
-from playground.session.language.values import Group, Who
+from playground.session.language.resolve import bind, bind_node, resolve, resolve_node
+from playground.session.language.values import Command, Group, Named, Who
 from playground.session.own_code import hosting, with_node
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.session import Session
@@ -142,6 +142,18 @@ class Scene:
             )
         except BadInput:
             return ""
+
+    def resolved(self, command: Command) -> Command:
+        """The command with the nodes that it would act on. It draws from no stream of the run. Raises BadInput."""
+        session = self.session
+        return resolve(bind(command, self.names), session.world, session.spec, RandomStream(session.seed, "trial"))
+
+    @property
+    def column_names(self) -> dict[str, Group]:
+        """The nodes behind each column of the sequence diagram that is named after a service."""
+        nodes = self.session.world.names
+        columns = self.conversation.columns(nodes) if self.conversation else []
+        return {each.name: tuple(map(Named, each.nodes)) for each in columns if each.nodes and each.name not in nodes}
 
     def meets(self, goal: Goal) -> bool:
         """Whether everything holds that the goal needs, in whatever order it came about."""

@@ -1,0 +1,203 @@
+"""Says what a command of the reader has changed, for the caption of an experiment.
+
+It only reads the run's monitor. A report words the same moves with times and totals (`figures.words.moves`). A caption
+names who has what now, in the lesson's language.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from typing import NamedTuple
+
+from algorithms.machine import Failed, Unknown
+from algorithms.units import SECOND
+from playground.figures.measure.moves import added_up, by_holding, net_hand_overs
+from playground.figures.words.moves import FEW
+from playground.io.escaping import visible
+from playground.runs.narration.story.monitor import Monitor
+from playground.session.session import Session
+from playground.status.holdings import Held, Move
+from playground.status.timeline import Timeline
+from playground.status.values import Health, Status
+from playground.teaching.lessons.catalogue import Phrases
+
+NEVER = 600 * SECOND
+"""A lesson stops a timer by making it at least this long."""
+
+
+class Snapshot(NamedTuple):
+    """One service at one instant. The moves and the counts are those of the whole run."""
+
+    status: Status
+    leader: str
+    moves: Sequence[Move]
+    lost_writes: int
+    stale_reads: int
+    has_failed: bool
+
+
+class Baseline(NamedTuple):
+    """The cluster just before a command."""
+
+    at: int
+    requests: int
+    nodes: dict[str, str]
+    """By name: "down", "paused" or "running"."""
+    services: dict[str, Snapshot]
+
+
+class Experiment:
+    """Compares a lesson's cluster with how it was before the reader's last command. `monitor` follows the session."""
+
+    def __init__(self, session: Session, monitor: Monitor, say: Phrases) -> None:
+        self._session = session
+        self._monitor = monitor
+        self._say = say
+        self._before = self._baseline()
+        self._has_begun = False
+        """Whether the reader has acted. A first wait counts from its own beginning."""
+
+    @contextmanager
+    def acting(self) -> Iterator[None]:
+        """Count from the command that is given in this block.
+
+        A wait or a refused command keeps the earlier count. So does a command at the same instant, since one key may
+        give several.
+        """
+        session = self._session
+        commands = len(session.interventions)
+        baseline = self._baseline()
+        if not self._has_begun:
+            self._before = baseline
+        yield
+        if len(session.interventions) > commands and baseline.at > self._before.at:
+            self._before = baseline
+        self._has_begun = True
+
+    def caption(self, *services: str) -> str:
+        """What has changed in these services, and then what holds them up."""
+        news = list(self._answer(self._before))
+        obstacles = []
+        for name in services:
+            now = self._snapshot(name)
+            news += self._news(self._before.services[name], now)
+            if now.status.health is Health.DOWN:
+                obstacles.append(now.status.sentence)
+            obstacles += self._stopped_timers(self._session.timelines[name], now)
+        if not news:
+            news = [*self._changed_nodes(self._before), self._say("changed-nothing")]
+        return visible(" ".join(dict.fromkeys((*news, *obstacles))))
+
+    def _baseline(self) -> Baseline:
+        services = {name: self._snapshot(name) for name in self._monitor.services}
+        return Baseline(self._session.world.now, len(self._session.answers.requests), self._nodes(), services)
+
+    def _snapshot(self, service: str) -> Snapshot:
+        watched = self._monitor.services[service]
+        balance = self._monitor.balance[service].fields()
+        has_partitions = any(each.kind is Held.LEADERS for each in balance["holdings"])
+        return Snapshot(
+            status=watched.told(),
+            leader="" if has_partitions else watched.state().leader,  # Kafka's controller is not called a leader.
+            moves=balance["moves"],
+            lost_writes=watched.harm.lost,
+            stale_reads=watched.harm.stale,
+            has_failed=bool(watched.harm_words()),
+        )
+
+    def _nodes(self) -> dict[str, str]:
+        nodes = self._session.world.nodes.items()
+        return {name: "down" if not node.up else "paused" if node.paused else "running" for name, node in nodes}
+
+    # ------------------------------------------------------------ sentences
+
+    def _news(self, before: Snapshot, now: Snapshot) -> Iterator[str]:
+        yield from self._harm(before, now)
+        changes = [*self._new_leader(before, now), *self._moves(before, now)]
+        yield from changes
+        is_all_said = bool(changes) and not now.status.episode
+        if now.status.sentence != before.status.sentence and not is_all_said:
+            yield now.status.sentence
+
+    def _harm(self, before: Snapshot, now: Snapshot) -> Iterator[str]:
+        if now.lost_writes > before.lost_writes:
+            yield self._say("changed-lost", now.lost_writes - before.lost_writes)
+        elif now.stale_reads > before.stale_reads:
+            yield self._say("changed-stale", now.stale_reads - before.stale_reads)
+        elif now.has_failed and not before.has_failed:
+            yield self._say("changed-check")
+
+    def _answer(self, before: Baseline) -> Iterator[str]:
+        answers = self._session.answers
+        if len(answers.requests) == before.requests:
+            return
+        _, outcome = answers.newest(self._session.world)
+        if outcome is None:
+            yield self._say("request-open")
+        elif isinstance(outcome, Unknown) or getattr(outcome, "is_unconfirmed", False):
+            yield self._say("request-unknown")
+        else:
+            yield self._say("request-failed" if isinstance(outcome, Failed) else "request-done")
+
+    def _changed_nodes(self, before: Baseline) -> Iterator[str]:
+        for name, condition in self._nodes().items():
+            if condition != before.nodes.get(name):
+                yield self._say(f"node-{condition}", name)
+
+    def _new_leader(self, before: Snapshot, now: Snapshot) -> Iterator[str]:
+        if now.leader not in ("", before.leader):
+            yield self._say("changed-leader", now.leader)
+
+    def _moves(self, before: Snapshot, now: Snapshot) -> Iterator[str]:
+        for moves in by_holding(each for each in now.moves if each not in before.moves):
+            move = added_up(moves)
+            if move.kind.is_data:
+                yield from self._data(move)
+            elif move.kind is Held.SESSIONS:
+                yield from (self._say("lost-sessions", each.old) for each in move.hand_overs)
+            elif move.kind in (Held.VOTES, Held.WORKERS):
+                yield from (self._say(f"lost-{move.kind}", name) for name in move.left)
+                yield from (self._say(f"got-{move.kind}", name) for name in move.joined)
+            else:
+                yield from self._hand_overs(move)
+
+    def _data(self, move: Move) -> Iterator[str]:
+        if move.gained:
+            stage = "moving" if move.is_open or move.pending else "moved"
+            takers = self._listed(sorted(move.gained))
+            yield self._say(f"{stage}-{move.kind}", sum(move.gained.values()), move.total, takers)
+
+    def _hand_overs(self, move: Move) -> Iterator[str]:
+        """For what has one holder: a lock, the lead of a partition, or the reading of one."""
+        by_taker: dict[str, list[str]] = {}
+        # In a rebalance, a consumer may give a partition up and get it straight back. That is no change.
+        passed_on = {each.item for each in move.hand_overs if each.new not in ("", each.old)}
+        for each in net_hand_overs(move):
+            if not each.new or each.item in passed_on or each.item in move.before.unheld:
+                by_taker.setdefault(each.new, []).append(each.item)
+        for taker, items in by_taker.items():
+            yield self._say(f"got-{move.kind}" if taker else f"unheld-{move.kind}", self._listed(items), taker)
+
+    def _stopped_timers(self, timeline: Timeline, now: Snapshot) -> Iterator[str]:
+        """Why the cluster does not react as a real one would."""
+        settings = timeline.spec.settings
+        lacks_leader = not now.leader or now.status.health is Health.DOWN
+        if lacks_leader and getattr(settings, "election_timeout_shortest", 0) >= NEVER:
+            yield self._say("stopped-elections")
+        servers = timeline.servers
+        absent = (timeline.spec.client_settings(name) for name in servers.clients if not servers.runs(name))
+        if any(getattr(each, "transaction_timeout", 0) >= NEVER for each in absent):
+            yield self._say("stopped-transactions")
+        if all(servers.talk(one, other) for one in filter(servers.runs, servers) for other in servers):
+            return  # No server misses another.
+        if any(getattr(settings, each, 0) >= NEVER for each in ("probe_interval", "suspicion_time")):
+            yield self._say("stopped-detector")
+        if not getattr(settings, "health_checks", True):
+            yield self._say("stopped-health-checks")
+
+    def _listed(self, names: Sequence[str]) -> str:
+        if len(names) > FEW + 1:
+            names = [*names[:FEW], self._say("names-more", len(names) - FEW)]
+        *others, last = names
+        return self._say("names-and", self._say("names-comma").join(others), last) if others else last
