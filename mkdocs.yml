@@ -93,6 +93,7 @@ nav:
       - guide/python-services.md
       - guide/real-clients.md
       - guide/pytest-plugin.md
+      - guide/trio-programs.md
       - guide/your-own-nodes.md
       - guide/your-own-rules.md
       - guide/checking-histories.md

@@ -29,8 +29,8 @@ require_ours(os.path.dirname(os.path.dirname(__file__)))
 
 STABLE = {
     "open_cluster": "playground.testing.standalone:open_cluster",
-    "run_simulated": "playground.runs.playing.async_cluster:run",
-    "Cluster": "playground.runs.playing.async_cluster:Cluster",
+    "run_simulated": "playground.testing.cluster:run",
+    "Cluster": "playground.testing.cluster:Cluster",
     "RaftClient": "playground.systems.raft.typed_client:RaftClient",
     "RingClient": "playground.systems.ring.typed_client:RingClient",
     "BrokerClient": "playground.systems.broker.typed_client:BrokerClient",
@@ -42,6 +42,12 @@ STABLE = {
     "RequestFailed": "playground.runs.playing.service_client:RequestFailed",
     "UnknownOutcome": "playground.runs.playing.service_client:UnknownOutcome",
     "Figures": "playground.runs.playing.figures_in_seconds:Figures",
+    "EventStream": "playground.testing.events:EventStream",
+    "ClusterEvent": "playground.testing.events:ClusterEvent",
+    "Holdings": "playground.testing.balance:Holdings",
+    "Move": "playground.testing.balance:Move",
+    "HandOver": "playground.status.holdings:HandOver",
+    "ChecksFailed": "playground.testing.reports:ChecksFailed",
     "Spec": "playground.session.spec:Spec",
     "service_of": "playground.session.spec:service_of",
     "serve_cluster": "playground.extras.serving.background:serving",
@@ -81,42 +87,88 @@ PROVISIONAL = {
 }
 """These names stay too, but they expose parts of the implementation. Only what the guides show of them is promised."""
 
+SUPPORTING = {
+    "Block": "playground.runs.playing.typed_faults:Block",
+    "Body": "algorithms.maelstrom.protocol:Body",
+    "Done": "playground.session.plugin.running:Done",
+    "EventKind": "playground.testing.events:EventKind",
+    "HistoryResult": "playground.checks.history_result:HistoryResult",
+    "HtmlReport": "playground.testing.reports:HtmlReport",
+    "Limits": "playground.extras.serving.ports:Limits",
+    "Machine": "algorithms.machine:Machine",
+    "Nodes": "playground.runs.playing.typed_faults:Nodes",
+    "Observation": "nodes.observation:Observation",
+    "Observer": "nodes.observation:Observer",
+    "Pace": "nodes.host.clock:Pace",
+    "PresetSpec": "playground.session.spec:PresetSpec",
+    "ProductionRules": "playground.session.editions:ProductionRules",
+    "Record": "algorithms.machine:Record",
+    "ServiceSpec": "playground.session.spec:ServiceSpec",
+    "Stuck": "nodes.host.waiters:Stuck",
+    "WorkloadSpec": "playground.session.workload:WorkloadSpec",
+}
+"""The further types that stable signatures name or raise. They stay, and their members are provisional."""
+
 __all__ = [
     "Answer",
     "Append",
     "Asked",
     "BadInput",
+    "Block",
+    "Body",
     "BrokerClient",
     "CheckResult",
+    "ChecksFailed",
     "Cluster",
+    "ClusterEvent",
     "CompareAndSet",
     "Consumer",
+    "Done",
     "ErrorCode",
+    "EventKind",
+    "EventStream",
     "Failed",
     "Figures",
     "Findings",
     "Found",
     "Get",
+    "HandOver",
+    "HistoryResult",
+    "Holdings",
+    "HtmlReport",
     "KeeperClient",
+    "Limits",
+    "Machine",
+    "Move",
     "Node",
+    "Nodes",
+    "Observation",
+    "Observer",
     "Ok",
+    "Pace",
     "Polled",
+    "PresetSpec",
     "Produced",
+    "ProductionRules",
     "Put",
     "RaftClient",
+    "Record",
     "RequestError",
     "RequestFailed",
     "RingClient",
     "RunResult",
     "Scenario",
     "Served",
+    "ServiceSpec",
     "Session",
     "Spec",
+    "Stuck",
     "System",
     "TopicRecord",
     "Unknown",
     "UnknownOutcome",
     "Value",
+    "WorkloadSpec",
     "World",
     "always",
     "check_history",
@@ -136,38 +188,51 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
 
     from algorithms.broker.commands import Polled, Produced
     from algorithms.kv import Append, CompareAndSet, Get, Put, Value
-    from algorithms.machine import Answer, Asked, Failed, Ok, Unknown
+    from algorithms.machine import Answer, Asked, Failed, Machine, Ok, Record, Unknown
     from algorithms.maelstrom import ErrorCode, Node, always, in_the_end, sometimes
+    from algorithms.maelstrom.protocol import Body
     from algorithms.ring.commands import Found
-    from nodes.observation import Observer
+    from nodes.host.clock import Pace
+    from nodes.host.waiters import Stuck
+    from nodes.observation import Observation, Observer
     from nodes.world import World
     from playground.checks.findings import Findings
+    from playground.checks.history_result import HistoryResult
     from playground.checks.models import check as check_history
     from playground.checks.verdict import CheckResult
     from playground.extras.serving.background import Served
     from playground.extras.serving.background import serving as serve_cluster
+    from playground.extras.serving.ports import Limits
     from playground.io.errors import BadInput
-    from playground.runs.playing.async_cluster import Cluster as _Cluster
-    from playground.runs.playing.async_cluster import run as run_simulated
     from playground.runs.playing.evidence import run_scenario
     from playground.runs.playing.figures_in_seconds import Figures
     from playground.runs.playing.result import RunResult
     from playground.runs.playing.service_client import RequestError, RequestFailed, UnknownOutcome
+    from playground.runs.playing.typed_faults import Block, Nodes
     from playground.runs.scenarios.scenario import Scenario
     from playground.runs.scenarios.what_if import load_edited as load_scenario
+    from playground.session.editions import ProductionRules
+    from playground.session.plugin.running import Done
     from playground.session.plugin.system import System
     from playground.session.session import Session
-    from playground.session.spec import Spec, service_of
+    from playground.session.spec import PresetSpec, ServiceSpec, Spec, service_of
+    from playground.session.workload import WorkloadSpec
+    from playground.status.holdings import HandOver
     from playground.systems.broker.typed_client import BrokerClient
     from playground.systems.broker.typed_consumer import Consumer, TopicRecord
     from playground.systems.keeper.typed_client import KeeperClient
     from playground.systems.raft.typed_client import RaftClient
     from playground.systems.ring.typed_client import RingClient
+    from playground.testing.balance import Holdings, Move
+    from playground.testing.cluster import Cluster as _Cluster
+    from playground.testing.cluster import run as run_simulated
+    from playground.testing.events import ClusterEvent, EventKind, EventStream
+    from playground.testing.reports import ChecksFailed, HtmlReport
 
     # The cluster finds its clients through the systems' registry, because shared code imports no system. This module
     # is above them all, so it can tell type checkers what the cluster will find.
     class Cluster(_Cluster):
-        """A running cluster, as tests use it. Each client is on the calling task's client node."""
+        """A running cluster. Each client is on the calling task's client node."""
 
         raft: RaftClient
         ring: RingClient
@@ -178,6 +243,8 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
         spec: Spec | str | Path | None = None,
         seed: int | str | None = None,
         observers: tuple[Observer, ...] = (),
+        *,
+        checks: bool = False,
         **settings: object,
     ) -> AbstractAsyncContextManager[Cluster]:
         """Start a cluster that uses Trio's time until the end of the block."""
@@ -188,7 +255,7 @@ else:
     def __getattr__(name: str) -> object:
         if name not in __all__:
             raise AttributeError(f"module 'playground' has no attribute {name!r}")
-        module, _, original = (STABLE | PROVISIONAL)[name].partition(":")
+        module, _, original = (STABLE | PROVISIONAL | SUPPORTING)[name].partition(":")
         return getattr(import_module(module), original)
 
     def __dir__() -> list[str]:

@@ -178,14 +178,15 @@ def test_type_checkers_see_the_same_exports_as_programs():
     clients = {each.target.id: getattr(playground, each.annotation.id) for each in cluster.body[1:]}
     modules = {name: system_of(name).typed_client for name in BUILT_IN}
     assert clients == {name: import_module(module).CLIENT for name, module in modules.items() if module}
-    arguments = (*opener.args.args, opener.args.kwarg)
+    arguments = (*opener.args.args, *opener.args.kwonlyargs, opener.args.kwarg)
     assert [each.arg for each in arguments] == list(inspect.signature(playground.open_cluster).parameters)
     typed[cluster.name] = typed.pop(cluster.bases[0].id)
     typed[opener.name] = playground.STABLE[opener.name]
-    del typed["AbstractAsyncContextManager"], typed["Observer"], typed["Path"]
-    assert typed == playground.STABLE | playground.PROVISIONAL
+    del typed["AbstractAsyncContextManager"], typed["Path"]
+    assert typed == playground.STABLE | playground.PROVISIONAL | playground.SUPPORTING
     assert sorted(playground.__all__) == sorted(typed)
-    assert [name for name in typed if not getattr(playground, name).__doc__] == []
+    described = playground.STABLE | playground.PROVISIONAL
+    assert [name for name in described if not getattr(playground, name).__doc__] == []
 
 
 def test_no_export_has_the_name_of_a_submodule():

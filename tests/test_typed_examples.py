@@ -4,6 +4,7 @@ import inspect
 import re
 import subprocess
 import sys
+import typing
 
 import pytest
 from helpers.manual import ROOT, blocks
@@ -11,7 +12,7 @@ from helpers.manual import ROOT, blocks
 import playground
 
 REFERENCE = "docs/reference/api.md"
-PAGES = ("README.md", "docs/guide/pytest-plugin.md", REFERENCE)
+PAGES = ("README.md", "docs/guide/pytest-plugin.md", "docs/guide/trio-programs.md")
 
 BEYOND_THE_PAGES = """
 from typing import assert_type
@@ -28,12 +29,15 @@ async def accepted(cluster: Cluster) -> None:
     assert_type(cluster.ask("term(raft)", int), int)
     async with open_cluster() as other:
         assert_type(await other.ring.on("c2").get("x"), Value)
+    async for event in cluster.events(["raft", "ring"], ["elected", "rebalanced"]):
+        assert_type(event.time, float)
 
 
 async def rejected(cluster: Cluster) -> None:
     # In strict mode, a comment that silences no error is an error.
     await cluster.raft.put("x", b"1")  # type: ignore[arg-type]
     await cluster.rafft.get("x")  # type: ignore[attr-defined]
+    cluster.events(kind="election")  # type: ignore[arg-type]
     cluster.killed(cluster.leader("raft"))  # type: ignore[arg-type]
 """
 
@@ -65,3 +69,21 @@ def test_the_reference_has_the_signature_of_every_method(name):
     signatures = [as_in_the_reference(*each) for each in methods if each[1].__doc__ and not each[0].startswith("_")]
     assert signatures
     assert [each for each in signatures if f"{each}`" not in page] == []
+
+
+def annotations_of(value):
+    """The texts of the annotations of a function, or of the public methods and properties of a class."""
+    members = [value]
+    if inspect.isclass(value):
+        public = (each for name, each in inspect.getmembers(value) if not name.startswith("_"))
+        members = [getattr(each, "fget", each) for each in public]
+    return [str(text) for each in members for text in getattr(each, "__annotations__", {}).values()]
+
+
+def test_every_type_in_a_stable_signature_is_exported():
+    texts = (text for name in playground.STABLE for text in annotations_of(getattr(playground, name)))
+    named = {word for text in texts for word in re.findall(r"\b[A-Z]\w+", text)}
+    of_python = {*dir(typing), "None", "Path", "Random"}
+    variables = {"Ts", "Function"}
+    assert {"Observer", "Pace", "Body"} <= named
+    assert named - of_python - variables - {*playground.__all__} == set()

@@ -3,6 +3,7 @@
 OF_1_0_0 = {
     "playground.teaching.lessons.grading:HEADING": "playground.teaching.lessons.hand_in",
     "playground.own_code.programs.arrangement:INTERNAL": "playground.own_code.programs.topics",
+    "playground.runs.playing.async_cluster": "playground.testing.cluster",
     # The extras.
     "playground.serving": "playground.extras.serving",
     "playground.teaching.labs": "playground.extras.labs",

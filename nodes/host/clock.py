@@ -71,6 +71,8 @@ class SteppingClock(trio.abc.Clock):
         self._guest = guest
         self._seconds = 0.0
         self._driven: Driven | None = None
+        self._origin = 0
+        """What the clock shows at the host's time 0 (us). It may have run before, as for an earlier cluster."""
 
     def start_clock(self) -> None:
         """Do nothing: virtual time needs no start."""
@@ -81,15 +83,17 @@ class SteppingClock(trio.abc.Clock):
         return self._driven is None
 
     def attach(self, driven: Driven | None) -> None:
-        """Attach a host, whose time the clock shows from now on, or detach it with None."""
+        """Attach a host, whose time the clock follows from now on, or detach it with None."""
         assert driven is None or self.free, "One cluster at a time can live on one clock."
         if driven is None and self._driven is not None:
             self._seconds = self.current_time()
+        if driven is not None:
+            self._origin = max(0, round(self._seconds * MICROSECONDS) - max(0, driven.now))
         self._driven = driven
 
     def current_time(self) -> float:
         """The virtual time in seconds."""
-        return max(self._seconds, self._driven.now / MICROSECONDS) if self._driven else self._seconds
+        return max(self._seconds, (self._origin + self._driven.now) / MICROSECONDS) if self._driven else self._seconds
 
     def deadline_to_sleep_time(self, deadline: float) -> float:
         """Advance virtual time. Returns the wall seconds that Trio may sleep."""
@@ -102,7 +106,7 @@ class SteppingClock(trio.abc.Clock):
         return self._go_on(self._driven, deadline)
 
     def _go_on(self, driven: Driven, deadline: float) -> float:
-        due = FOREVER if deadline == math.inf else math.ceil(deadline * MICROSECONDS - 1e-3)
+        due = FOREVER if deadline == math.inf else math.ceil(deadline * MICROSECONDS - 1e-3) - self._origin
         next_at = driven.next_at()
         horizon = FOREVER if self.horizon is None else self.horizon
         target = min(next_at, due)
@@ -111,7 +115,7 @@ class SteppingClock(trio.abc.Clock):
             return self._asleep()
         if target == FOREVER:
             return 0.0 if driven.nothing_left() else self._asleep()
-        if self.pace and (wall := self.pace.seconds_before(target, driven.now)) > 0:
+        if self.pace and (wall := self.pace.seconds_before(self._origin + target, self._origin + driven.now)) > 0:
             return wall
         if next_at > due:
             driven.stand_at(due)

@@ -12,7 +12,7 @@ from typing import TypeVarTuple
 
 import trio
 from outcome import Error, Value
-from trio.lowlevel import Abort, Task
+from trio.lowlevel import Abort, ParkingLot, Task
 
 from algorithms.machine import Record
 from nodes.faults import Fault
@@ -36,6 +36,9 @@ GRID = 1_000
 LIVES = 0
 """The key for the start or the end of a node's life."""
 
+NEWS = -FOREVER
+"""The key for the next of the onlookers."""
+
 
 class Host:
     """A world that Trio tasks can use. Create it with `open_host`."""
@@ -50,7 +53,12 @@ class Host:
         self._room = WaitingRoom()
         self._lives: dict[str, tuple[int, trio.Nursery]] = {}
         self._conductor: Task | None = None
-        self._boots = trio.lowlevel.ParkingLot()
+        self._boots = ParkingLot()
+        self._onlookers: list[ParkingLot] = []
+        """Who is woken for the key `NEWS`."""
+        self._look: Callable[[], None] = lambda: None
+        self._stride = FOREVER
+        self._next_look = FOREVER
 
     # ------------------------------------------------------------ for tasks
 
@@ -118,6 +126,21 @@ class Host:
         self._woken_at = self.world.now
         self.world.woken.append(LIVES)
 
+    def wake_onlookers(self, waiting: ParkingLot) -> None:
+        """Wake these tasks at the end of the present instant. Unlike `sleep`, this puts nothing on the agenda."""
+        if waiting not in self._onlookers:
+            self._onlookers.append(waiting)
+            self.world.woken.append(NEWS)
+
+    def look_every(self, stride: int, look: Callable[[], None]) -> None:
+        """Call `look` between two turns, once in each `stride` (us) that has any.
+
+        A task could not do this: it would change the order of the others, and hide that they are stuck.
+        """
+        self._look = look
+        self._stride = stride
+        self._next_look = self.world.now + stride
+
     # ------------------------------------------------------------ for the clock
 
     def next_at(self) -> int:
@@ -166,8 +189,24 @@ class Host:
         while True:
             limit = await self._baton()
             if not self.world.woken:
-                self.world.run_items(limit, self.burst)
+                self._look_if_due()
+                self.world.run_items(min(limit, self._next_look), self.burst)
+            self._finish_instant()
             self._wake_one()
+
+    def _look_if_due(self) -> None:
+        if (at := self.next_at()) > self._next_look:
+            self._look()
+            self._next_look = at + -at % self._stride
+
+    def _finish_instant(self) -> None:
+        """Let onlookers wait for the rest of the instant. A task whose `trio.sleep` ends now would run before that."""
+        world = self.world
+        while self._onlookers and len(world.woken) == len(self._onlookers) and world.next_at() == world.now:
+            put_off = world.woken.copy()
+            world.woken.clear()
+            world.run_items(world.now, self.burst)
+            world.woken.extend(put_off)
 
     async def _baton(self) -> int:
         self._conductor = trio.lowlevel.current_task()
@@ -186,6 +225,10 @@ class Host:
             if key == LIVES:
                 self._boots.unpark_all()
                 self._follow_lives()
+                return
+            if key == NEWS:
+                self._onlookers.pop(0).unpark_all()
+                self._woken_at = self.world.now
                 return
             if self._room.wake(key):
                 self._woken_at = self.world.now

@@ -133,6 +133,11 @@ class BalanceMeter:
         """The moves that have begun from then on, and have ended. It reads no server, so a frame can afford it."""
         return [move for moves in self._moves.values() for move in moves if move.since >= since]
 
+    def holdings(self) -> list[Holding]:
+        """Who holds what now."""
+        present = (finder.holding for finder, _ in self._next_finders(self._world.now))
+        return [each._replace(shares=self._of_members(each.shares)) for each in present]
+
     def added_to(self, figures: ServiceFigures) -> ServiceFigures:
         """The service's figures, with those of its balance."""
         return replace(figures, **self.fields())

@@ -13,7 +13,7 @@ from playground.status.elections import ASKING, CANDIDATE, LEADER, ElectionState
 from playground.status.response import Response
 from playground.status.servers import CUT_OFF
 from playground.status.story import Narrator
-from playground.status.values import Health, Offer, Status
+from playground.status.values import Health, LineKind, Offer, Status
 from playground.status.words import are_needed, lasting, listed, they
 
 MOST_ROUNDS = 3
@@ -227,11 +227,13 @@ class ElectionNarrator(Narrator):
         (voters, learners), now = self._members, self.world.now
         copying = tuple(name for name in own.learners if name in learners or self.servers.talk(leader, name))
         if new := [name for name in copying if voters and name not in learners]:
-            self.say(f"{they(new, 'copies', 'copy')} the log from {leader} and cannot vote yet.", (leader, *new))
+            text = f"{they(new, 'copies', 'copy')} the log from {leader} and cannot vote yet."
+            self.say(text, (leader, *new), kind=LineKind.REBALANCING, subjects=new)
         if len(own.to_win) == 1 and sorted(voters) != sorted(own.voters):
             if voters:
                 text = f"The {state.voters_noun} are now {listed(own.voters, 7)}; {are_needed(own.to_win[0][1])}."
-                self.say(text, (leader,), is_outcome=True)
+                changed = sorted({*voters} ^ {*own.voters})
+                self.say(text, (leader,), is_outcome=True, kind=LineKind.REBALANCED, subjects=changed)
             voters = own.voters
         self._members = voters, copying
         for name in self.servers.names:

@@ -76,11 +76,24 @@ class Narrator:
         health: Health = Health.OK,
         is_outcome: bool = False,
         offer: Offer | None = None,
+        kind: LineKind = LineKind.OTHER,
+        subjects: Sequence[str] = (),
     ) -> None:
         """Add a sentence to the story. `Line` explains the arguments."""
         if is_outcome:
             self.last_outcome = self.world.now
-        self._tell(Line(self.world.now, self.service, text, tuple(nodes), health, is_outcome, offer=offer))
+        line = Line(
+            at=self.world.now,
+            service=self.service,
+            text=text,
+            nodes=tuple(nodes),
+            health=health,
+            is_outcome=is_outcome,
+            kind=kind,
+            offer=offer,
+            subjects=tuple(subjects),
+        )
+        self._tell(line)
 
     def say_elected(self, text: str, leader: str) -> None:
         """Add the outcome of an election."""

@@ -72,13 +72,20 @@ class Status(Record, frozen=True):
 
 
 class LineKind(Enum):
-    """What a line of the story tells of, where the screen must know."""
+    """What a line of the story tells of, where the screen or a program must know."""
 
     OTHER = ""
     ELECTED = "elected"
     MACHINE_ADDED = "machine added"
     REQUEST = "request"
     """A client's request that was typed. Unlike a fault, it is not what other lines react to."""
+    PARTITION_LEADER = "partition leader"
+    DECLARED_DEAD = "declared dead"
+    REBALANCING = "rebalancing"
+    """Keys, replicas, a group's partitions or votes begin to move."""
+    REBALANCED = "rebalanced"
+    SESSION_EXPIRED = "session expired"
+    DATA_LOST = "data lost"
 
 
 class Line(Record, frozen=True):
@@ -100,6 +107,8 @@ class Line(Record, frozen=True):
     offer: Offer | None = None
     faults: tuple[Record, ...] = ()
     """The faults that it tells of."""
+    subjects: tuple[str, ...] = ()
+    """The nodes to which it has happened, if the one that acted has only decided or noticed that."""
 
 
 class RequestCounts(Record, frozen=True, tag="Served"):

@@ -1,7 +1,10 @@
-"""The pytest plugin: a cluster for each test, random faults under many seeds, and small failures.
+"""A cluster for Trio programs and for pytest, which adds random faults under many seeds, and small failures.
 
-Start with `trial`, which is one run of one test and has no pytest hooks. `markers` turns a test's markers into a
+Start with `cluster`, which both get. Its streams are in `events`, its holdings and moves in `balance`, and its verdict
+and reports in `reports`. `standalone` opens one for a program.
+
+In the plugin, `trial` is one run of one test, and has no pytest hooks. `markers` turns a test's markers into a
 scenario, and `protocol` has pytest run it and shrinks a failure. `properties` gives each of Hypothesis's examples a
 trial, and `tracebacks` leaves the user's frames of an error. `served` is behind the fixtures for real clients.
-`other_plugins` keeps pytest-asyncio and anyio from running our tests, and `standalone` opens a cluster without pytest.
+`other_plugins` keeps pytest-asyncio and anyio from running our tests.
 """

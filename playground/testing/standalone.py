@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import trio
+from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from nodes.host import SteppingClock, Stuck
@@ -16,11 +17,14 @@ from nodes.host.batches import CAN_SEED_BATCHES
 from nodes.observation import Observer
 from playground.extras.hosts.program.failures import TESTED_TRIO
 from playground.io.errors import BadInput
-from playground.runs.playing.async_cluster import Cluster
 from playground.runs.playing.blocks import block
-from playground.session.session import Session
+from playground.runs.playing.run import Run, check_names
+from playground.runs.scenarios.scenario import SETTLE, Scenario
 from playground.session.spec import Spec
+from playground.session.timings import time_to_settle
+from playground.testing.cluster import Cluster
 from playground.testing.markers import read_markers
+from playground.testing.reports import require_checks
 
 
 @block
@@ -28,25 +32,39 @@ async def open_cluster(
     spec: Spec | str | Path | None = None,
     seed: int | str | None = None,
     observers: tuple[Observer, ...] = (),
+    *,
+    checks: bool = False,
     **settings: Any,
 ) -> AsyncIterator[Cluster]:
-    """Start a cluster that uses Trio's time until the end of the block. It takes a `Spec`, or the arguments of the
-    marker `cluster`, as in `open_cluster("side-by-side", nodes=7)`. It has no random faults, checks or figures, and
-    no `limit` unless you give one.
+    """Start a cluster that uses Trio's time until the end of the block. It takes a `Spec`, or a name and settings, as
+    in `open_cluster("side-by-side", nodes=7)`. With `checks`, the block ends by healing all faults, and can raise
+    ChecksFailed.
 
     This requires a `SteppingClock`: use `run_simulated`, or a pytest-trio fixture that returns one.
     """
-    if not isinstance(trio.lowlevel.current_clock(), SteppingClock):
-        ways = "use the fixture `cluster` in pytest, without autojump_clock, or else playground.run_simulated(main)"
-        raise BadInput(f"a cluster needs its own virtual clock; {ways}")
+    _require_virtual_clock()
     warn_of_unseeded_tasks()
-    chosen, usual_seed, limit = _read_arguments(spec, settings)
-    cluster = Cluster(Session(chosen, usual_seed if seed is None else seed, observers))
+    scenario, limit = _read_arguments(spec, settings)
+    running = Run(scenario if checks else _without_unknown_checks(scenario), seed, observers=tuple(observers))
+    cluster = Cluster(running.session)
     async with cluster.opened():
-        with trio.move_on_at(limit) as scope:
+        with trio.move_on_after(limit) as scope:
             yield cluster
         if scope.cancelled_caught:
             raise Stuck(f"The program has reached the `limit` of its cluster at {cluster.now:g} s")
+    if checks:
+        require_checks(running.play())
+
+
+def _require_virtual_clock() -> None:
+    try:
+        clock = trio.lowlevel.current_clock()
+    except RuntimeError:
+        remedy = "call playground.run_simulated(main) in place of asyncio.run(main()) or a notebook's `await main()`"
+        raise BadInput(f"a cluster runs under Trio, in virtual time; {remedy}") from None
+    if not isinstance(clock, SteppingClock):
+        ways = "call playground.run_simulated(main), or in pytest use the fixture `cluster`, without autojump_clock"
+        raise BadInput(f"a cluster needs its own virtual clock; {ways}")
 
 
 def warn_of_unseeded_tasks() -> None:
@@ -56,14 +74,22 @@ def warn_of_unseeded_tasks() -> None:
         warnings.warn(f"{problem}; {TESTED_TRIO}", RuntimeWarning, stacklevel=1)
 
 
-def _read_arguments(spec: object, settings: dict[str, Any]) -> tuple[Spec, int | str, float]:
-    """The cluster, its seed unless one is given, and its limit in seconds. Raises BadInput."""
+def _read_arguments(spec: object, settings: dict[str, Any]) -> tuple[Scenario, float]:
+    """The cluster as a scenario without steps, and its limit in seconds. Raises BadInput."""
+    name = "open_cluster"
     if isinstance(spec, Spec | None) and not settings:
-        return spec or Spec(), 1, inf
+        spec = spec or Spec()
+        return Scenario.of_spec(spec, name, settle=time_to_settle(spec, SETTLE)), inf
     if isinstance(spec, Spec):
         raise BadInput(f"open_cluster takes either a Spec or settings such as {next(iter(settings))}, not both")
     if not isinstance(spec, str | Path | None):
         raise BadInput(f'open_cluster takes a name such as "side-by-side", a file or a Spec, not {spec!r}')
-    name = "open_cluster"
     scenario, limit = read_markers(Path(name), name, {"scenario": spec} | settings, None, None, given_as="arguments")
-    return scenario.spec, scenario.seed, limit / SECOND if "limit" in settings else inf
+    return scenario, limit / SECOND if "limit" in settings else inf
+
+
+def _without_unknown_checks(scenario: Scenario) -> Scenario:
+    """A program that asks for no checks is not refused for what its `may_fail` names."""
+    known = check_names(scenario.spec)
+    may_fail = tuple(name for name in scenario.expect.may_fail if name in known)
+    return replace(scenario, expect=replace(scenario.expect, may_fail=may_fail))

@@ -17,7 +17,6 @@ from nodes.observation import Observer, Watch
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.graph import Graph
 from playground.runs.chaos.profiles import profile_of
-from playground.runs.playing.async_cluster import Cluster
 from playground.runs.playing.result import LIVENESS, STEPS, RunResult
 from playground.runs.playing.run import LOOK, Run
 from playground.runs.scenarios.scenario import Scenario
@@ -26,6 +25,8 @@ from playground.runs.steps.script import Script
 from playground.session.language import parse_step, write_duration
 from playground.session.recording import Recording
 from playground.session.session import Session
+from playground.testing.cluster import Cluster
+from playground.testing.reports import ChecksFailed, has_sockets, require_checks
 from playground.testing.standalone import warn_of_unseeded_tasks
 from playground.testing.tracebacks import without_our_frames
 
@@ -33,12 +34,8 @@ Schedule = tuple[str, ...]
 """Faults as the steps of a scenario: `at 1.5s kill n2`."""
 
 
-class ChecksFailed(AssertionError):
-    """Raised when a test has come to its end, and a check of its cluster does not hold."""
-
-
 class CheckedCluster(Cluster):
-    """The fixture `cluster`."""
+    """The fixture `cluster`, which can have random faults."""
 
     def __init__(self, session: Session) -> None:
         super().__init__(session)
@@ -108,9 +105,11 @@ class Trial:
             raise without_our_frames(error) from error.__cause__
         finally:
             random.setstate(numbers)
-        if failed := [each for each in self.running.result().checks if each.verdict != "pass"]:
-            self.failure = (failed[0].name,)
-            raise ChecksFailed("\n".join(f"{each.name}: {each.printable}" for each in failed))
+        try:
+            require_checks(self.running)
+        except ChecksFailed as error:
+            self.failure = error.checks[:1]
+            raise
 
     async def _main(self, test: Callable[[], Awaitable[object]]) -> None:
         __tracebackhide__ = True
@@ -120,7 +119,7 @@ class Trial:
         async with self.cluster.opened(), trio.open_nursery() as nursery:
             # A report of what the tasks wait for leaves out such names.
             nursery.start_soon(self._inject_faults, name="<chaos>")
-            nursery.start_soon(self._look, name="<checkers>")
+            nursery.start_soon(self._enforce_limit, name="<limit>")
             await test()
             nursery.cancel_scope.cancel()
 
@@ -137,12 +136,11 @@ class Trial:
             session.do("calm", "the end of the random faults")
             self.cluster.calmed.set()
 
-    async def _look(self) -> None:
+    async def _enforce_limit(self) -> None:
         __tracebackhide__ = True
         host = self.cluster.host
         while host.now < self._limit:
-            await host.sleep(LOOK)
-            self.running.look()
+            await host.sleep(LOOK)  # One long sleep would give users' saved seeds another order of tasks.
         raise host.stuck("The test has reached the `limit` of its cluster")
 
     def page(self, repeat: str) -> bytes:
@@ -152,10 +150,8 @@ class Trial:
         recording = self.running.recording
         if self.observed is not None:
             self.observed.graph.recording = recording
-        has_sockets = any(
-            self.running.session.system(each.name).user_code.has_sockets for each in recording.spec.services
-        )
-        return page([chapter(self.running, self._result(), self.observed, repeat, is_replayable=not has_sockets)])
+        is_replayable = not has_sockets(self.running)
+        return page([chapter(self.running, self._result(), self.observed, repeat, is_replayable)])
 
     def _result(self) -> RunResult:
         """The verdict, in which the test's exception is a check."""

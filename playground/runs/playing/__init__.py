@@ -13,7 +13,6 @@
     weaknesses      tells a design's documented weaknesses from bugs
     suspects        finds out by further runs which of several weaknesses has done the harm
     leaving_out     plays a run again without some of its faults
-    async_cluster   offers the same steps to tests under Trio
     typed_faults    that cluster's faults as methods; `fault_blocks` ends each at the end of its block
     blocks          warns of a block that a test never enters
     service_client  what its typed clients share; `figures_in_seconds` has its figures

@@ -173,6 +173,11 @@ class Run(CheckedSession):
     story = recording_before_settling  # The released name.
 
     @property
+    def has_ended(self) -> bool:
+        """Whether the settle phase is over."""
+        return self._liveness is not None
+
+    @property
     def script(self) -> Script:
         """What carries out the steps and the random faults."""
         return self._script

@@ -163,7 +163,7 @@ class ServiceClient:
 def _client_node(session: Session, node: str) -> str:
     clients = session.spec.clients
     if node not in clients:
-        more = "for more, write clients=3 in the marker `cluster`"
+        more = "for more, give it clients=3"
         raise BadInput(f"{node!r} is no client node; this cluster has {', '.join(clients) or 'none'}, and {more}")
     return node
 
@@ -172,7 +172,7 @@ def _service(session: Session, kind: str, wanted: str | None) -> str:
     """The wanted service, or else the first one of this kind."""
     names = [each.name for each in session.spec.services if each.kind == kind]
     if not names:
-        raise BadInput(f'this cluster runs no {kind}; write services=["{kind}"] in the marker `cluster`')
+        raise BadInput(f'this cluster runs no {kind}; give it services=["{kind}"]')
     if wanted is not None and wanted not in names:
         raise BadInput(f"{wanted!r} is no service of the kind {kind}; this cluster has {', '.join(names)}")
     return wanted or names[0]

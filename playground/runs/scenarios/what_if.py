@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Mapping, Sequence
 from itertools import chain
+from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -38,14 +40,14 @@ from playground.session.timings import REAL_SETTLE, time_to_settle
 from playground.session.variation import USE, as_options, asked_by, in_words, key_of, remarks_on, varied
 
 
-def load_edited(name: str, settings: Sequence[str] = ()) -> Scenario:
+def load_edited(name: str | Path, settings: Sequence[str] = ()) -> Scenario:
     """Load a scenario by its built-in name, from a script, a TOML file, or a Python file with the code of a server.
     `settings` is a list of texts such as `"nodes=3"`, each of which does what `--set` does. One that the cluster does
     not have, or that makes a step impossible, raises `BadInput`.
     """
     if isinstance(settings, str | Mapping) or not all(isinstance(each, str) for each in settings):
         raise BadInput(f'settings are a list of texts, as in ["nodes=3"], not {brief(repr(settings))}')
-    return edited(load(name, settings), settings, "settings")
+    return edited(load(os.fspath(name), settings), settings, "settings")
 
 
 def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") -> Scenario:

@@ -10,7 +10,7 @@ from nodes.observation import Turn
 from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.happening import Sort
 from playground.status.story import Narrator, cites
-from playground.status.values import Health
+from playground.status.values import Health, LineKind
 from playground.status.words import lasting, listed, they
 from playground.systems.primary_backup.state import PrimaryBackupState
 from playground.systems.replicated.narration.event_log import ReplicatedLog
@@ -57,7 +57,9 @@ class PrimaryBackupNarrator(Narrator):
                 text = f"{name} takes over, but {they(rivals, 'is', 'are')} primary too: a split brain."
             if machine.state.epoch == 1 and not self._has_begun:
                 text = f"{name} becomes the first primary."
-            self.say(text, (name, *rivals), Health.DOWN if rivals else Health.OK, is_outcome=True)
+            self.say(
+                text, (name, *rivals), Health.DOWN if rivals else Health.OK, is_outcome=True, kind=LineKind.ELECTED
+            )
             self._has_begun = True
         elif cites(turn, rules.GIVE_WAY):
             winner, self.timer_set[name] = machine.state.primary, turn.at

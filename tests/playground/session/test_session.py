@@ -14,12 +14,12 @@ from nodes.host import SteppingClock, open_host
 from nodes.world import MachineFailed
 from playground import open_cluster
 from playground.io.errors import BadInput
-from playground.runs.playing.async_cluster import run
 from playground.session.digest import Digest
 from playground.session.recording import Intervention, load, save
 from playground.session.session import Session, replay
 from playground.session.spec import Spec
 from playground.session.workload import WorkloadSpec
+from playground.testing.cluster import run
 
 SECOND = 1_000_000
 WORKING = Spec(clients=("c1", "c2"), workload=WorkloadSpec(rate=20))

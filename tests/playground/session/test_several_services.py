@@ -23,7 +23,6 @@ from playground import open_cluster
 from playground.checks.histories.lines import write_histories
 from playground.io.errors import BadInput
 from playground.runs.conditions.evaluation import evaluate
-from playground.runs.playing.async_cluster import run as run_cluster
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import Run, check_names
 from playground.runs.reports.json_report import as_json
@@ -38,6 +37,7 @@ from playground.session.spec import ServiceSpec, Spec, service_of
 from playground.session.workload import WorkloadSpec
 from playground.systems.ring.checks import NAMES
 from playground.systems.ring.system import SYSTEM
+from playground.testing.cluster import run as run_cluster
 
 SECOND = 1_000_000
 BOTH = '[cluster]\nservices = ["raft", "ring"]\nclients = 2'

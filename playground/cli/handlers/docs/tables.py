@@ -18,7 +18,7 @@ from typing import Any, Literal, get_args, get_origin, get_type_hints
 import msgspec
 
 from algorithms.machine import Microseconds, Record
-from playground import PROVISIONAL, STABLE
+from playground import PROVISIONAL, STABLE, SUPPORTING
 from playground.checks.invariants import GUARANTEE, INVARIANTS
 from playground.cli.handlers.docs import clusters
 from playground.cli.handlers.docs.api import described
@@ -256,6 +256,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "ZooKeeper requests": lambda: served("protocols.zookeeper.served"),
     "stable API": lambda: described(STABLE),
     "provisional API": lambda: described(PROVISIONAL),
+    "supporting types": lambda: ", ".join(f"`{name}`" for name in SUPPORTING) + "\n",
 }
 """By the name in the comment above the table."""
 

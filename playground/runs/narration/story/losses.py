@@ -7,7 +7,7 @@ from collections import deque
 from algorithms.machine import counted
 from playground.checks.harm import Harm
 from playground.status.story import Narrator
-from playground.status.values import Health
+from playground.status.values import Health, LineKind
 
 GAP = 1_000_000
 """The least time between two lines on losses, and between two on stale reads (us)."""
@@ -47,7 +47,7 @@ class Losses:
             writes = counted(count, "more acknowledged write" if self._lost else "acknowledged write")
             why = ": " if harm.with_cause >= count else ", the latest because "
             text = f"{writes} {'is' if count == 1 else 'are'} lost{why}{harm.cause}."
-            say(text, harm.nodes, Health.DOWN, not self._lost)
+            say(text, harm.nodes, Health.DOWN, not self._lost, kind=LineKind.DATA_LOST)
             self._lost, self._lost_at = ever_lost, now
         if count := harm.regained - self._regained:
             them = "it" if count == 1 else "them"

@@ -7,7 +7,7 @@ same lanes, however fast it runs.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import groupby
 
@@ -35,8 +35,14 @@ MAX_LINES = 1_000
 class Monitor:
     """Watches the world of a session from now on. After unpickling, call `attach` again."""
 
-    def __init__(self, world: World, spec: Spec, watchers: Sequence[object] = ()) -> None:
-        """`watchers` are those of the spec's services, if any observe the world. Only they notice lost writes."""
+    def __init__(
+        self, world: World, spec: Spec, watchers: Sequence[object] = (), listener: Callable[[Line], None] | None = None
+    ) -> None:
+        """`watchers` are those of the spec's services, if any observe the world. Only they notice lost writes.
+
+        A `listener` gets each line at once, and in place of the story. So no lines are joined or left out.
+        """
+        self._listener = listener
         self._world, self._spec = world, spec
         self.is_production = spec.production
         self.skips_start = spec.script_rules
@@ -129,6 +135,9 @@ class Monitor:
 
     def tell(self, line: Line) -> None:
         """Add a line to the story, unless its service has just said the same. A loop would push out all else."""
+        if self._listener is not None:
+            self._listener(line)
+            return
         last = self._lines[-1] if self._lines else None
         if last is not None and line.service and (last.service, last.text) == (line.service, line.text):
             return
@@ -185,7 +194,8 @@ class Monitor:
 
     def _tell_of(self, at: int, fault: Fault) -> None:
         done, trigger = self._faults, self._world.firing
-        if done and (self._lines[-1].at, self._trigger) == (at, trigger) and continues(done[-1], fault):
+        is_same_moment = bool(self._lines) and (self._lines[-1].at, self._trigger) == (at, trigger)
+        if done and is_same_moment and continues(done[-1], fault):
             self._lines.pop()
             self.told -= 1
         else:

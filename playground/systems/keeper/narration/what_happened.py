@@ -11,7 +11,7 @@ from nodes.observation import Turn
 from playground.status.election_story import ElectionNarrator
 from playground.status.elections import ElectionState
 from playground.status.story import cites
-from playground.status.values import Health
+from playground.status.values import Health, LineKind
 from playground.systems.keeper.state import KeeperState
 
 
@@ -47,7 +47,7 @@ class KeeperNarrator(ElectionNarrator):
         for client in (client for number, client in self._expiring.items() if number not in sessions):
             which = "An old" if any(each.client == client for each in sessions.values()) else "The"
             text = f"{which} session of {client} expires, and with it its locks and ephemeral znodes."
-            self.say(text, (state.leader, client), Health.DEGRADED)
+            self.say(text, (state.leader, client), Health.DEGRADED, kind=LineKind.SESSION_EXPIRED, subjects=[client])
         due = sessions if turn is not None and cites(turn, rules.SESSION_EXPIRED) else self._expiring
         self._expiring = {key: each.client for key, each in sessions.items() if key in due and key not in tracked}
         self.is_expecting |= bool(self._expiring)

@@ -26,7 +26,7 @@ from nodes.observation import Turn
 from playground.io.escaping import visible
 from playground.status.response import Response
 from playground.status.story import Narrator, cites
-from playground.status.values import Health, Status
+from playground.status.values import Health, LineKind, Status
 from playground.status.words import listed, they
 from playground.systems.ring.lookup import alive
 from playground.systems.ring.movement import Change, copies_of, divisor
@@ -48,7 +48,10 @@ class RingNarrator(Narrator):
 
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
-        self._ring = RingState(self.timeline).ring
+        state = RingState(self.timeline)
+        self._ring = state.ring
+        if state.ring.coming:  # It begins during a change, and must know that to tell its end.
+            self.timeline.memory = state.change()
         self._traces = Traces(self._ring)
         self._is_replanned = False
         """Whether the latest change got a new goal on its way. Copies for the old goal are in no count."""
@@ -142,7 +145,8 @@ class RingNarrator(Narrator):
             self._is_replanned = bool(before.coming) and (before.members == ring.members or bool(expelled))
             change = self.timeline.memory = state.change()  # The picture must show the same figures.
             moves = f", so {change.movement.words()} of keys must move" if change.movement.copies > 1 else ""
-            self.say(f"{side}{_change(ring, self.settings.placement == 'modulo')}{moves}.", by, Health.DEGRADED)
+            text = f"{side}{_change(ring, self.settings.placement == 'modulo')}{moves}."
+            self.say(text, by, Health.DEGRADED, kind=LineKind.REBALANCING, subjects=_changing(ring))
         elif before.coming and ring.members == before.members:
             self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
         elif before.coming and isinstance(latest := self.timeline.memory, Change):
@@ -155,7 +159,7 @@ class RingNarrator(Narrator):
             text += "" if self._is_replanned else f"; {copies_of(moved)} {'was' if moved == 1 else 'were'} made"
             if not self._has_modulo() and by_modulo > moved and before.names != ring.names:
                 text += f" ({by_modulo:,} if placed by hash mod {len(ring.names)} instead of a ring)"
-            self.say(f"{side}{text}.", by, is_outcome=True)
+            self.say(f"{side}{text}.", by, is_outcome=True, kind=LineKind.REBALANCED, subjects=_changing(before))
             if moved and not self._is_replanned:
                 self.say("A node deletes a key that has moved away once all of the key's replicas have it.", by)
         self._ring = ring
@@ -227,7 +231,9 @@ class RingNarrator(Narrator):
         self._is_estranged |= not is_same and state.is_estranged
         if not self._is_estranged and state.is_estranged:
             text = "No answer crosses the split, so the sides take each other for dead."
-            self.say(text, [name for side in state.sides for name in side], Health.DEGRADED, is_outcome=True)
+            everyone = [name for side in state.sides for name in side]
+            cut_off = [name for name in everyone if name not in max(state.sides, key=len)]
+            self.say(text, everyone, Health.DEGRADED, is_outcome=True, kind=LineKind.DECLARED_DEAD, subjects=cut_off)
             self._is_estranged = True
 
     def _tell_reunion(self, state: RingState) -> None:
@@ -254,7 +260,9 @@ class RingNarrator(Narrator):
             if name := next(filter(self.servers.runs, dead), ""):  # The fault may as well be the watcher's.
                 watcher = state.dead[name]
                 text = f"{name} still runs, but is declared dead by {watcher}."
-            self.say(text, (watcher, *dead), Health.DEGRADED, is_outcome=True)
+            self.say(
+                text, (watcher, *dead), Health.DEGRADED, is_outcome=True, kind=LineKind.DECLARED_DEAD, subjects=dead
+            )
             self._suspected, self._dead = [], [*self._dead, *dead]
 
     def _tell_returns(self, state: RingState) -> None:
@@ -274,6 +282,11 @@ class RingNarrator(Narrator):
 def _holds(state: RingState, name: str, key: str, clock: VectorClock) -> bool:
     """Whether the node has a value that a tombstone with this clock had replaced."""
     return name in state.states and any(covers(clock, it.dot) for it in alive(state.states[name].storage.get(key)))
+
+
+def _changing(ring: Ring) -> list[str]:
+    """The nodes that are about to join, to leave, or to get another weight."""
+    return sorted({member.name for member in {*ring.members} ^ {*ring.coming}})
 
 
 def _change(ring: Ring, is_modulo: bool) -> str:

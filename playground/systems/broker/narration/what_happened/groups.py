@@ -11,7 +11,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import counted
 from nodes.observation import Turn
 from playground.status.story import Narrator, cites
-from playground.status.values import Health
+from playground.status.values import Health, LineKind
 from playground.status.words import lasting, listed, they
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.groups import CANNOT_REBALANCE, GroupState
@@ -64,7 +64,10 @@ class GroupNarrator:
             group, coordinator = each.group, each.coordinator
             if not state.servers.runs(coordinator):
                 continue  # Nobody hears of what it decides.
+            is_new = group.name not in self._known
             known = self._known.setdefault(group.name, GroupAccount(coordinator))
+            if is_new and turn is not None and cites(turn, rules.COORDINATE) and group.state == STABLE:
+                known.generation = group.generation  # It was stable before the story began.
             if known.coordinator != coordinator and group.members:
                 self._say(f'{coordinator} takes over as the coordinator of "{group.name}".', (coordinator,))
             if known.epoch != each.home.leader_epoch:
@@ -111,22 +114,25 @@ class GroupNarrator:
         silent = [name for name in left if known.members[name] <= state.states[known.coordinator].now]
         known.members, by = members, (known.coordinator,)
         then = "is empty" if group.state == EMPTY else "rebalances"
+        kind = LineKind.OTHER if group.state == EMPTY else LineKind.REBALANCING
         if left and turn and (cites(turn, rules.NOT_REVOKED) or cites(turn, rules.NOT_JOINED)):
             clock = state.servers.by_clock(known.coordinator, "the coordinator's")
             why = f"{they(left, 'has', 'have')} missed the rebalance timeout{clock}"
-            self._say(f'{why}, so the group "{group.name}" {then}.', (*by, *left), Health.DEGRADED)
+            text = f'{why}, so the group "{group.name}" {then}.'
+            self._say(text, (*by, *left), Health.DEGRADED, kind=kind, subjects=left)
         elif silent:
             why = f"has not heard {listed(silent)} for too long{state.servers.by_clock(known.coordinator)}"
-            self._say(f'The coordinator {why}, so the group "{group.name}" {then}.', (*by, *left), Health.DEGRADED)
+            text = f'The coordinator {why}, so the group "{group.name}" {then}.'
+            self._say(text, (*by, *left), Health.DEGRADED, kind=kind, subjects=left)
         elif left and joined and group.state == STABLE:  # They have the same group.instance.id.
             text = f'{they(joined, "takes", "take")} the place of {listed(left)} in the group "{group.name}".'
             self._say(text, (*by, *joined, *left), Health.DEGRADED, is_outcome=True)
         elif left:
             text = f'{they(left, "leaves", "leave")} the group "{group.name}", which {then}.'
-            self._say(text, (*by, *left), Health.DEGRADED)
+            self._say(text, (*by, *left), Health.DEGRADED, kind=kind, subjects=left)
         elif joined and known.generation and group.state != STABLE:
             text = f'{they(joined, "joins", "join")} the group "{group.name}", which rebalances.'
-            self._say(text, (*by, *joined), Health.DEGRADED)
+            self._say(text, (*by, *joined), Health.DEGRADED, kind=kind, subjects=joined)
 
     def _tell_moves(self, state: BrokerState, group: ConsumerGroup, known: GroupAccount) -> None:
         """The coordinator's plan, and each member that makes way for it."""
@@ -156,7 +162,8 @@ class GroupNarrator:
             self._narrator.is_expecting = not known.absent
         elif is_new:
             known.generation = group.generation
-            self._say(_assignment(state, group), (*by, *known.members), is_outcome=True)
+            text, kind = _assignment(state, group)
+            self._say(text, (*by, *known.members), is_outcome=True, kind=kind, subjects=list(known.members))
 
 
 def _given_up(state: BrokerState, group: Group, ids: list[str]) -> list[str]:
@@ -182,7 +189,7 @@ def _sessions(group: Group) -> dict[str, int]:
     return dict(sorted((each.client, each.deadline) for each in group.members.values()))
 
 
-def _assignment(state: BrokerState, group: Group) -> str:
+def _assignment(state: BrokerState, group: Group) -> tuple[str, LineKind]:
     """A cooperative rebalance takes two generations. In the first, the partitions that change hands have no reader."""
     topics = {topic: None for each in group.members.values() for topic in each.subscription(group.protocol).topics}
     assigned = group.assigned()
@@ -190,8 +197,8 @@ def _assignment(state: BrokerState, group: Group) -> str:
         each.partition for topic in topics for each in state.image.of_topic(topic) if each.partition not in assigned
     ]
     if revoked and group.protocol == COOPERATIVE:
-        return f'The members of "{group.name}" give up only {state.names(revoked)}, and keep the rest.'
-    return f'The group "{group.name}" is stable: {_shares(state, group)}.'
+        return f'The members of "{group.name}" give up only {state.names(revoked)}, and keep the rest.', LineKind.OTHER
+    return f'The group "{group.name}" is stable: {_shares(state, group)}.', LineKind.REBALANCED
 
 
 def _shares(state: BrokerState, group: Group) -> str:

@@ -23,7 +23,7 @@ from nodes.agenda import Arrival
 from nodes.observation import Turn
 from playground.status.response import Response
 from playground.status.story import Narrator, cites
-from playground.status.values import Health
+from playground.status.values import Health, LineKind
 from playground.status.words import lasting, listed, they
 from playground.systems.broker.narration.since_fault import Duties, broker_response, duties_of
 from playground.systems.broker.narration.what_happened.groups import CUES, GroupNarrator
@@ -45,7 +45,7 @@ class BrokerNarrator(Narrator):
         super().__init__(*given)
         self._groups = GroupNarrator(self)
         self._machines = self.servers.names
-        self._epoch = 0
+        self._epoch = max((each.term for each in self.timeline.elected), default=0)
         """That of the latest controller."""
         self._gone: list[str] = []
         self._is_frozen = False
@@ -110,7 +110,7 @@ class BrokerNarrator(Narrator):
             elected = f"{state.leader} is elected as the active controller."
             frozen = "No controller has a majority, so no leader can be replaced."
         if 0 < self._epoch < epoch:
-            self.say(elected, (state.leader,))
+            self.say(elected, (state.leader,), kind=LineKind.ELECTED)
             self.last_outcome = self.world.now  # Clients that still wait are about to be served.
         is_frozen = not state.leader and not any(map(state.reaches_majority, state.states))
         if is_frozen and not self._is_frozen:
@@ -130,7 +130,7 @@ class BrokerNarrator(Narrator):
                 why = f"no heartbeat for over {lasting(patience)}{state.servers.by_clock(turn.node)}"
                 names = [name for name in silent if name != turn.node] + ["its own broker"] * (turn.node in silent)
                 text = f"The controller {turn.node} declares {listed(names, 5)} dead: {why}."
-                self.say(text, (turn.node, *silent), Health.DEGRADED)
+                self.say(text, (turn.node, *silent), Health.DEGRADED, kind=LineKind.DECLARED_DEAD, subjects=silent)
             self._fencing = True
         if cites(turn, rules.ELECT_UNCLEAN) and turn.node == state.leader:
             text = "The controller elects a replica that is not in sync. Any records that it lacks are lost."
@@ -164,7 +164,8 @@ class BrokerNarrator(Narrator):
                 it.leader == it.replicas[0] and self._leaders[it.partition] in it.in_sync_replicas for it in led
             )
             text = f"The controller picks {_leaderships(state, led)}{': a switch to preferred leaders' * is_return}."
-            self.say(text, (*by, *(each.leader for each in led)), is_outcome=True)
+            leaders = [each.leader for each in led]
+            self.say(text, (*by, *leaders), is_outcome=True, kind=LineKind.PARTITION_LEADER, subjects=leaders)
         if unaware := [each.partition for each in changed if each.partition in state.zombies]:
             self.say(state.zombie_sentence(unaware), by, Health.DEGRADED, is_outcome=True)
         if lost := [each for each in changed if not each.leader and each.partition not in unaware]:
@@ -202,14 +203,16 @@ class BrokerNarrator(Narrator):
             self._untold, takers = {}, _takers(new)
             what = state.listed([each for each in new if each.adding] or new)
             task = f"copy {what} to {listed(takers)}" if takers else f"take replicas away from {what}"
-            self.say(f"A reassignment asks the brokers to {task}.", (*by, *takers), Health.DEGRADED)
+            text = f"A reassignment asks the brokers to {task}."
+            self.say(text, (*by, *takers), Health.DEGRADED, kind=LineKind.REBALANCING, subjects=takers)
         if moved and not moving:
             replicas = {each.partition: set(each.replicas) for each in state.partitions}
             done = [each for each in moved if replicas.get(each.partition) == {*each.replicas} - {*each.removing}]
             if cancelled := [each for each in moved if each not in done]:
                 self.say(f"The reassignment of {state.listed(cancelled)} is cancelled.", by, is_outcome=True)
             if done:
-                self.say(f"The reassignment is complete{_result(state, done)}.", by, is_outcome=True)
+                text = f"The reassignment is complete{_result(state, done)}."
+                self.say(text, by, is_outcome=True, kind=LineKind.REBALANCED, subjects=_takers(done))
             self._moved = {}
 
 

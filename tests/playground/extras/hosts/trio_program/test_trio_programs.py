@@ -15,7 +15,6 @@ from nodes.observation import Observation, Turn
 from playground import open_cluster
 from playground.extras.hosts.program.settings import APPROVED, CONSENT
 from playground.io.errors import BadInput
-from playground.runs.playing.async_cluster import run as run_trio
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario, read_scenario
@@ -23,6 +22,7 @@ from playground.session import recording
 from playground.session.digest import Digest
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
+from playground.testing.cluster import run as run_trio
 
 ECHO = """
 async def echo(stream):

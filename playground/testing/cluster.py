@@ -1,4 +1,4 @@
-"""A cluster for your own tests, under Trio and in virtual time.
+"""A cluster for your own programs and tests, under Trio and in virtual time.
 
     async def main():
         async with open_cluster(nodes=3, seed=7) as cluster:
@@ -13,7 +13,7 @@ saved and replayed.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import AbstractContextManager, asynccontextmanager, nullcontext
 from contextvars import ContextVar
 from functools import cached_property, partial, wraps
@@ -36,6 +36,7 @@ from playground.runs.conditions.inquiry import Inquiry
 from playground.runs.playing.blocks import block, block_use_in
 from playground.runs.playing.fault_blocks import FaultBlocks
 from playground.runs.playing.figures_in_seconds import Figures, in_seconds
+from playground.runs.playing.run import LOOK, Run
 from playground.runs.playing.service_client import Caller, outcome_of
 from playground.runs.playing.typed_faults import TypedFaults
 from playground.runs.scenarios.chaos_script import read_steps, without_comments
@@ -49,6 +50,9 @@ from playground.session.language.values import Group
 from playground.session.plugin import catalogue
 from playground.session.plugin.registry import load_system
 from playground.session.session import Session
+from playground.testing.balance import Holdings, Move, holdings_of, moves_of
+from playground.testing.events import EventKind, EventSource, EventStream
+from playground.testing.reports import HtmlReport, report_page, report_text
 
 T = TypeVar("T")
 Ts = TypeVarTuple("Ts")
@@ -63,7 +67,7 @@ class NoClient(BadInput, AttributeError):
 
 
 class Cluster(TypedFaults):
-    """A running cluster, as tests use it. Nodes are named as in the spec (`n1`.., `c1`..). The attributes `raft`,
+    """A running cluster. Nodes are named as in the spec (`n1`.., `c1`..). The attributes `raft`,
     `ring`, `broker` and `keeper` are the clients of those systems, on the calling task's client node."""
 
     host: Host
@@ -74,6 +78,9 @@ class Cluster(TypedFaults):
         """The names given by `let`, and `it`."""
         self._blocks = FaultBlocks(session)
         self._block_use = block_use_in(session)
+        self._checked = CheckedSession.around(session)
+        self._event_source: EventSource | None = None
+        self._is_closed = False
 
     def __repr__(self) -> str:
         return f"<cluster of {', '.join(each.name for each in self.session.spec.services)}, seed {self.session.seed}>"
@@ -99,7 +106,7 @@ class Cluster(TypedFaults):
             raise BadInput(f"cluster.{system} exists only while the test runs; {remedy}")
         clients = self.session.spec.clients
         if not clients:
-            raise BadInput(f"cluster.{system} needs a client node; write clients=1 in the marker `cluster`")
+            raise BadInput(f"cluster.{system} needs a client node; give the cluster clients=1")
         node = self.here if self.here in clients else clients[0]
         return import_module(module).CLIENT(self.session, self.host, node)
 
@@ -108,10 +115,18 @@ class Cluster(TypedFaults):
         """Inside the block the cluster uses Trio's time, and tasks use its network if a service offers sockets."""
         offers = ((self.session.system(each.name).user_code, each.name) for each in self.session.spec.services)
         sockets = (code.sockets(self.host, name, lambda: self.here) for code, name in offers if code.has_sockets)
-        with self._seeded_tasks():
-            async with open_host(self.world) as self.host:
-                with next(sockets, nullcontext()):
-                    yield
+        self._is_closed = False
+        try:
+            with self._seeded_tasks():
+                async with open_host(self.world) as self.host:
+                    if self._checked is not None:
+                        self.host.look_every(LOOK, self._checked.look)
+                    with next(sockets, nullcontext()):
+                        yield
+        finally:
+            self._is_closed = True
+            if self._event_source is not None:
+                self._event_source.close()
         self._block_use.warn_if_none_was_entered()
 
     def _seeded_tasks(self) -> AbstractContextManager[None]:
@@ -155,10 +170,46 @@ class Cluster(TypedFaults):
 
     def figures(self, service: str) -> Figures:
         """What the service's clients have got so far, and its work of recovery. Raises BadInput for an unknown name."""
-        checked = CheckedSession.around(self.session)
-        if checked is None:
-            raise BadInput("open_cluster measures nothing; for figures, use the fixture `cluster` in pytest")
-        return in_seconds(checked.figures(Inquiry(self.session).service(service))[service])
+        name = Inquiry(self.session).service(service)
+        return in_seconds(self._measured().figures(name)[name])
+
+    def holdings(self, service: str, kind: str | None = None, *, group: str | None = None) -> Holdings:
+        """Who holds the service's items of one kind now, or the partitions of one consumer group."""
+        name = Inquiry(self.session).service(service)
+        return holdings_of(self._measured(), name, kind, group)
+
+    def moves(self, service: str, kind: str | None = None) -> list[Move]:
+        """What has moved in the service, oldest first. The latest 300 moves of each kind are kept."""
+        name = Inquiry(self.session).service(service)
+        return moves_of(self._measured().balance[name], kind)
+
+    def events(self, service: str | Sequence[str] = (), kind: EventKind | Sequence[EventKind] = ()) -> EventStream:
+        """What happens from this call on, in these services and of these kinds; by default, everything."""
+        if self._is_closed:
+            raise BadInput("the cluster's block has ended; call `events` inside it, before what you want to see")
+        if self._event_source is None:
+            # A fixture may call this before the cluster has its host.
+            self._event_source = EventSource(self.session, lambda readers: self.host.wake_onlookers(readers))
+        return self._event_source.stream(service, kind)
+
+    def report(self, *, verbose: bool = False) -> str:
+        """The report of the run so far. After the cluster's block, it first heals all faults, and has every check."""
+        return report_text(self._reported(), verbose)
+
+    def html_report(self) -> HtmlReport:
+        """The same as a web page, with plots."""
+        return report_page(self._reported())
+
+    def _reported(self) -> Run:
+        running = self._measured()
+        if self._is_closed and not running.has_ended:
+            running.play()
+        return running
+
+    def _measured(self) -> Run:
+        if not isinstance(self._checked, Run):
+            raise BadInput("a cluster around a bare Session measures nothing; make it with open_cluster")
+        return self._checked
 
     async def do(self, line: str) -> Any:
         """Carry out a command, or any lines of a script. Returns the outcome of a single request, and otherwise
@@ -307,6 +358,6 @@ class Cluster(TypedFaults):
 
 
 def run(main: Callable[[*Ts], Awaitable[T]], *args: *Ts, pace: Pace | None = None) -> T:
-    """`trio.run` in virtual time, at full speed or at a `pace`."""
+    """`trio.run` in virtual time, at full speed or at a `pace` such as `Pace(1, time.monotonic)`."""
     with seeded_batches(Random(0)):  # Tasks may race before a cluster with its own seed is open.
         return trio.run(main, *args, clock=SteppingClock(pace=pace))

@@ -1,0 +1,109 @@
+"""Who holds what and what has moved, as a program or a test gets them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from algorithms.units import SECOND
+from playground.figures.balance import BalanceMeter
+from playground.io.errors import BadInput
+from playground.io.wording import listed
+from playground.runs.checking.checked_session import CheckedSession
+from playground.status import holdings
+from playground.status.holdings import HandOver, Held, Holding
+
+
+@dataclass(frozen=True)
+class Holdings:
+    """Who holds the items of one kind. By node, `counts` has their number and `items` their names. `down` are the
+    nodes that do not run, and `unheld` the items that nobody holds. `imbalance` is the largest count in percent of
+    the mean."""
+
+    kind: str
+    counts: dict[str, int]
+    items: dict[str, list[str]]
+    down: tuple[str, ...]
+    unheld: tuple[str, ...]
+    imbalance: int | None
+
+
+@dataclass(frozen=True)
+class Move:
+    """A change of holders, in which `moved` of `total` items, or `share` percent, got a new one. `gained` counts them
+    by node. `by_modulo` is how many copies hash mod n would move instead. Times are in seconds."""
+
+    kind: str
+    group: str
+    began: float
+    duration: float
+    has_ended: bool
+    moved: int
+    total: int
+    share: float
+    gained: dict[str, int]
+    by_modulo: int | None
+    hand_overs: tuple[HandOver, ...]
+
+
+def holdings_of(run: CheckedSession, service: str, kind: str | None, group: str | None) -> Holdings:
+    """Those of this kind, or else of the service's first. Raises BadInput."""
+    present = run.balance[service].holdings()
+    wanted = _held(kind) if kind else None
+    found = [each for each in present if wanted in (None, each.shares.kind) and group in (None, each.shares.group)]
+    if not found:
+        what = f'{wanted or Held.PARTITIONS} of the group "{group}"' if group else wanted or "holdings"
+        instead = f"; ask for {_choices(present)}" if present else ""
+        raise BadInput(f"{service} has no {what} at the moment{instead}")
+    if wanted and len(found) > 1:
+        raise BadInput(f"{service} has several groups; ask for {_choices(found)}")
+    holding = found[0]
+    shares = holding.shares
+    items: dict[str, list[str]] = {node: [] for node in shares.counts}
+    for item, nodes in sorted(holding.holders.items()):
+        for node in nodes:
+            if (item, node) not in holding.absent:
+                items.setdefault(node, []).append(item)
+    dead = [name for name, node in run.session.world.nodes.items() if not node.up]
+    return Holdings(
+        kind=shares.kind.value,
+        counts=dict(shares.counts),
+        items=items,
+        down=tuple(name for name in shares.counts if name in (*shares.down, *dead)),
+        unheld=shares.unheld,
+        imbalance=shares.imbalance,
+    )
+
+
+def moves_of(meter: BalanceMeter, kind: str | None) -> list[Move]:
+    """Those of this kind, or of all. Raises BadInput."""
+    wanted = _held(kind) if kind else None
+    return [_in_seconds(move) for move in meter.fields()["moves"] if wanted in (None, move.kind)]
+
+
+def _held(kind: str) -> Held:
+    try:
+        return Held(kind)
+    except ValueError:
+        raise BadInput(f'nodes hold no "{kind}"; the kinds are {listed(list(Held))}') from None
+
+
+def _choices(present: Sequence[Holding]) -> str:
+    shares = (each.shares for each in present)
+    return " or ".join(f'group="{each.group}"' if each.group else f'"{each.kind}"' for each in shares)
+
+
+def _in_seconds(move: holdings.Move) -> Move:
+    return Move(
+        kind=move.kind.value,
+        group=move.after.group,
+        began=move.since / SECOND,
+        duration=(move.until - move.since) / SECOND,
+        has_ended=not move.is_open,
+        moved=move.moved,
+        total=move.total,
+        share=move.share,
+        gained=dict(move.gained),
+        by_modulo=move.by_modulo,
+        hand_overs=move.hand_overs,
+    )

@@ -1,0 +1,74 @@
+"""The verdict and the report of a run that a program or a test has driven."""
+
+from __future__ import annotations
+
+from html import escape
+from io import StringIO
+
+from msgspec.structs import replace
+
+from playground.io.errors import BadInput
+from playground.runs.playing.result import STEPS, RunResult
+from playground.runs.playing.run import Run
+
+
+class ChecksFailed(AssertionError):
+    """Raised at the end of a test, or of `open_cluster(checks=True)`, if some `checks` do not hold."""
+
+    checks: tuple[str, ...] = ()
+
+
+class HtmlReport(str):
+    """The source of a web page. A notebook shows the page."""
+
+    def _repr_html_(self) -> str:
+        # Without the frame, the page's styles would change the whole notebook.
+        return f'<iframe sandbox srcdoc="{escape(self)}" style="width: 100%; height: 40rem; border: 0"></iframe>'
+
+
+def require_checks(running: Run) -> None:
+    """Raise ChecksFailed unless all checks pass in a run that has ended."""
+    __tracebackhide__ = True
+    if failed := [each for each in running.result().checks if each.verdict != "pass"]:
+        error = ChecksFailed("\n".join(f"{each.name}: {each.printable}" for each in failed))
+        error.checks = tuple(each.name for each in failed)
+        raise error
+
+
+def report_text(running: Run, verbose: bool) -> str:
+    """What `playground run` would write into a file."""
+    from rich.console import Console  # Most tests ask for no report, and these imports take time.
+
+    from playground.runs.reports.terminal import PLAIN, print_report
+
+    text = StringIO()
+    console = Console(file=text, width=PLAIN, force_terminal=False, force_jupyter=False, color_system=None)
+    print_report(running.with_overview(_result(running)), 0, console, verbose)
+    return text.getvalue().rstrip()
+
+
+def report_page(running: Run) -> HtmlReport:
+    """What `playground run --html` would write. Raises BadInput if the run cannot be played again."""
+    from playground.debug.reports.page import chapter, page
+
+    if has_sockets(running):
+        raise BadInput("a page is drawn from a replay, which would lack what your sockets have sent; use `report`")
+    repeat = f"To repeat the run, start your code again with the seed {running.seed}."
+    return HtmlReport(page([chapter(running, _result(running), repeat=repeat)]).decode())
+
+
+def has_sockets(running: Run) -> bool:
+    """Whether tasks use the simulated network. A recording lacks what they send."""
+    session = running.session
+    return any(session.system(each.name).user_code.has_sockets for each in session.spec.services)
+
+
+def _result(running: Run) -> RunResult:
+    """The code's own assertions take the place of steps. Some checks can decide only after the final healing."""
+    result = running.result()
+    checks = tuple(each for each in result.checks if each.name != STEPS)
+    if running.has_ended:
+        return replace(result, checks=checks, title="the whole run")
+    decided = tuple(each for each in checks if each.verdict != "unknown")
+    result = replace(result, checks=decided, title="the run so far, without checks that are undecided")
+    return replace(result, verdict=result.outcome)
