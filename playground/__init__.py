@@ -89,7 +89,7 @@ PROVISIONAL = {
 
 SUPPORTING = {
     "Block": "playground.runs.playing.typed_faults:Block",
-    "Body": "algorithms.maelstrom.protocol:Body",
+    "Body": "algorithms.maelstrom:Body",
     "Done": "playground.session.plugin.running:Done",
     "EventKind": "playground.testing.events:EventKind",
     "HistoryResult": "playground.checks.history_result:HistoryResult",
@@ -189,8 +189,7 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from algorithms.broker.commands import Polled, Produced
     from algorithms.kv import Append, CompareAndSet, Get, Put, Value
     from algorithms.machine import Answer, Asked, Failed, Machine, Ok, Record, Unknown
-    from algorithms.maelstrom import ErrorCode, Node, always, in_the_end, sometimes
-    from algorithms.maelstrom.protocol import Body
+    from algorithms.maelstrom import Body, ErrorCode, Node, always, in_the_end, sometimes
     from algorithms.ring.commands import Found
     from nodes.host.clock import Pace
     from nodes.host.waiters import Stuck
