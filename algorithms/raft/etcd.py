@@ -1,7 +1,7 @@
 """What etcd's server adds to Raft: any member takes requests, and time is counted in ticks.
 
 Each part has a setting. With `forward_requests`, a follower passes a request on to its leader and the answer back, and
-a member without a leader holds it. Nobody repeats a write, so one that went to a dead leader waits out its timeout.
+a member without a leader holds it. Nobody repeats a write that went to a dead leader, so it waits out its timeout.
 `member.py` adds the connections.
 
 In etcd's source, forwarding is in `stepFollower`, `node.run` and `requestCurrentIndex`, the ticks are in `tickElection`

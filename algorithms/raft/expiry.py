@@ -8,7 +8,7 @@ from __future__ import annotations
 from algorithms.machine import CancelTimer, Effect, Event, Received, Record, Send, SetTimer, TimerFired
 from algorithms.raft.etcd import request_timeout
 from algorithms.raft.member import MemberMachine
-from algorithms.replicated.messages import ClientRequest, ClientResponse, RequestTimedOut
+from algorithms.replicated.messages import ClientRequest, ClientResponse, NotProposed, RequestTimedOut
 
 EXPIRY = "expiry"
 """The first word of a request's timer. The others are the client's node, its id, and the sequence."""
@@ -41,6 +41,37 @@ class ExpiringMachine(MemberMachine):
             request = event.message.request
             timeout = request_timeout(state.settings.election_timeout_shortest)
             effects.append(SetTimer(_timer(event.source, request.client_id, request.sequence), timeout, timeout))
+        return effects
+
+
+class ReturningMachine(ExpiringMachine):
+    """A write that has waited for a leader all that time gets another error, after which its client repeats it.
+
+    In etcd, `Propose` blocks without a leader, and its context's error reaches the client unchanged.
+    """
+
+    def handle(self, event: Event, now: int) -> list[Effect]:
+        """One turn. Overdue writes are returned first, since any turn may forget them before their timers fire."""
+        state = self.state
+        fired = event.name if type(event) is TimerFired else ""
+        oldest = now - request_timeout(state.settings.election_timeout_shortest)
+        is_due = fired.startswith(EXPIRY) or (state.held and state.held[0].arrived_at < oldest)
+        effects = self._return_writes(fired, oldest) if is_due else []
+        if effects and CancelTimer(fired) in effects:
+            return effects
+        return effects + super().handle(event, now)
+
+    def _return_writes(self, fired: str, oldest: int) -> list[Effect]:
+        """Give up the clients' held writes whose timer has fired, or that arrived before `oldest` (us)."""
+        state = self.state
+        effects: list[Effect] = []
+        for waiting in [each for each in state.held if not each.is_read and each.source in state.clients]:
+            request = waiting.message.request
+            timer = _timer(waiting.source, request.client_id, request.sequence)
+            if timer == fired or waiting.arrived_at < oldest:
+                state.held.remove(waiting)
+                error = NotProposed(request.client_id, request.sequence)
+                effects += [CancelTimer(timer), Send(waiting.source, error, at_once=True)]
         return effects
 
 

@@ -123,6 +123,13 @@ class RequestTimedOut(Record, frozen=True):
     sequence: int
 
 
+class NotProposed(Record, frozen=True):
+    """A server has given up a write for which it never had a leader (gRPC's `DeadlineExceeded`)."""
+
+    client_id: str
+    sequence: int
+
+
 class KeepAlive(Record, frozen=True):
     """With `heartbeat_channel`: a sign of life between a leader and a follower that does not queue behind entries.
 

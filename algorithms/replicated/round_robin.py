@@ -13,7 +13,7 @@ from algorithms.machine import CancelTimer, Failed, Outcome, Record, Saved, Send
 from algorithms.replicated.client import LogClient
 from algorithms.replicated.client_request import Request
 from algorithms.replicated.client_settings import LogClientSettings
-from algorithms.replicated.messages import ClientResponse, Connect, Connected, GoAway, RequestTimedOut
+from algorithms.replicated.messages import ClientResponse, Connect, Connected, GoAway, NotProposed, RequestTimedOut
 from algorithms.units import SECOND
 
 RECONNECT = "reconnect"
@@ -26,7 +26,7 @@ CONNECT_TIMEOUT = 20 * SECOND
 REQUESTS = Channel("grpc")
 """The client sends no keep-alives by default, so only Linux ends a silent connection."""
 RESPONSES = Channel(REQUESTS.name, is_reply=True)
-FROM_SERVERS = frozenset((ClientResponse, Connected, GoAway, RequestTimedOut))
+FROM_SERVERS = frozenset((ClientResponse, Connected, GoAway, NotProposed, RequestTimedOut))
 
 
 def grpc_channel(message: Record) -> Channel:
@@ -67,7 +67,7 @@ class GrpcClient(LogClient):
             self._leave(source)
         elif type(message) is Connected:
             self._gain_connection(source, message)
-        elif type(message) is RequestTimedOut:
+        elif type(message) is RequestTimedOut or type(message) is NotProposed:
             self._time_out(source, message)
         else:
             super()._on_response(source, message)
@@ -147,10 +147,16 @@ class GrpcClient(LogClient):
 
     # ------------------------------------------------------------ tries
 
-    def _time_out(self, server: str, message: RequestTimedOut) -> None:
+    def _time_out(self, server: str, message: RequestTimedOut | NotProposed) -> None:
         identity = message.client_id, message.sequence
         request = self._by_identity.get(identity)
-        if request is not None and request.awaits(server, identity):
+        if request is None or not request.awaits(server, identity):
+            return
+        if type(message) is NotProposed:
+            # After a deadline that is not the caller's own, any request is repeated (`unaryClientInterceptor`).
+            request.answered_by(server, identity)
+            self._try(request)
+        else:
             self._abort(request, f"etcdserver: request timed out on {server}")
 
     def _abort(self, request: Request, reason: str) -> None:

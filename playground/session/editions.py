@@ -65,6 +65,8 @@ class ProductionRules(NamedTuple):
     """The keeper has ZooKeeper's defaults, client and workload. Without it, it keeps its short timeouts."""
     queues_fetches: bool = False
     """Kafka's consumer delivers fetches as they arrived. Without it, a slow one starves its last partitions."""
+    repeats_unproposed: bool = False
+    """etcd's client repeats a write that a member has given up without ever having a leader for it."""
 
 
 _OF_0_8 = ProductionRules(release="0.8.0")
@@ -84,6 +86,7 @@ _OF_1_1 = _OF_1_0._replace(
     release="1.1.0",
     has_zookeeper=True,
     queues_fetches=True,
+    repeats_unproposed=True,
 )
 PRODUCTION = {1: _OF_0_8, 2: _OF_0_9, 3: _OF_1_0, 4: _OF_1_1}
 LATEST_PRODUCTION = max(PRODUCTION)

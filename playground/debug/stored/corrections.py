@@ -111,6 +111,13 @@ CORRECTIONS = (
         "production's timeouts and clients; production_edition=3 gives the run of 1.0.0",
         production_edition=4,
     ),
+    # An isolated member failed six times as many writes as in etcd.
+    Correction(
+        "1.1.0",
+        ("raft",),
+        "production's writes at a member without a leader; production_edition=3 gives the run of 1.0.0",
+        production_edition=4,
+    ),
     # A slow consumer starved its last partitions.
     Correction(
         "1.1.0",

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, get_args
 from algorithms.connections import Disconnected
 from algorithms.machine import Append, Record, Save, Saved, Trim
 from algorithms.raft.etcd import request_timeout
-from algorithms.raft.expiry import AnswerSent, ExpiringMachine
+from algorithms.raft.expiry import AnswerSent, ExpiringMachine, ReturningMachine
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.member import MemberMachine
 from algorithms.raft.messages import (
@@ -24,7 +24,7 @@ from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
 from algorithms.raft.settings import RaftSettings
 from algorithms.raft.without_tcp import EtcdMachine, imitates_etcd
 from algorithms.replicated.client import LogClient
-from algorithms.replicated.messages import Connect, Connected, GoAway, RequestTimedOut
+from algorithms.replicated.messages import Connect, Connected, GoAway, NotProposed, RequestTimedOut
 from algorithms.replicated.round_robin import GrpcClient
 from algorithms.replicated.without_tcp import RoundRobinClient
 from algorithms.without_tcp import ConnectionReset
@@ -121,7 +121,8 @@ class RaftMachines(LogMachines):
             return factory
         if spec.has_tcp and factory.func in (RaftMachine, EtcdMachine):
             expires = spec.rules.answers_expired and _has_patient_client(service, spec)
-            return partial(ExpiringMachine if expires else MemberMachine, *factory.args)
+            expiring = ReturningMachine if spec.rules.repeats_unproposed else ExpiringMachine
+            return partial(expiring if expires else MemberMachine, *factory.args)
         if factory.func is LogClient:
             *_, settings = factory.args
             if settings.round_robin and getattr(service.settings, "forward_requests", False):
@@ -150,7 +151,7 @@ class RaftMessaging(Messaging):
     sayings = "playground.systems.raft.narration.messages"
     types = (
         *get_args(Message),
-        *(Connect, Connected, GoAway, RequestTimedOut, AnswerSent),
+        *(Connect, Connected, GoAway, RequestTimedOut, NotProposed, AnswerSent),
         *(OpenStream, LinkHeartbeat, Disconnected, ConnectionReset),
     )
     log = RaftLog

@@ -15,7 +15,7 @@ from algorithms.raft.messages import (
     TimeoutNow,
 )
 from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
-from algorithms.replicated.messages import Connect, Connected, GoAway, RequestTimedOut
+from algorithms.replicated.messages import Connect, Connected, GoAway, NotProposed, RequestTimedOut
 from algorithms.without_tcp import ConnectionReset
 from tui.drawing.glyphs import Kind
 from tui.systems import replicated
@@ -71,6 +71,7 @@ MESSAGES: dict[type[Record], Label] = {
     **replicated.MESSAGES,
     **dict.fromkeys(BETWEEN_SERVERS, Label(raft_kind, raft_words, quiet=False)),  # Its heartbeats are worth watching.
     **dict.fromkeys((Connect, Connected, GoAway, OpenStream, Disconnected, ConnectionReset), Label(Kind.OTHER)),
+    NotProposed: Label(Kind.ANSWER, lambda error: f"no leader {error.sequence}"),
     RequestTimedOut: Label(Kind.ANSWER, lambda error: f"timed out {error.sequence}"),
     AnswerSent: Label(Kind.BEAT, "answer sent"),
     LinkHeartbeat: Label(Kind.BEAT, "link alive"),

@@ -27,6 +27,7 @@ REPLICATED: Sayings = {
     log.ChangeConfiguration: Saying(lambda asked: f"Let only {few(asked.voters, 'server', 7)} vote.", asks=True),
     log.TransferLeadership: Saying("Let {target} lead.", asks=True),
     log.ClientResponse: Saying(_response, answers=True),
+    log.NotProposed: Saying("I found no leader; ask again.", answers=True),
     log.RequestTimedOut: Saying("I gave up; it may still happen.", answers=True),
     log.Connect: Saying("Let me connect.", asks=True),
     log.Connected: Saying(lambda news: f"Connected; {few(news.voters, 'server', 0)} may vote.", answers=True),

@@ -102,9 +102,10 @@ PATIENT = f"{FEW}set raft.client.request_timeout=9s\n"
     ("steps", "seconds"),
     [
         ("kill leader(raft)", 7),
-        ("isolate leader(raft)", 7),
+        ("set production_edition=3\nisolate leader(raft)", 7),
         ("disk follower(raft) slow 10m", 7),
-        ("set raft.election_timeout_shortest=500ms\nisolate follower(raft)", 6),
+        ("set production_edition=3\nset raft.election_timeout_shortest=500ms\nisolate follower(raft)", 6),
+        ("set raft.election_timeout_shortest=500ms\nkill leader(raft)", 6),
         ("pause follower(raft)", 9),
         ("set production_edition=2\nkill leader(raft)", 9),
     ],
@@ -112,6 +113,16 @@ PATIENT = f"{FEW}set raft.client.request_timeout=9s\n"
 def test_a_member_that_runs_gives_a_write_up_after_five_seconds_and_two_election_timeouts(steps, seconds):
     figures = figures_of(f"{PATIENT}{steps}\nwait 11s")
     assert figures.longest_wait == pytest.approx(seconds * SECOND, abs=50 * MS)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("pause", ["", "at 9s pause lone for 3s"])
+def test_of_an_isolated_members_writes_only_those_fail_that_it_forwarded_before_it_missed_its_leader(pause):
+    steps = f"wait 1s\nlet lone = follower(raft)\nisolate lone\n{pause}\nwait 18s"
+    figures = figures_of(f"set raft.client.request_timeout=30s\n{steps}")
+    rate, longest_election_timeout = 30 / 3, 2
+    assert 0 < figures.failed <= rate * longest_election_timeout
+    assert figures.longest_wait > 14 * SECOND, "Some retries come to the same member again."
 
 
 # ---------------------------------------------------------------- wiped members
