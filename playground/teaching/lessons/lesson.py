@@ -133,6 +133,8 @@ class Goal(Record, frozen=True):
     dead_ends: tuple[DeadEnd, ...] = ()
     wrong_solutions: tuple[WrongSolution, ...] = ()
     obstacles: tuple[Obstacle, ...] = ()
+    allows_auto_time: bool = False
+    """Whether time may run by itself although the goal is a bug hunt."""
 
     @property
     def conditions(self) -> tuple[Condition, ...]:

@@ -46,6 +46,7 @@ MOST_OPTIONS = 9
 BUDGET = Range(0, 1_000)
 PATIENCE = 10_000_000
 """The default time limit of a solution: ten virtual seconds."""
+IN_GOAL = ("need", "then-need", "lost", "not-yet", "faults", "forbid", "hint", "within", "auto-time")
 SETTING = re.compile(r"set\s+[\w.]+\s*=")
 """A command may begin with `set` too."""
 
@@ -235,7 +236,7 @@ def goal(block: Block, solution: tuple[Line, ...], place: Place) -> tuple[Goal, 
     In released lessons a line of the task may begin with "lost" or "not-yet", so one without a condition is text.
     """
     others, dead_ends, obstacles, doubts = [], [], [], []
-    for entry in entries_of(block, ("need", "then-need", "lost", "not-yet", "faults", "forbid", "hint", "within")):
+    for entry in entries_of(block, IN_GOAL):
         try:
             if entry.word == "lost":
                 dead_ends.append(DeadEnd(*_reason(entry, place)))
@@ -315,6 +316,10 @@ def _with(found: Goal, entry: Entry) -> Goal:
             return replace(found, within=read_duration(entry.text))
         case "faults":
             return replace(found, faults=read_whole(entry.text, BUDGET))
+        case "auto-time":
+            if entry.text:
+                raise BadInput('"auto-time" stands alone on its line')
+            return replace(found, allows_auto_time=True)
         case "forbid":
             words = (each.strip('"') for each in re.findall(r'"[^"]+"|[^\s,]+', entry.text))
             return replace(found, forbidden=(*found.forbidden, *words))

@@ -15,12 +15,13 @@ from playground.teaching.lessons.scene import Scene, scene_at
 
 
 def is_race(lesson: Lesson, page: int, goal: Goal) -> bool:
-    """Whether the goal is a bug hunt, or its solution fails when a reaction after each command replaces its waits.
+    """Whether the goal's solution fails when a reaction after each command replaces its waits.
 
-    A trial decides that, so no lesson's file has to. The caller's scene has planted the bug.
+    A trial decides that. A bug hunt is a race unless it asks for the trial: with longer waits, its check may fail for
+    another reason than the bug. The caller's scene has planted the bug.
     """
     setup = lesson.setup_of(page)
-    if setup.bug and goal.faults is not None:
+    if setup.bug and goal.faults is not None and not goal.allows_auto_time:
         return True
     lines = _acting(goal)
     if len(lines) < 2:
