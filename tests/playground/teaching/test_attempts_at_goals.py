@@ -14,15 +14,17 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from helpers.lesson_texts import on_the_page
+from helpers.lesson_texts import as_released, on_the_page
 
 from playground.io.errors import BadInput
 from playground.runs.advice.for_the_console import advise
 from playground.runs.advice.situation import Situation
-from playground.teaching.first_steps import FIRST_HOUR, SHORT_PATH
+from playground.teaching.first_steps import FIRST_HOUR, HUNTS, SHORT_PATH
 from playground.teaching.lessons import LessonPlayer, library
 from playground.teaching.lessons.attempt import Attempt
 from playground.teaching.lessons.lesson import Goal
+from playground.teaching.lessons.player import is_step
+from playground.teaching.lessons.vocabulary import code
 
 ATTEMPTS = {
     (file.stem, number): goal
@@ -30,6 +32,7 @@ ATTEMPTS = {
     for number, goal in enumerate(tomllib.loads(file.read_text("utf-8"))["goal"])
 }
 COSTLY = ("file-on-three-nodes", "groups-and-rebalancing", "paxos-for-one-value")
+RACES = ("hunt-vanishing-write", "hunt-wrong-winner", "hunt-second-value")
 
 load = cache(library.load)
 
@@ -56,7 +59,7 @@ def at_goal(name: str, goal: int) -> closing[LessonPlayer]:
 def type_in(player: LessonPlayer, commands: str) -> None:
     for command in commands.split("; "):
         assert player.is_stuck, f"It was accepted before `{command}`."
-        player.command(command)
+        (player.step if is_step(command) else player.command)(command)
         player.run_on()
 
 
@@ -76,7 +79,19 @@ def test_a_wrong_attempt_is_told_what_is_missing(name, goal, commands):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("name", "goal"), ATTEMPTS)
+@pytest.mark.parametrize("name", HUNTS)
+def test_a_hunt_accepts_its_solution_from_when_all_hunts_had_manual_time(name):
+    (released,) = as_released(name, "f579b7b6").goals.values()
+    with at_goal(name, 0) as player:
+        assert player.has_manual_time == (name in RACES)
+        for line in (*code(released.solution).splitlines(), "wait 3s"):
+            if player.is_stuck:
+                type_in(player, line)
+        assert player.attempt.mark(player.number).reached
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "goal"), [(name, goal) for name, goal in ATTEMPTS if name not in RACES])
 def test_no_goal_needs_wait_or_mentions_it_in_its_task_its_hints_or_its_solution(name, goal):
     with at_goal(name, goal) as player:
         assert not player.has_manual_time
