@@ -12,7 +12,8 @@ class KeeperClientSettings(Record, frozen=True):
     """The session timeout that the client asks for. It pings when it has sent nothing for a third of it, and looks for
     another server when it has heard nothing for two thirds."""
     connect_timeout: Microseconds = 200_000
-    """How long a server may take to accept the connection before the client tries the next one."""
+    """How long a server may take to accept the connection before the client tries the next one. With 0, it is the
+    session timeout divided by the number of servers."""
     request_timeout: Microseconds = 4_000_000
     """How long an operation may wait for a connection and an answer."""
     backoff_shortest: Microseconds = 20_000

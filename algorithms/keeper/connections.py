@@ -12,6 +12,7 @@ from algorithms.channels.channels import Broken, Happened
 from algorithms.keeper import requests, rules
 from algorithms.keeper.forwarding import MovedAway, OpenSession, Revalidate, Revalidated, Synced
 from algorithms.keeper.messages import ClientRequest, ConnectRequest, ConnectResponse, Ping, Pong, Reply, SetWatches
+from algorithms.keeper.settings import granted_timeout
 from algorithms.keeper.state import Connection, State
 from algorithms.keeper.status import StatusRequest, status_of
 from algorithms.machine import Record
@@ -44,6 +45,8 @@ def from_client(state: State, connection: Connection, message: Record) -> None:
     match message:
         case ClientRequest():
             requests.take(state, connection, message)
+        case Ping() if connection.waiting and state.zab.state.as_zookeeper:
+            pass  # It waits behind the session's requests, whose replies then do its job (`CommitProcessor`).
         case Ping():
             state.send(connection, Pong(state.tree.last_zxid))
         case SetWatches():
@@ -59,7 +62,7 @@ def _touch(state: State, connection: Connection) -> None:
     if state.leadership is not None:
         state.leadership.tracker.touch(connection.session_id, state.now)
         return
-    if not state.touched:
+    if not state.touched and not state.zab.state.as_zookeeper:
         state.set_timer("touch", state.settings.tick_time // 2)
     state.touched[connection.session_id] = None
 
@@ -100,14 +103,9 @@ def _ask_leader(state: State, connection: Connection, request: ConnectRequest) -
     if request.session_id > 0:
         question: Record = Revalidate(connection.attempt, request.session_id, request.password)
     else:
-        question = OpenSession(connection.attempt, request.client, _timeout(state, request))
+        question = OpenSession(connection.attempt, request.client, granted_timeout(state.settings, request.timeout))
     if not state.zab.send_to_leader(question):
         _refuse(state, connection, f"{state.name} has no leader")
-
-
-def _timeout(state: State, request: ConnectRequest) -> int:
-    """The session timeout nearest to the requested one that the settings permit."""
-    return max(state.settings.min_session_timeout, min(state.settings.max_session_timeout, request.timeout))
 
 
 def _connect_without_quorum(state: State, connection: Connection, request: ConnectRequest) -> None:
@@ -116,7 +114,7 @@ def _connect_without_quorum(state: State, connection: Connection, request: Conne
         _refuse(state, connection, f"{state.name} has no quorum")
         return
     state.local_sessions += 1
-    timeout = _timeout(state, request)
+    timeout = granted_timeout(state.settings, request.timeout)
     accept(state, connection, request.session_id if request.session_id > 0 else -state.local_sessions, timeout, True)
     password = request.password if request.session_id > 0 else ""
     state.send(connection, ConnectResponse(connection.session_id, password, timeout, read_only=True))

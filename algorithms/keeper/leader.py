@@ -78,7 +78,8 @@ def _request(state: State, leadership: Leadership, source: str, message: Forward
     if _has_moved(state, leadership, source, session_id):
         state.broadcast(session_id, xid, source, ErrorTxn(Error.SESSIONMOVED))
         return
-    leadership.tracker.touch(session_id, state.now)
+    if not state.zab.state.as_zookeeper:  # There, only the answer to a ping counts.
+        leadership.tracker.touch(session_id, state.now)
     if isinstance(message.operation, Sync):
         _sync(state, leadership, source, message)
     else:
@@ -176,6 +177,8 @@ def expire_sessions(state: State) -> None:
     if leadership is None:
         return
     for session_id in leadership.tracker.due(state.now):
+        if state.expiry_after(leadership.tracker.expires_at[session_id]) > state.now:
+            continue
         leadership.tracker.end(session_id)
         if session_id in state.tree.sessions:
             client = state.tree.sessions[session_id].client
@@ -189,7 +192,8 @@ def expire_sessions(state: State) -> None:
 def _schedule_expiry(state: State, leadership: Leadership) -> None:
     expiry = leadership.tracker.next_expiry()
     if expiry is not None:
-        state.set_timer("expire", min(max(SHORTEST, expiry - state.now), state.settings.max_session_timeout))
+        wait = max(SHORTEST, state.expiry_after(expiry) - state.now)
+        state.set_timer("expire", min(wait, state.settings.max_session_timeout))
 
 
 # ---------------------------------------------------------------- containers and TTL znodes

@@ -38,6 +38,8 @@ class ConnectRequest(Record, frozen=True):
     timeout: int
     last_zxid_seen: Zxid
     can_be_read_only: bool = False
+    connect_timeout: int = 0
+    """Over TCP: how long the client tries to open the connection (us)."""
 
 
 class ClientRequest(Record, frozen=True):

@@ -132,6 +132,9 @@ LEARNER_SILENT = Rule(
     "@ disconnect[s] {follower}, which has been silent for {ticks} tick(s).",
 )
 """A leader drops a learner that it has not heard for `sync_limit` ticks."""
+LEARNER_SLOW = LEARNER_SILENT.worded(
+    "@ disconnect[s] {follower}, which has not acknowledged a proposal within {ticks} tick(s)."
+)
 NO_QUORUM = Rule(
     "keeper.zab.failures.no_quorum",
     "ZooKeeper Internals, Leader Activation",
@@ -210,7 +213,10 @@ CLIENT_EXPIRED = Rule(
     "ZooKeeper programmer's guide, sessions",
     "@ learn[s] that session {session:#x} has expired.",
 )
-"""Only a server can tell a client that its session has expired."""
+"""A client opens a new session when its last one has expired."""
+CLIENT_GIVES_UP = CLIENT_EXPIRED.worded(
+    "@ give[s] up session {session:#x}, because [it has|they have] reached no server for longer than its timeout."
+)
 WATCH_EVENT = Rule(
     "keeper.client.watch_event",
     "ZooKeeper programmer's guide, watches",

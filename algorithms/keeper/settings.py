@@ -59,3 +59,8 @@ class KeeperSettings(Record, frozen=True):
     kill_resets_connections: bool = False
     """The operating system resets the connections of a killed server, so its peers and clients wait for no timeout.
     If off, a kill is as silent as a power loss. On for real clients and with real timings."""
+
+
+def granted_timeout(settings: KeeperSettings, requested: int) -> int:
+    """The session timeout nearest to the requested one that the settings permit."""
+    return max(settings.min_session_timeout, min(settings.max_session_timeout, requested))

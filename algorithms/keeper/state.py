@@ -147,6 +147,9 @@ class Leadership:
 class State(Explaining):
     """One server."""
 
+    expiry_phase: int | None = None
+    """If sessions expire only once a tick, as in ZooKeeper's `ExpiryQueue`: one such instant (us)."""
+
     def __init__(
         self, name: str, ensemble: tuple[str, ...], settings: KeeperSettings, application: Application
     ) -> None:
@@ -184,6 +187,10 @@ class State(Explaining):
         """Whether this is a read-only server: without a leader for a tick, so not during a usual election."""
         alone = self.now - self.looking_since >= self.settings.tick_time
         return self.settings.read_only_mode and self.zab.state.role == "looking" and alone
+
+    def expiry_after(self, at: int) -> int:
+        """When the leader ends a session whose timeout runs out `at` this time."""
+        return at if self.expiry_phase is None else at + (self.expiry_phase - at) % self.settings.tick_time
 
     # ------------------------------------------------------------ acting
 

@@ -7,6 +7,7 @@ cluster that is ready.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from itertools import chain
 from math import ceil
 from typing import Any
 
@@ -17,6 +18,7 @@ from playground.session import editions
 from playground.session.plugin.production import Production, values_of
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ServiceSpec, Spec, service_of
+from playground.session.workload import WorkloadSpec
 
 HEAD_START = 15 * SECOND
 """By then servers with the real defaults have their leaders and consumers their partitions, even after a split vote."""
@@ -36,15 +38,54 @@ def in_production(demo: Spec) -> Spec:
 def parts_of(spec: Spec) -> Iterator[tuple[ServiceSpec, Production]]:
     """The services that imitate a real system, each with what production gives it."""
     for service in spec.services:
-        if part := system_of(service.kind).production:
+        part = system_of(service.kind).production
+        is_demo = not (spec.production or spec.has_tcp)
+        if part and (is_demo or _applies(part, spec.rules)):
             yield service, part
+
+
+def with_named_services(spec: Spec, named: Iterable[ServiceSpec], asked: Mapping[str, Any]) -> Spec:
+    """Production with those of the services that it runs only on request. The `asked` settings are yet to apply."""
+    rules = _rules_of(asked.get(editions.PRODUCTION_EDITION, spec.production_edition))
+    present = [service.name for service in spec.services]
+    application = spec.workload.clients if spec.workload else ()
+    for name, kind in {each.name: each.kind for each in named if each.name not in present}.items():
+        part = system_of(kind).production
+        if part and part.is_in_edition and part.is_in_edition(rules):
+            service = replace(_with_real_defaults(kind), name=name)
+            work = replace(part.workload, service=name, clients=application, numbered=True)
+            work = _suited(work, system_of(kind).workloads.default, asked)
+            spec = replace(spec, services=(*spec.services, service), workloads=(*spec.workloads, work))
+    return spec
+
+
+def _suited(work: WorkloadSpec, default: WorkloadSpec, asked: Mapping[str, Any]) -> WorkloadSpec:
+    """The workload with the clients that settings give a task, and the system's own mix if they leave it no other."""
+
+    def stated(field: str) -> Any:
+        return asked.get(f"workload.{work.service}.{field}", asked.get(f"workload.{field}", getattr(work, field)))
+
+    if stated("only") or not any(map(stated, work.MIX)):
+        return replace(default, service=work.service)
+    lists = [names for names in map(stated, work.CLIENT_FIELDS) if isinstance(names, list)]
+    return replace(work, clients=tuple(dict.fromkeys(map(str, chain(work.clients, *lists))))) if work.clients else work
+
+
+def _applies(part: Production, rules: editions.ProductionRules) -> bool:
+    return part.is_in_edition is None or part.is_in_edition(rules)
+
+
+def _rules_of(edition: object) -> editions.ProductionRules:
+    """An edition that does not exist counts as the first. It is reported when the setting itself is read."""
+    known = (rules for number, rules in editions.PRODUCTION.items() if number == edition)
+    return next(known, editions.PRODUCTION[editions.FIRST])
 
 
 def derived_settings(service: ServiceSpec, asked: Mapping[str, Any], edition: object) -> Iterable[str]:
     """The settings that the real system computes from the `asked` ones. Neither they nor the edition are validated."""
     part = system_of(service.kind).production
-    has_tcp = any(rules.has_tcp for number, rules in editions.PRODUCTION.items() if number == edition)
-    return part.derived(service, asked) if part and part.derived and has_tcp else ()
+    rules = _rules_of(edition)
+    return part.derived(service, asked) if part and part.derived and rules.has_tcp and _applies(part, rules) else ()
 
 
 def head_start_for(spec: Spec) -> int:

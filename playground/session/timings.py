@@ -54,7 +54,7 @@ def timings_in_words(spec: Spec) -> Iterator[str]:
 
 def short_timeouts(spec: Spec) -> str:
     """The warning that a script's times are not those of the real systems; empty if they are, and for other runs."""
-    if spec.script_rules and not spec.production and any(map(_is_quicker, spec.services)):
+    if spec.script_rules and not spec.production and any(_is_quicker(service) for service, _ in parts_of(spec)):
         return "Timeouts are shortened. For the real systems' defaults: use production"
     return ""
 
@@ -68,11 +68,20 @@ def cluster_line(spec: Spec, name: str, with_design: bool = True) -> str:
             else part.product
             for service, part in parts_of(spec)
         ]
-        return f"cluster: production (modelled on {'; '.join(products)})" if products else "cluster: production"
+        clauses = [f"modelled on {'; '.join(products)}"] if products else []
+        modelled = [service for service, _ in parts_of(spec)]
+        clauses += (_without_defaults(service, spec) for service in spec.services if service not in modelled)
+        return f"cluster: production ({'; '.join(clauses)})"
     if not name:
         return ""
     what = "short timeouts" if short_timeouts(spec) else "a demo"
-    return f"cluster: {name} ({what}); for real defaults, add: use production"
+    advice = "; for real defaults, add: use production" if any(parts_of(spec)) else ""
+    return f"cluster: {name} ({what}){advice}"
+
+
+def _without_defaults(service: ServiceSpec, spec: Spec) -> str:
+    edition = f" in edition {spec.production_edition}" if system_of(service.kind).production else ""
+    return f"{service.name} has no real defaults{edition}, so its times are not those of a real system"
 
 
 def _is_quicker(service: ServiceSpec) -> bool:

@@ -21,7 +21,7 @@ from playground.session.plugin.catalogue import system_called
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
 from playground.session.product_names import ProductNames, without_products
-from playground.session.production import derived_settings, head_start_for
+from playground.session.production import derived_settings, head_start_for, with_named_services
 from playground.session.real_names import in_our_spelling, outline
 from playground.session.real_names import key_of as key_of
 from playground.session.real_timings import timing_settings
@@ -93,6 +93,7 @@ def _varied(spec: Spec, settings: Sequence[str], where: str) -> Spec:
             _refuse_several_values(spec, setting, where)
         raise BadInput(f"{where}: {error}") from None
     if spec.production:
+        spec = with_named_services(spec, outline(spec, asked_by(settings)).services, asked_by(settings))
         listed = asked_by(settings).get("services")
         staying = [each.name for each in spec.services if not isinstance(listed, list) or each.name in listed]
         settings = [each for setting in settings for each in _for_every_workload(spec, setting, staying)]

@@ -38,6 +38,8 @@ CLAUSES = {
     Reason.NO_TOPIC: "the topic does not exist yet",
     Reason.LEADER_UNKNOWN: "clients have yet to learn of the new leader",
     Reason.BEHIND_STUCK_WRITE: "writes queue behind a stuck one to the same broker",
+    Reason.OWN_SERVER_LOST: "requests still go to {awaited}",
+    Reason.RECONNECTING: "clients pause before each attempt to reconnect",
 }
 
 

@@ -57,6 +57,9 @@ class Reason(StrEnum):
     """A client's metadata do not name the shard's present leader."""
     BEHIND_STUCK_WRITE = "behind-stuck-write"
     """Head-of-line blocking: the leader also leads a shard that is down, and a client waits for a write to that."""
+    OWN_SERVER_LOST = "own-server-lost"
+    """A client uses one server at a time, and has not given up on one that is missing."""
+    RECONNECTING = "reconnecting"
 
 
 OF_MISSING_ALONE = (Reason.CLIENT_CUT_OFF, Reason.TOO_FEW_IN_SYNC, Reason.NO_REPLICA, Reason.NO_REPLICA_IN_SYNC)

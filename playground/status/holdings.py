@@ -97,6 +97,17 @@ class Shares(Record, frozen=True):
         return [name for name, count in self.counts.items() if not count and name not in self.down]
 
 
+class Belongings(Record, frozen=True):
+    """What ends with a session, as paths."""
+
+    locks: tuple[str, ...]
+    """The locks that it holds, and the elections that it leads."""
+    queues: tuple[str, ...]
+    """Those for which it waits."""
+    ephemerals: tuple[str, ...]
+    """Its other znodes."""
+
+
 class Holding(NamedTuple):
     """Who holds each item of one kind now."""
 
@@ -108,6 +119,8 @@ class Holding(NamedTuple):
     """Each item and node, of the `holders` or the `coming` ones, whose copy has not arrived."""
     layout: Any = None
     """What decides the holders, if the system's `Holders` need it later."""
+    belongings: Mapping[str, Belongings] = {}
+    """By session, for those that have any."""
 
     @classmethod
     def of(cls, kind: Held, members: Iterable[str], holders: Placed, **details: Any) -> Holding:
@@ -138,6 +151,8 @@ class HandOver(Record, frozen=True):
     item: str
     old: str
     new: str
+    belongings: Belongings | None = None
+    """What a session that has expired took with it."""
 
 
 class Move(Record, frozen=True):

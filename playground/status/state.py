@@ -224,6 +224,10 @@ class ServiceState:
         """If this client reaches a quorum for only some of the shards that work: the others, each with its cause."""
         return {}
 
+    def why_stranded(self, client: str) -> Cause | None:
+        """If this client uses one server at a time: why it has none that works."""
+        return None
+
     @classmethod
     def held_up(cls, timeline: Past, contacts: Mapping[str, str], down: Collection[str]) -> Mapping[str, Cause]:
         """The shards that are not `down`, and whose writes wait for a reason that only the clients' state shows.

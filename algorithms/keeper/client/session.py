@@ -24,7 +24,7 @@ from algorithms.keeper.messages import (
     WatchEvent,
 )
 from algorithms.keeper.status import MODES, Status, StatusRequest
-from algorithms.machine import Record, Words
+from algorithms.machine import Record, Rule, Words
 
 CHANGES = Create | Delete | SetData | SetAcl | Multi | CloseSession
 
@@ -38,7 +38,7 @@ def connect(client: Client, server: str = "") -> None:
     if not client.had_session:
         server = server or client.settings.server
     client.status = "suspended" if client.session_id else "connecting"
-    client.server = server or client.servers[client.attempts % len(client.servers)]
+    client.server = server or client.next_server
     if not server:
         client.attempts += 1
     client.cancel("retry")
@@ -48,8 +48,7 @@ def connect(client: Client, server: str = "") -> None:
         client.name, max(0, client.session_id), client.password, settings.session_timeout, client.last_zxid,
         settings.can_be_read_only,
     )  # fmt: skip
-    client.channels.send(client.server, client.connection, request)
-    client.set_timer("connect", settings.connect_timeout)
+    client.ask_to_connect(request)
 
 
 def connected(client: Client, message: ConnectResponse) -> None:
@@ -101,7 +100,7 @@ def leave(client: Client, why: Words | str) -> None:
 def try_another(client: Client, why: Words | str) -> None:
     """End the connection, and try the next server after a moment."""
     leave(client, why)
-    client.set_timer("retry", client.settings.backoff_shortest, client.settings.backoff_longest)
+    client.back_off()
 
 
 def _connection_lost(client: Client) -> None:
@@ -212,9 +211,9 @@ def _end_probes(client: Client) -> None:
 # ---------------------------------------------------------------- the end
 
 
-def expire(client: Client) -> None:
-    """A server says that the session has expired: its ephemerals and watches are gone. Open a new one."""
-    client.explain(rules.CLIENT_EXPIRED, session=client.session_id)
+def expire(client: Client, why: Rule = rules.CLIENT_EXPIRED) -> None:
+    """The session has expired: its ephemerals and watches are gone. Open a new one."""
+    client.explain(why, session=client.session_id)
     leave(client, "the session has expired")
     client.session_id, client.password = 0, ""
     client.status = "expired"

@@ -25,7 +25,7 @@ from algorithms.keeper.commands import (
     Write,
 )
 from algorithms.keeper.errors import Error
-from algorithms.keeper.messages import ReadResource, Reply, WatchEvent, WriteResource
+from algorithms.keeper.messages import ConnectRequest, ReadResource, Reply, WatchEvent, WriteResource
 from algorithms.keeper.view import RecipeView
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import (
@@ -335,6 +335,16 @@ class Client(Explaining):
         """Whether a server serves this client, as far as it knows."""
         return self.status in ("connected", "read_only")
 
+    @property
+    def next_server(self) -> str:
+        return self.servers[self.attempts % len(self.servers)]
+
+    @property
+    def connect_timeout(self) -> int:
+        """How long one attempt to connect may take (us)."""
+        timeout = self.timeout if self.session_id else self.settings.session_timeout
+        return self.settings.connect_timeout or timeout // len(self.servers)
+
     def see(self, zxid: Zxid) -> None:
         """The server has applied `zxid`, and has sent the events up to it, unless it answers a repeated login."""
         self.last_zxid = max(self.last_zxid, zxid)
@@ -358,6 +368,15 @@ class Client(Explaining):
 
     def cancel(self, timer: str) -> None:
         self.effects.append(CancelTimer(timer))
+
+    def ask_to_connect(self, request: ConnectRequest) -> None:
+        """Send the first message of a connection, and wait for the answer."""
+        self.channels.send(self.server, self.connection, request)
+        self.set_timer("connect", self.connect_timeout)
+
+    def back_off(self) -> None:
+        """Wait before the next attempt to connect."""
+        self.set_timer("retry", self.settings.backoff_shortest, self.settings.backoff_longest)
 
     def send(self, message: Record) -> None:
         """Send to the server."""

@@ -14,7 +14,7 @@ from algorithms.keeper.zab.history import deliver_up_to
 from algorithms.keeper.zab.messages import Ack, Commit, Durable, Inform, Ping, Propose, Transaction
 from algorithms.keeper.zab.state import Following, Leading, Learner, State
 from algorithms.keeper.zxid import LAST_COUNTER, ZERO, Zxid
-from algorithms.machine import Record
+from algorithms.machine import Record, Rule
 
 # ---------------------------------------------------------------- the leader
 
@@ -100,7 +100,8 @@ def ping(state: State, leading: Leading) -> None:
     leading.half_tick += 1
     state.set_timer("ping", settings.tick_time // 2)
     _drop_silent(state, leading)
-    if state.phase == "broadcast" and not state.is_quorum((*_synchronised(leading), state.name)):
+    is_counting = leading.half_tick % 2 == 0 or not state.as_zookeeper  # `Leader.lead` counts once a tick.
+    if state.phase == "broadcast" and is_counting and not state.is_quorum((*_synchronised(leading), state.name)):
         leave(state, rules.NO_QUORUM.words(ticks=settings.sync_limit))
         return
     message = Ping(state.last_committed)
@@ -110,19 +111,28 @@ def ping(state: State, leading: Leading) -> None:
 
 
 def _drop_silent(state: State, leading: Leading) -> None:
-    """A learner that is silent for too long must connect again. It has more time while it synchronises."""
+    """A learner that is silent for too long must connect again."""
     settings = state.settings
     for name, learner in tuple(leading.learners.items()):
-        ticks = settings.init_limit if learner.acked is None else settings.sync_limit
         moved_at = state.channels.moved_at(name, learner.connection)
         if moved_at is not None:
             # A learner is not pinged during a large transfer; each fragment that arrives there is a sign of life.
             since = (state.now - moved_at) // (settings.tick_time // 2)
             learner.heard_at = max(learner.heard_at, leading.half_tick - since)
-        if leading.half_tick - learner.heard_at > 2 * ticks:
-            state.explain(rules.LEARNER_SILENT, follower=name, ticks=ticks)
-            state.channels.close(name, learner.connection)
-            del leading.learners[name]
+        if leading.half_tick - learner.heard_at > 2 * ticks_allowed(state, learner):
+            drop(state, leading, name, rules.LEARNER_SILENT)
+
+
+def ticks_allowed(state: State, learner: Learner) -> int:
+    """How long a learner may be silent. It has more time while it synchronises."""
+    return state.settings.init_limit if learner.acked is None else state.settings.sync_limit
+
+
+def drop(state: State, leading: Leading, name: str, why: Rule) -> None:
+    """Disconnect a learner that has used up its time."""
+    learner = leading.learners.pop(name)
+    state.explain(why, follower=name, ticks=ticks_allowed(state, learner))
+    state.channels.close(name, learner.connection)
 
 
 def _synchronised(leading: Leading) -> list[str]:
@@ -145,4 +155,6 @@ def leader_is_silent(state: State, following: Following) -> None:
 
 def _patience(state: State) -> int:
     """How many ticks the leader may be silent."""
+    if state.as_zookeeper and state.phase == "discovery":
+        return state.settings.init_limit
     return state.settings.init_limit if state.phase == "synchronisation" else state.settings.sync_limit

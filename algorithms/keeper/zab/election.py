@@ -17,6 +17,10 @@ from algorithms.keeper import rules
 from algorithms.keeper.zab.messages import Notification, Vote
 from algorithms.keeper.zab.state import State
 from algorithms.machine import Words
+from algorithms.units import MS
+
+CONNECT_RETRY = 100 * MS
+"""ZooKeeper's pause between two attempts to connect to a leader (leaderConnectDelayDuringRetryMs)."""
 
 # ---------------------------------------------------------------- beginning
 
@@ -85,6 +89,8 @@ def _notification(state: State) -> Notification:
 def _hears(state: State, name: str) -> bool:
     """Whether a vote of `name` has arrived lately. After a clock change this is false until the next vote."""
     heard_at = state.electing.heard.get(name)
+    if state.as_zookeeper:  # It is forgotten when its connection ends.
+        return heard_at is not None
     return heard_at is not None and 0 <= state.now - heard_at <= 2 * state.settings.notification_timeout_longest
 
 
@@ -130,7 +136,8 @@ def _vote_received(state: State, source: str, message: Notification, vote: Vote)
         electing.heard[source] = state.now
         state.send(source, _notification(state))
     electing.heard[source] = state.now
-    if is_old or state.name not in message.heard:
+    is_deaf = state.name not in message.heard and not state.as_zookeeper
+    if is_old or is_deaf:
         return
     if message.round > electing.round:
         _join_round(state, message.round, vote)
@@ -204,7 +211,9 @@ def _consider_end(state: State) -> None:
     """Once a quorum agrees, wait a little for a better vote that may still be under way (finalizeWait)."""
     electing, agreed = state.electing, _agreed(state)
     if agreed and not electing.finalizing:
-        state.set_timer("finalize", state.settings.finalize_wait)
+        # A real leader opens its port after this wait, which it begins last. So a follower needs a second attempt.
+        is_refused = state.as_zookeeper and electing.vote is not None and electing.vote.leader != state.name
+        state.set_timer("finalize", state.settings.finalize_wait + (CONNECT_RETRY if is_refused else 0))
     electing.finalizing = agreed
 
 

@@ -145,6 +145,9 @@ class Proposal(NamedTuple):
 class State(Explaining):
     """One server. Onlookers may read it at any time; only Zab's rules write to it."""
 
+    as_zookeeper = False
+    """Whether it runs over TCP, and times its steps as ZooKeeper does."""
+
     def __init__(
         self, name: str, ensemble: tuple[str, ...], settings: KeeperSettings, application: Application
     ) -> None:

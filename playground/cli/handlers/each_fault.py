@@ -46,7 +46,7 @@ class EachFault(Comparison):
         self._seed = seed
         self._spec = edited(scenario, (*settings, NO_FAULT.setting)).spec
         if not any(parts_of(self._spec)):
-            systems = "broker (Kafka), raft (etcd) or ring (Cassandra)"
+            systems = "broker (Kafka), raft (etcd), ring (Cassandra) or keeper (ZooKeeper)"
             raise BadInput(f"--each-fault needs a service of the kind {systems}, and {scenario.name} has none")
         if not is_simulated(self._spec):
             raise BadInput('--each-fault measures only simulated clients; for programs, use "playground test"')

@@ -10,7 +10,7 @@ from textwrap import wrap
 from msgspec.structs import replace
 
 from playground.checks.decision import Outcome, decide
-from playground.debug.travel.balance_readings import BUSIEST, OF_A_MOVE, RANGES
+from playground.debug.travel.balance_readings import BUSIEST, EXPIRED, OF_A_MOVE, RANGES
 from playground.debug.travel.balance_readings import ROWS as BALANCE_ROWS
 from playground.debug.travel.differences import (
     CLIENT_OUTAGE,
@@ -125,7 +125,7 @@ class ComparisonTable:
 
     def _tells_of_balance(self, row: Row) -> bool:
         """Whether the designs differ in it, or it was asked for, or it says what has moved."""
-        if self.columns[0].runs[0].shows_holdings or row.figure in OF_A_MOVE:
+        if self.columns[0].runs[0].shows_holdings or row.figure in (*OF_A_MOVE, EXPIRED):
             return True
         medians = {cell.median_value for cell in row.cells}
         if row.figure == BUSIEST:

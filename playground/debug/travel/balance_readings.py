@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from playground.figures.measure.moves import added_up, by_holding, stopped_items
+from playground.figures.measure.moves import added_up, by_holding, expired_sessions, stopped_items
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import measure_of, value_of, written
 from playground.session.language.figures import DECLARED, Topic
@@ -13,6 +13,7 @@ from playground.status.holdings import Held, Move, Shares
 
 FIGURES = tuple(figure.field for figure in DECLARED if figure.topic is Topic.BALANCE)
 BUSIEST = "busiest_share"
+EXPIRED = "expired_sessions"
 RANGES = "range_imbalance"
 OF_A_MOVE = ("moved_share", "even_share", "receivers")
 LABELS = {
@@ -26,6 +27,7 @@ LABELS = {
     "idle_consumers": "idle consumers",
     "partitions_moved": "partitions handed over",
     "partitions_stopped": "partitions that stopped",
+    EXPIRED: "expired sessions",
 }
 """The rows that are no declared figures, by their names in JSON."""
 ROWS = (*OF_A_MOVE, BUSIEST, "imbalance", *LABELS, "under_replicated_for")
@@ -47,6 +49,8 @@ def balance_of(figures: ServiceFigures) -> Iterator[Value]:
         yield from _of_moves([move for move in figures.moves if move.kind.is_data])
     for shares in figures.holdings:
         yield from _of_servers(shares)
+        if shares.kind is Held.SESSIONS:
+            yield _count(EXPIRED, len(expired_sessions(figures.moves)))
     groups = (shares for shares in figures.holdings if shares.group)
     if counts := [count for shares in groups for name, count in shares.counts.items() if name not in shares.down]:
         moves = [added_up(own) for own in by_holding(move for move in figures.moves if move.after.group)]

@@ -68,6 +68,8 @@ def _cause_in(diagnosis: Diagnosis, interval: Interval, clients: Collection[str]
     if clients and {*clients} <= {*diagnosis.disconnected}:
         waiting = (Missing(name, DISCONNECTED) for name in diagnosis.present)
         return Cause(Reason.NOT_RECONNECTED, (*diagnosis.missing, *waiting))
+    if clients and all(client in diagnosis.stranded for client in clients):
+        return common_cause(diagnosis.stranded[client] for client in clients)
     return diagnosis.overloaded.get(interval.shard) or diagnosis.overloaded.get(WHOLE)
 
 

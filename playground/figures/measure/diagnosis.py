@@ -59,6 +59,8 @@ class Diagnosis(NamedTuple):
     """By client, for reads (True) and writes: the shards whose quorum is on another side of a partition."""
     held_up: Mapping[str, Cause] = {}
     """The shards that work, and whose writes wait in the clients. This explains outages, and confirms none."""
+    stranded: Mapping[str, Cause] = {}
+    """By client: why it has no server that works. This too only explains."""
 
     def down(self, is_read: bool) -> Mapping[str, Cause]:
         """The shards whose reads, or whose writes, no client can get served. `WHOLE` stands for all."""
@@ -128,6 +130,7 @@ def diagnose(state: ServiceState) -> Diagnosis:
         is_backing_off=transport is not None and transport.is_backing_off(servers.service),
         out_of_reach={key: shards for key, shards in out_of_reach.items() if shards},
         held_up=state.held_up(state.timeline, contacts, state.causes[False]),
+        stranded={client: cause for client in servers.clients if (cause := state.why_stranded(client))},
     )
 
 

@@ -69,7 +69,14 @@ class MoveFinder:
             takers = [node for node in nodes if node not in previous]
             givers = [node for node in last if node not in nodes or not previous]
             for place in range(max(len(takers), len(givers))):
-                yield HandOver(item, old="".join(givers[place : place + 1]), new="".join(takers[place : place + 1]))
+                old = "".join(givers[place : place + 1])
+                new = "".join(takers[place : place + 1])
+                yield HandOver(item, old, new, self.holding.belongings.get(item))
+
+
+def expired_sessions(moves: Iterable[Move]) -> list[HandOver]:
+    """A session passes to no other client, and one that its client closes is no move."""
+    return [each for move in moves if move.kind is Held.SESSIONS for each in move.hand_overs]
 
 
 def by_holding(moves: Iterable[Move]) -> list[list[Move]]:

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
+from msgspec.structs import replace
+
 from algorithms.machine import counted
-from playground.figures.measure.moves import added_up, by_holding, net_hand_overs, stopped_items
+from playground.figures.measure.moves import added_up, by_holding, expired_sessions, net_hand_overs, stopped_items
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import value_of
 from playground.figures.words.outages import instant
 from playground.io import wording
 from playground.io.escaping import visible
-from playground.status.holdings import Held, Move, Shortage
+from playground.status.holdings import Belongings, Held, Move, Shortage
 from playground.status.words import lasting, listed, they
 
 FEW = 3
@@ -74,6 +76,16 @@ def moved_sentence(services: Iterable[ServiceFigures]) -> str:
             parts.append(f"{share} of {figures.title}'s copies")
     text = f"{wording.listed(parts)} moved." if parts else ""
     return text[:1].upper() + text[1:]
+
+
+def expired_sentence(services: Iterable[ServiceFigures]) -> str:
+    """How many sessions have expired in a whole run, for its headline; empty if none has."""
+    expired = expired_sessions(move for figures in services for move in figures.moves)
+    if not expired:
+        return ""
+    locks = sum(len(each.belongings.locks) for each in expired if each.belongings)
+    released = f", which released {counted(locks, 'lock')}" if locks else ""
+    return f"{counted(len(expired), 'session')} expired{released}."
 
 
 def balance_sentences(service: str, figures: ServiceFigures, field: str) -> Iterator[str]:
@@ -228,12 +240,34 @@ def _left_uneven(last: Move, lacks_replicas: bool) -> Iterator[str]:
 
 
 def _sessions(moves: Sequence[Move], time: range) -> Iterator[str]:
-    expired = [(each.old, move.until) for move in moves for each in move.hand_overs]
+    """Sessions that took something with them are told one by one, if they are few."""
+    ends = [replace(move, hand_overs=(each,)) for move in moves for each in move.hand_overs]
+    costly = [end for end in ends if end.hand_overs[0].belongings]
+    apart = costly if len(costly) <= FEW else []
+    yield from (_expiry([end]) for end in apart)
+    if others := [end for end in ends if end not in apart]:
+        yield _expiry(others)
+
+
+def _expiry(moves: Sequence[Move]) -> str:
+    expired = expired_sessions(moves)
+    at = instant(moves[0].until)
+    lost = _lost([each.belongings for each in expired if each.belongings])
     if len(expired) == 1:
-        yield f"The session of {expired[0][0]} expires at {instant(expired[0][1])}."
-    elif expired:
-        clients = listed(list(dict.fromkeys(client for client, _ in expired)))
-        yield f"{len(expired):,} sessions of {clients} expire, the first at {instant(expired[0][1])}."
+        return f"The session of {expired[0].old} expires at {at}{lost and ', and with it '}{lost}."
+    clients = wording.listed(sorted({each.old for each in expired}))
+    return f"{len(expired):,} sessions of {clients} expire, the first at {at}{lost and ', and with them '}{lost}."
+
+
+def _lost(belongings: Sequence[Belongings]) -> str:
+    """`the lock /a and the ephemeral znode /b`; empty without any."""
+    kinds = {
+        ("the lock", "the locks"): {path for each in belongings for path in each.locks},
+        ("the wait for", "the waits for"): {path for each in belongings for path in each.queues},
+        ("the ephemeral znode", "the ephemeral znodes"): {path for each in belongings for path in each.ephemerals},
+    }
+    parts = [f"{many if len(own) > 1 else one} {listed(sorted(own))}" for (one, many), own in kinds.items() if own]
+    return wording.listed(parts) if parts else ""
 
 
 def _locks(moves: Sequence[Move], time: range) -> Iterator[str]:

@@ -8,7 +8,7 @@ from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.figures.record import ServiceFigures
-from playground.figures.words.moves import moved_sentence
+from playground.figures.words.moves import expired_sentence, moved_sentence
 from playground.figures.words.outages import extent_of
 from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
@@ -34,7 +34,7 @@ def headline(result: RunResult) -> str:
     lasting_part = lasting_harm(result)
     harm = f"{_overload(result)} {lasting_part}".lstrip() if lasting_part else ""
     ending = harm or (_recovery(overview) if overview and not overview.is_sparse else "")
-    moved = moved_sentence(result.figures.values())
+    moved = _changes_of_hands(list(result.figures.values()))
     if result.outcome != "pass" or result.interrupted:
         return f"{ending} {moved}".strip()
     stale = _stale_reads(result)
@@ -53,7 +53,11 @@ def headline(result: RunResult) -> str:
 def headline_so_far(overview: Overview) -> str:
     """The same for a run that goes on, and so has no verdict yet."""
     services = list(overview.figures.values())
-    return f"{_harm(services) or _recovery(overview)} {moved_sentence(services)}".strip()
+    return f"{_harm(services) or _recovery(overview)} {_changes_of_hands(services)}".strip()
+
+
+def _changes_of_hands(services: Sequence[ServiceFigures]) -> str:
+    return f"{moved_sentence(services)} {expired_sentence(services)}".strip()
 
 
 def own_words(result: RunResult) -> list[str]:

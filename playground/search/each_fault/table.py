@@ -9,6 +9,7 @@ from math import ceil
 from typing import NamedTuple, TypeVar
 
 from algorithms.machine import counted
+from playground.figures.measure.moves import expired_sessions
 from playground.io.wording import listed
 from playground.runs.reports.layout import wrapped
 from playground.runs.scenarios.single_fault import KINDS, NO_FAULT, SingleFault
@@ -149,6 +150,8 @@ def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
         yield f"{_range(failed)} {'request fails' if {*failed} == {1} else 'requests fail'}"
     if any(stale := [each.stale_reads or 0 for each in figures]):
         yield f"{_range(stale)} stale {'read' if max(stale) == 1 else 'reads'}"
+    if any(expired := [len(expired_sessions(each.moves)) for each in figures]):
+        yield f"{_range(expired)} {'session expires' if {*expired} == {1} else 'sessions expire'}"
 
 
 def lasting_troubles(effects: Sequence[Effect]) -> Iterator[str]:

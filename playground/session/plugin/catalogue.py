@@ -30,7 +30,7 @@ BUILT_IN = (
     "raft", "ring", "paxos", "synod", "broker", "keeper", "primary_backup", "redis_server", "balancer", "maelstrom",
 )  # fmt: skip
 """The built-in systems, in the order of help texts. A cluster that names no service runs the first."""
-IMITATIONS = ("broker", "raft", "ring")
+IMITATIONS = ("broker", "raft", "ring", "keeper")
 """The systems whose settings also have a real system's names."""
 SIDE_BY_SIDE = ("raft", "ring", "paxos", "broker", "keeper")
 """The systems with a `Demo.workload`. Loading the others only to ask would delay the first screen."""

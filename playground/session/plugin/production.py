@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from algorithms.connections import ChannelOf
+from playground.session.editions import ProductionRules
 from playground.session.plugin.assumptions import Assumption
 from playground.session.plugin.spelling import Spelling
 from playground.session.workload import WorkloadSpec
@@ -65,6 +66,8 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     time_to_start: Callable[[Any], int] | None = None
     """From the servers' settings: by then a new cluster is ready, even after a split vote (us). None if its start
     waits for no timeout."""
+    is_in_edition: Callable[[ProductionRules], bool] | None = None
+    """For a system that runs only when `services` names it: whether an edition gives it this part."""
 
 
 def values_of(defaults: Mapping[str, Default]) -> dict[str, Any]:

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from algorithms.keeper.machine import KeeperMachine
-from algorithms.keeper.recipes.lock import LockRecipe, contenders
+from algorithms.keeper.recipes.lock import Contender, ElectionRecipe, LockRecipe, contenders
 from algorithms.keeper.state import State
+from algorithms.keeper.tree.paths import name_of, parent_of
 from nodes.observation import Turn
-from playground.status.holdings import Held, Holders, Holding, Shares, counts_of
+from playground.status.holdings import Belongings, Held, Holders, Holding, Shares, counts_of
 from playground.systems.keeper.lookup import client_of_session, first_in
 from playground.systems.keeper.narration.report import KeeperLedger
 
@@ -35,6 +36,7 @@ class KeeperHolders(Holders):
         self._zxid: object = None
         self._sessions: Owners = {}
         self._locks: Owners = {}
+        self._belongings: dict[str, Belongings] = {}
 
     def notices(self, turn: Turn) -> bool:
         if turn.node != self._timeline.seat.leader:
@@ -44,24 +46,47 @@ class KeeperHolders(Holders):
             return False
         tree = machine.state.tree
         self._zxid = tree.last_zxid
-        before = self._sessions, self._locks
+        before = self._sessions, self._locks, self._belongings
         expired: Owners = {str(each): () for each in self._ledger.last_expired if self._sessions.get(str(each))}
         self._sessions = expired | {str(each.session_id): (each.client,) for each in tree.sessions.values()}
         free: Owners = {path: () for path in self._locks if self._locks[path] or tree.get(path) is not None}
         self._locks = free | _held_locks(machine.state)
-        return (self._sessions, self._locks) != before
+        self._belongings = {str(key): _belongings(machine.state, own) for key, own in tree.ephemerals.items() if own}
+        return (self._sessions, self._locks, self._belongings) != before
 
     def holdings(self) -> Iterator[Holding]:
         clients = self._timeline.servers.clients
         if quorums := self._timeline.memory:
             voters, _ = quorums[0]
             yield Holding.of_members(Held.VOTES, voters)
-        yield Holding(Shares(Held.SESSIONS, counts_of(clients, self._sessions)), self._sessions)
+        sessions = Shares(Held.SESSIONS, counts_of(clients, self._sessions))
+        yield Holding(sessions, self._sessions, belongings=self._belongings)
         yield Holding.of(Held.LOCKS, clients, self._locks)
 
     def workers_behind(self, server: str, is_read: bool) -> Collection[str]:
         """Each server answers reads alone, and passes writes on to the leader."""
         return (server,) if is_read else {server, self._timeline.leader or server}
+
+
+def _belongings(state: State, ephemerals: Iterable[str]) -> Belongings:
+    locks, queues, others = [], [], []
+    for path in sorted(ephemerals):
+        match contenders([name_of(path)], *LockRecipe.rivals, *ElectionRecipe.rivals):
+            case [own] if _has_turn(state, parent_of(path), own):
+                locks.append(parent_of(path))
+            case [_]:
+                queues.append(parent_of(path))
+            case _:
+                others.append(path)
+    return Belongings(tuple(locks), tuple(queues), tuple(others))
+
+
+def _has_turn(state: State, path: str, own: Contender) -> bool:
+    """Whether this contender holds the lock, perhaps with other readers or as one of several permits."""
+    directory = state.tree.get(path)
+    rivals = LockRecipe.rivals if own.wants in LockRecipe.rivals else ElectionRecipe.rivals
+    queue = contenders(directory.children, *rivals) if directory else []
+    return sum(each < own and {each.wants, own.wants} != {"read"} for each in queue) < own.permits
 
 
 def _held_locks(state: State) -> Owners:

@@ -9,7 +9,7 @@ from algorithms.keeper.settings import KeeperSettings
 from algorithms.machine import Record
 from algorithms.units import MS, SECOND
 from playground.io.errors import nearest
-from playground.io.ranges import SOME, Range, Ranges
+from playground.io.ranges import SOME, TIME_OR_NONE, Range, Ranges
 from playground.session.plugin.timings import RealTimings
 
 if TYPE_CHECKING:
@@ -19,6 +19,7 @@ RANGES: Ranges = {
     **dict.fromkeys(("init_limit", "sync_limit", "snap_count", "max_in_flight", "max_data"), SOME),
     "initial_zxid": Range(0, 2**32 - 2),
 }
+CLIENT_RANGES: Ranges = dict.fromkeys(("connect_timeout", "backoff_shortest"), TIME_OR_NONE)
 
 
 def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
@@ -57,6 +58,7 @@ def _no_node(key: str, name: str, nodes: tuple[str, ...]) -> str:
 
 
 TICK = 2 * SECOND
+SESSION_TICKS = {"min_session_timeout": 2, "max_session_timeout": 20}
 
 REAL_TIMINGS = RealTimings(
     "ZooKeeper",
@@ -64,8 +66,7 @@ REAL_TIMINGS = RealTimings(
         "tick_time": TICK,
         "init_limit": 10,
         "sync_limit": 5,
-        "min_session_timeout": 2 * TICK,
-        "max_session_timeout": 20 * TICK,
+        **{name: ticks * TICK for name, ticks in SESSION_TICKS.items()},
         "notification_timeout_shortest": 200 * MS,
         "notification_timeout_longest": 60 * SECOND,
         "finalize_wait": 200 * MS,

@@ -2,19 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
+from msgspec.structs import replace
+
 from algorithms.keeper.client.commands import FENCED
+from algorithms.keeper.client.java import JavaClient
 from algorithms.keeper.errors import Error
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.zab.state import State
+from algorithms.keeper.zookeeper import ZooKeeperMachine
 from algorithms.keeper.zxid import ZERO
 from algorithms.machine import Ok
 from nodes.world import World
 from playground.session.probe import Probe
+from playground.status.causes import Cause, Missing, Reason, missing_among
 from playground.status.elections import CANDIDATE, ELECTED, FOLLOWER, LEADER, ElectionState, Voter
-from playground.status.state import Heading, Member
+from playground.status.state import WHOLE, Heading, Member
+from playground.status.words import lasting
 from playground.systems.keeper import lookup
 
 if TYPE_CHECKING:
@@ -26,6 +32,8 @@ ANSWERS = (
     Error.INVALIDACL, Error.BADARGUMENTS, Error.RUNTIMEINCONSISTENCY, Error.NOWATCHER,
 )  # fmt: skip
 """Errors with which a healthy ensemble answers."""
+DOWN = "down"
+"""The state of a server that has stopped working, and has yet to exit."""
 
 
 class KeeperState(ElectionState):
@@ -62,6 +70,64 @@ class KeeperState(ElectionState):
         """A `leader` may broadcast, a `leading` server may not yet."""
         found = super().with_role(members, lookup.ROLES.get(role, role))
         return tuple(name for name in found if role != "leader" or members[name].leads)
+
+    @classmethod
+    def inputs(cls, machine: Any) -> object:
+        client = getattr(machine, "client", machine)
+        if isinstance(client, JavaClient):
+            return client.state.status, client.state.connection
+        return super().inputs(machine), isinstance(machine, KeeperMachine) and machine.state.has_stopped
+
+    @property
+    def _is_zookeeper(self) -> bool:
+        return self.world.transport is not None and self.service in self.world.transport.services
+
+    @property
+    def _sync_timeout(self) -> str:
+        return f"syncLimit ticks: {lasting(self.settings.sync_limit * self.settings.tick_time)}"
+
+    def _is_exiting(self, name: str) -> bool:
+        machine = self.world.machine(name, self.service)
+        return isinstance(machine, ZooKeeperMachine) and machine.state.has_stopped
+
+    @property
+    def contacts(self) -> Mapping[str, str]:
+        return {} if self._is_zookeeper else super().contacts
+
+    def why_down(self, is_read: bool) -> Mapping[str, Cause]:
+        if self.leader and self._is_exiting(self.leader):
+            return {WHOLE: Cause(Reason.LEADER_LOST, (Missing(self.leader, DOWN),))}
+        causes = super().why_down(is_read)
+        match causes.get(WHOLE):
+            case Cause(Reason.LEADER_LOST, [old]) as cause if self._is_zookeeper and not self.servers.refuses(old.node):
+                return {WHOLE: replace(cause, timeout=self._sync_timeout)}
+        return causes
+
+    def why_stranded(self, client: str) -> Cause | None:
+        machine = lookup.client_of(self.world, client, self.service)
+        if not isinstance(machine, JavaClient) or not self.servers.runs(client) or machine.state.status == "closed":
+            return None
+        own, servers = machine.state, self.servers
+        if not own.connection or servers.refuses(own.server):
+            return Cause(Reason.RECONNECTING)
+        if self._is_exiting(own.server):
+            return Cause(Reason.OWN_SERVER_LOST, (Missing(own.server, DOWN),))
+        if not servers.talk(client, own.server):
+            reading = f"2/3 of the session timeout: {lasting(2 * own.timeout // 3)}"
+            timeout = reading if own.is_up else f"the timeout to connect: {lasting(own.connect_timeout)}"
+            return Cause(Reason.OWN_SERVER_LOST, missing_among(servers, [own.server], [client]), timeout=timeout)
+        if not own.is_up:
+            return Cause(Reason.RECONNECTING)
+        if self.leader not in ("", own.server) and not servers.talk(own.server, self.leader):
+            missing = missing_among(servers, [own.server], [self.leader])
+            return Cause(Reason.OWN_SERVER_LOST, missing, timeout=self._sync_timeout)
+        return None
+
+    def _not_following(self, present: Sequence[str]) -> list[str]:
+        """A server serves nobody until it is synchronised. Other clusters' rolling restarts must keep their digests."""
+        if not self._is_zookeeper:
+            return super()._not_following(present)
+        return [name for name in present if self.everyone[name].leader != self.leader]
 
     @property
     def unsettled(self) -> str:

@@ -5,26 +5,31 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from itertools import combinations
-from typing import TYPE_CHECKING, get_args
+from typing import TYPE_CHECKING, Any, get_args
 
 from msgspec.structs import replace
 
+from algorithms.connections import Disconnected
 from algorithms.keeper import forwarding, messages
+from algorithms.keeper.client.java import JavaClient
 from algorithms.keeper.client.machine import KeeperClient
 from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.commands import GetData, Reconnect
 from algorithms.keeper.machine import KeeperMachine
-from algorithms.keeper.settings import KeeperSettings
+from algorithms.keeper.settings import KeeperSettings, granted_timeout
 from algorithms.keeper.zab import messages as zab
 from algorithms.keeper.zab.messages import NewLeader, PeerSegment
+from algorithms.keeper.zookeeper import ZooKeeperMachine
 from algorithms.machine import Record
 from algorithms.units import SECOND
 from nodes.node import Factory
+from nodes.random_streams import RandomStream
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder, Key
 from playground.checks.invariants import INVARIANTS
 from playground.io.amounts import write_duration
 from playground.session.language.values import Ask
+from playground.session.plugin.cures import Cure, Exposure
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.machines import VOTERS
 from playground.session.plugin.system import (
@@ -49,7 +54,8 @@ from playground.systems.keeper.lookup import carried
 from playground.systems.keeper.narration.event_log import KeeperLog
 from playground.systems.keeper.narration.report import KeeperLedger, section_of
 from playground.systems.keeper.narration.what_happened import KeeperNarrator
-from playground.systems.keeper.settings import RANGES, REAL_TIMINGS, check
+from playground.systems.keeper.production import PRODUCTION
+from playground.systems.keeper.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, check
 from playground.systems.keeper.state import KeeperSettling, KeeperState
 from playground.systems.keeper.validation import PLACES, place, refusal, request, resolve
 from playground.systems.keeper.workload import KeeperWorkload, KeeperWorkloads
@@ -62,6 +68,7 @@ MESSAGES = (
     *get_args(zab.Message | zab.FollowerInfo | zab.FromLeader | zab.FromLearner),
     *get_args(forwarding.ToLeader | forwarding.FromLeader),
     *get_args(messages.ConnectRequest | messages.FromClient | messages.ToClient),
+    Disconnected,
 )
 
 GLOSSARY = {
@@ -103,6 +110,7 @@ INTERRUPTED = (
 class KeeperMachines(Machines):
     settings, ranges = KeeperSettings, RANGES
     client_settings = KeeperClientSettings
+    client_ranges = CLIENT_RANGES
     variables = (VOTERS,)
     validate = staticmethod(check)
 
@@ -112,6 +120,17 @@ class KeeperMachines(Machines):
 
     def client(self, name: str, nodes: tuple[str, ...], settings: KeeperClientSettings) -> Factory:
         return partial(KeeperClient, name, nodes, settings, settings.resource_node)
+
+    def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
+        """Choose the machines for TCP. They have no random numbers, so what is left to chance is drawn here."""
+        if not spec.rules.has_zookeeper or not isinstance(factory, partial):
+            return factory
+        name, nodes, settings, *_ = factory.args
+        rng = RandomStream(seed, "zookeeper", name)
+        if factory.func is KeeperMachine:
+            return partial(ZooKeeperMachine, name, nodes, settings, int(rng.random() * settings.tick_time))
+        shuffled = tuple(sorted(nodes, key=lambda _: rng.random()))
+        return partial(JavaClient, name, shuffled, settings, settings.resource_node or nodes[0])
 
 
 class KeeperRequests(Requests):
@@ -217,6 +236,19 @@ class KeeperFaultModel(FaultModel):
     def failover_time(self, settings: KeeperSettings) -> int:
         return settings.sync_limit * settings.tick_time
 
+    def reaction_time(self, service: ServiceSpec) -> int:
+        """A new leader gives every session its whole timeout again."""
+        settings: Any = service.settings
+        client: Any = service.client
+        session = granted_timeout(settings, client.session_timeout)
+        return max(super().reaction_time(service), self.failover_time(settings) + session + int(settings.tick_time))
+
+    def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
+        """No setting makes up for a majority."""
+        settings: Any = service.settings
+        voters = [name for name in exposure.members if name not in settings.observers]
+        return Cure() if exposure.keeps_majority(voters) else None
+
     def workload_variations(self, service: str, workload: KeeperWorkload, clients: tuple[str, ...]) -> Iterator[str]:
         table = f"workload.{service}"
         others = [each for each in workload.clients or clients if each not in workload.lockers]
@@ -262,5 +294,6 @@ SYSTEM = System(
     ),
     adapter="playground.extras.protocols.zookeeper.gateway",
     real_timings=REAL_TIMINGS,
+    production=PRODUCTION,
     client_libraries=("kazoo",),
 )

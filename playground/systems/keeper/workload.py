@@ -13,7 +13,8 @@ from msgspec.structs import replace
 
 from algorithms.keeper import commands
 from algorithms.keeper.commands import Mode
-from algorithms.machine import Ok, Record
+from algorithms.keeper.errors import Error
+from algorithms.machine import Failed, Ok, Record
 from playground.io.ranges import PERCENT
 from playground.session.plugin.system import Workloads
 from playground.session.workload import Operations, WorkloadSpec
@@ -24,6 +25,7 @@ LOCK = "/lock"
 ELECTION, QUEUE, GROUP = "/election", "/queue", "/group"
 RESOURCE = "ledger"
 """The resource that the lock protects."""
+CONTRADICTIONS = (Error.NONODE.reason, Error.NODEEXISTS.reason)
 
 
 class KeeperWorkload(WorkloadSpec, frozen=True):
@@ -64,6 +66,8 @@ class KeeperWorkload(WorkloadSpec, frozen=True):
     """Clients that only acquire the lock, one request at a time, whatever the mix of the others."""
     logins: tuple[str, ...] = ()
     """Clients that make only `unusual` operations, and also log in with a password."""
+    remembers: bool = False
+    """Careful clients ask again only when a server contradicts them, and not after every failure."""
 
     def of(self, client: str) -> KeeperWorkload:
         nothing: dict[str, Any] = dict.fromkeys(self.MIX, 0)
@@ -80,6 +84,7 @@ class KeeperOperations(Operations):
     def __init__(self, workload: KeeperWorkload) -> None:
         self._ephemeral, self._watched = workload.ephemeral, workload.watched
         self._careful, self._logs_in = workload.careful, bool(getattr(workload, "logins", ()))
+        self._remembers = getattr(workload, "remembers", False)
         self._creates = self._reads = self._locks = self._sets = 0
         self._second_half: Record | None = None
         """What ends the election, or undoes the enqueue or the join, that came last."""
@@ -120,7 +125,8 @@ class KeeperOperations(Operations):
             case commands.Delete(path), Ok():
                 self._exists[path] = False
             case ((commands.Create(path) | commands.Delete(path) | commands.SetData(path) | commands.GetData(path)), _):
-                if not isinstance(result, Ok):
+                is_contradicted = isinstance(result, Failed) and result.reason in CONTRADICTIONS
+                if is_contradicted or not (isinstance(result, Ok) or self._remembers):
                     self._exists.pop(path, None)
 
     def _operation(self, f: str, path: str, value: str) -> Record:

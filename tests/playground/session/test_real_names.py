@@ -99,7 +99,7 @@ def test_our_own_names_need_no_service_before_them(kind):
     spec = production(kind)
     names = {*spec.services[0].settings.__struct_fields__, *spec.services[0].client.__struct_fields__}
     taken = {"broker": {"group_id"}, "raft": set(), "ring": {"zones", "request_timeout"}}
-    assert {name for name in names if not meanings_of(name, spec)} == taken[kind]
+    assert {name for name in names if not meanings_of(name, spec)} == taken.get(kind, set())
 
 
 TELLING = re.compile(

@@ -6,6 +6,7 @@ A segment of a channel looks like its content.
 from __future__ import annotations
 
 from algorithms.channels.segment import Fragment
+from algorithms.connections import Disconnected
 from algorithms.keeper import forwarding
 from algorithms.keeper import messages as keeper
 from algorithms.keeper.errors import Error
@@ -28,6 +29,7 @@ KINDS: dict[type[Record], Kind] = {
     keeper.SetWatches: Kind.SESSION, keeper.Ping: Kind.BEAT, keeper.Pong: Kind.BEAT,
     keeper.ClientRequest: Kind.CLIENT, keeper.Reply: Kind.ANSWER, keeper.WatchEvent: Kind.WATCH_EVENT,
     keeper.WriteResource: Kind.STORE, keeper.ReadResource: Kind.FETCH, keeper.ResourceResponse: Kind.STORED,
+    Disconnected: Kind.REFUSAL,
 }  # fmt: skip
 
 

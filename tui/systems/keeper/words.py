@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from algorithms.channels.segment import Fragment, Segment
+from algorithms.connections import Disconnected
 from algorithms.keeper import commands, forwarding
 from algorithms.keeper import messages as keeper
 from algorithms.keeper.errors import Error
@@ -20,6 +21,8 @@ def keeper_words(message: Record) -> str:
         return "channel: acknowledged"
     if isinstance(inner, Fragment):
         return f"channel: {inner.size:,} bytes of something large"
+    if isinstance(inner, Disconnected):
+        return f"connection {inner.cause}"
     return _zab_words(inner) or _forwarded_words(inner) or _client_words(inner)
 
 

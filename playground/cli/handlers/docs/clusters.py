@@ -7,10 +7,13 @@ from functools import cache
 
 from algorithms.machine import Record
 from playground.session.default_cluster import CLUSTERS, named_cluster
+from playground.session.plugin.catalogue import IMITATIONS
+from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.spelling import CLIENT
 from playground.session.settings_in_force import real_default, written_value
 from playground.session.spec import Spec
+from playground.session.variation import varied
 
 COLUMNS = ("setting", *(f"`{name}`" for name in CLUSTERS), "the real system")
 LONGEST_VALUE = 24
@@ -19,8 +22,15 @@ UNLISTED = ("service", "clients", "numbered")
 
 
 @cache
+def with_imitations(name: str) -> Spec:
+    """A named cluster, also with the imitations of real systems that it runs only on request."""
+    spec = named_cluster(name, "the reference")
+    services = dict.fromkeys((*(each.name for each in spec.services), *IMITATIONS))
+    return varied(spec, [f"services={write_list(list(services))}"])
+
+
 def _clusters() -> list[Spec]:
-    return [named_cluster(name, "the reference") for name in CLUSTERS]
+    return list(map(with_imitations, CLUSTERS))
 
 
 def rows(service: str) -> Iterator[Sequence[str]]:
@@ -36,7 +46,7 @@ def rows(service: str) -> Iterator[Sequence[str]]:
             if default or _is_changed(name, records, usual):
                 real = (default.real_name and f"`{default.real_name}`", default.remark) if default else ()
                 yield f"`{service}.{prefix}{name}`", *_values(name, records), ": ".join(filter(None, real))
-    workloads = [work for spec in _clusters() if (work := spec.work(service))]
+    workloads = [spec.work(service) or system.workloads.default for spec in _clusters()]
     for name in system.workloads.default.__struct_fields__:
         if name == "rate" or (name not in UNLISTED and _is_changed(name, workloads, system.workloads.default)):
             yield f"`workload.{service}.{name}`", *_values(name, workloads), ""

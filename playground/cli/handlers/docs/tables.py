@@ -29,7 +29,7 @@ from playground.io.ranges import COUNT, TIME, Ranges, range_of
 from playground.io.terminal import say
 from playground.runs.chaos.fault_kinds import KINDS, LISTED
 from playground.runs.chaos.profiles import PROFILES
-from playground.session.default_cluster import PRODUCTION, named_cluster
+from playground.session.default_cluster import PRODUCTION
 from playground.session.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
 from playground.session.language.keywords import RESERVED
 from playground.session.plugin.catalogue import BUILT_IN, PROGRAM, module_of
@@ -121,7 +121,7 @@ def settings() -> str:
 
 def named_clusters() -> str:
     """A section for each service of production, with its settings in all named clusters."""
-    parts = parts_of(named_cluster(PRODUCTION, "the reference"))
+    parts = parts_of(clusters.with_imitations(PRODUCTION))
     return "\n".join(
         f"### {service.name}, after {part.product}\n\n{table(clusters.COLUMNS, clusters.rows(service.name))}"
         for service, part in parts

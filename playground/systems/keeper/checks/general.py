@@ -156,7 +156,7 @@ def timers(state: State) -> Iterator[str]:
         yield "zab silence"
     if zab.phase in ("discovery", "synchronisation"):
         yield "zab limit"
-    if state.touched:
+    if state.touched and not zab.as_zookeeper:  # ZooKeeper reports them when it is pinged.
         yield "keeper touch"
     if leadership is not None and leadership.tracker.expires_at:
         yield "keeper expire"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from algorithms.channels.segment import Fragment, Segment
+from algorithms.connections import Disconnected
 from algorithms.keeper import commands, forwarding
 from algorithms.keeper import messages as keeper
 from algorithms.keeper.errors import Error
@@ -13,6 +14,7 @@ from algorithms.machine import Record, counted
 from playground.session.plugin.speech import Saying, Sayings, few, literal, shown
 from playground.systems.keeper.lookup import zxid_words
 from playground.systems.keeper.narration.abbreviations import session_words, short_name, short_path, txn_words
+from playground.systems.servers.speech import CONNECTIONS
 
 # ---------------------------------------------------------------- Zab
 
@@ -162,6 +164,7 @@ def _resource(response: keeper.ResourceResponse) -> str:
 
 SAYINGS: Sayings = {
     **ZAB,
+    Disconnected: CONNECTIONS[Disconnected],
     # The leader answers most of these with a proposal to all, which is no reply.
     forwarding.ForwardedRequest: Saying(_operation),
     forwarding.OpenSession: Saying("Open a session for {client}."),

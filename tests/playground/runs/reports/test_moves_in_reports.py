@@ -56,7 +56,7 @@ def test_replicas_that_stay_missing_stand_under_the_kill_that_they_are_missing_f
 
 def test_a_lock_moves_when_its_holders_session_expires():
     _, result = script('set services=["keeper"]\nlock /l on app1\nat 1.5s lock /l on app2\npause app1\nwait 2s')
-    told = r"session of app1 expires at (\S+) s\. The lock /l passes from app1 to app2 at \1 s"
+    told = r"app1 expires at (\S+) s, and with it the lock /l\. The lock /l passes from app1 to app2 at \1 s"
     assert re.search(told, " ".join(steps_in(result)))
 
 

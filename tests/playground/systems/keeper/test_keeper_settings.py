@@ -32,7 +32,7 @@ def spec(text: str) -> Spec:
         ('[cluster.keeper]\nmin_session_timeout = "9s"', "the shortest session timeout is longer than the longest"),
         ('[cluster.keeper]\nnotification_timeout_shortest = "9s"', "the shortest timeout is longer than the longest"),
         ("[cluster.keeper]\nsnap_count = 0", "snap_count"),
-        ("[cluster.keeper]\nsnapcount = 5", 'did you mean "snap_count"'),
+        ("[cluster.keeper]\nsnap_cout = 5", 'did you mean "snap_count"'),
         ('[cluster.keeper.client]\nserver = "c1"', '"server" names "c1", which is not a node'),
         ('[cluster.keeper.client]\nresource_node = "x"', '"resource_node" names "x", which is not a node'),
         ('[cluster.keeper.client]\nbackoff_shortest = "9s"', "the shortest backoff is longer than the longest"),

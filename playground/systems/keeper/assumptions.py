@@ -1,0 +1,34 @@
+"""Where the keeper in `production` may differ from a user's ZooKeeper, and when that matters."""
+
+from __future__ import annotations
+
+from playground.session.plugin.assumptions import CUTS, Assumption, Circumstances, data_size
+
+
+def _waits_for_session_timeout(run: Circumstances) -> bool:
+    """A server that is only cut off from its peers sends its clients away, and a killed one closes its connections."""
+    silences = run.of_kind("pause", "power-loss")
+    return bool(silences and run.is_harmed) or any(hit.clients for hit in run.of_kind("kill", "pause", *CUTS))
+
+
+ASSUMPTIONS = (
+    Assumption(
+        "session-timeout",
+        "Assumes a session timeout of 30 s. A client leaves a silent server after two thirds of it",
+        _waits_for_session_timeout,
+        unless_stated=("client.session_timeout",),
+        purpose="try another",
+        settings=("sessionTimeout=10000",),
+    ),
+    Assumption(
+        "java-client",
+        "Assumes ZooKeeper's Java client, which picks its server at random and repeats no request. Curator would retry",
+        lambda run: run.is_harmed,
+    ),
+    Assumption(
+        "full-disk",
+        "Assumes that ZooKeeper's writes wait for a full disk. A real server exits",
+        lambda run: run.hit_by("disk full"),
+    ),
+    data_size(lambda run: run.of_kind("add node", "disk wipe")),
+)
