@@ -15,6 +15,7 @@ from helpers.screen.piloting import answer, click_on
 from helpers.screen.readers import SIZES, reading, written
 from helpers.tiers import cases
 
+from playground.session.language import parse_condition
 from playground.teaching.lessons import Stage, names
 from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.library import Course
@@ -40,7 +41,7 @@ def test_no_checks_are_said_to_pass_beside_a_page_on_which_one_fails() -> None:
         for move in (taught.player.advance, taught.player.give_up):
             move()
             taught.player.run_on()
-        assert "The check linearizable fails:" in [each.label for each in sheet(taught.player).task]
+        assert taught.player.scene.holds(parse_condition("broken(linearizable)"))
         assert "checks pass" not in board.whole((120, 36))
 
 

@@ -210,7 +210,9 @@ def _goal(player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
     if player.is_shown:
         yield from (Passage("muted", say("solution")), solution(player.as_typed(goal)))
     if scene.is_reached:
-        for check in _broken_in((need.condition for need in goal.needs), player):
+        # A hunt's own words replace the checker's, which may name the missing rule.
+        unworded = (need.condition for need in goal.needs if not (need.text and scene.setup.bug))
+        for check in _broken_in(unworded, player):
             yield from _check(check, player)
         yield from _own_solution(goal, player)
     elif not player.is_shown:

@@ -79,6 +79,17 @@ def test_a_wrong_attempt_is_told_what_is_missing(name, goal, commands):
 
 
 @pytest.mark.slow
+def test_only_a_hunt_without_words_of_its_own_tells_success_in_the_checkers():
+    name = "hunt-two-answers"
+    for lesson, is_quoted in ((load(name), False), (as_released(name, "f579b7b6"), True)):
+        with closing(LessonPlayer(lesson, Attempt(name, lesson.edition, page=1, furthest=1))) as player:
+            player.give_up()
+            player.run_on()
+            assert player.scene.is_reached
+            assert any(line.startswith("The check") for line in on_the_page(player)) == is_quoted
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("name", HUNTS)
 def test_a_hunt_accepts_its_solution_from_when_all_hunts_had_manual_time(name):
     (released,) = as_released(name, "f579b7b6").goals.values()
