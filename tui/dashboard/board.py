@@ -194,6 +194,10 @@ def paint_part(name: str, picture: Picture, size: tuple[int, int], look: Look) -
         draw_tile(canvas, picture, service)
         color_values(canvas.page, canvas.ground, labels=(look.palette.gold,) if picture.view.staging else ())
         draw_spotlight(canvas, picture.view, service)
+        if picture.view.staging is not None and picture.view.staging.labels:
+            from tui.dashboard.translation import translate_labels  # Only translated lessons need it.
+
+            translate_labels(canvas.page, picture.view.staging.labels)
     return canvas
 
 

@@ -103,6 +103,8 @@ class Staging(NamedTuple):
     """A table, headings first, in place of the selected service's tile."""
     conversation: Conversation | None = None
     """A sequence diagram in that place."""
+    labels: tuple[tuple[str, str], ...] = ()
+    """The picture's English labels, each with its translation."""
 
 
 class Viewpoint(Struct):

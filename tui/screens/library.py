@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Callable
-from textwrap import wrap
 
 from textual import events
 from textual.geometry import Size
 
 from playground.io.browser import hint
+from playground.teaching.lessons.lesson import ENGLISH
+from playground.teaching.lessons.library import Course
 from tui.control.controls import Controls
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import mix
+from tui.drawing.wrapping import wrap
 from tui.screens.sheet import Sheet
-from tui.screens.shelves import Item, search, shelves, short_list
+from tui.screens.shelves import Item, in_language, search, shelves, short_list
 from tui.systems.registry import Heading
 
 BESIDE = 110
@@ -31,8 +34,9 @@ Row = Heading | Item | None
 class Library(Sheet):
     """Letters search. `then` is called with the item that the user opens."""
 
-    def __init__(self, controls: Controls, then: Callable[[Item], None]) -> None:
+    def __init__(self, controls: Controls, then: Callable[[Item], None], language: str = ENGLISH) -> None:
         super().__init__(controls)
+        self._course = Course(language=language)
         self._then = then
         self._list = Size(0, 1)
         """The columns of the list's panel and the rows of its items, as last drawn."""
@@ -42,6 +46,7 @@ class Library(Sheet):
     def _search(self, words: str) -> None:
         self.words = words[:LONGEST_SEARCH]
         found = search(self.words) if self.words or self._shows_all else short_list()
+        found = in_language(found, self._course)
         self._rows: list[Row] = [row for heading, items in found.items() for row in (None, heading, *items)][1:]
         self._places = [place for place, row in enumerate(self._rows) if isinstance(row, Item)]
         self._at = self._top = 0
@@ -154,7 +159,7 @@ class Library(Sheet):
         if room > 12:
             command, gap = hint(item.command, ""), [("", "")]
             title = [(line, colors.bright) for line in wrap(item.title, width)]
-            shell = [(line, colors.dim) for line in wrap(command, width, break_on_hyphens=False)]
+            shell = [(line, colors.dim) for line in textwrap.wrap(command, width, break_on_hyphens=False)]
             lines = [*gap, *title, *gap, *lines, *gap, *shell]
         for y, (line, color) in enumerate(lines[:room], 1):
             rest = f" {lines[room][0]} ..." if y == room < len(lines) else ""

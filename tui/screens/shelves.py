@@ -15,6 +15,8 @@ from playground.runs.scenarios.scenario import load
 from playground.session.plugin.catalogue import BUILT_IN, PRACTICE
 from playground.teaching.first_steps import FIRST_STEPS, SECOND_HOUR
 from playground.teaching.lessons.blocks import front_matter
+from playground.teaching.lessons.catalogue import Phrases
+from playground.teaching.lessons.lesson import ENGLISH
 from playground.teaching.lessons.library import Course
 from tui.systems.registry import HEADINGS, Heading
 
@@ -117,6 +119,22 @@ def short_list() -> Shelves:
         steps[Heading(*heading)] = tuple(items[each.is_lesson, each.name]._replace(line=each.line) for each in some)
     steps[EXAM] = (ALL_PRACTICE,)
     return {OWN: shelves()[OWN], **steps} if OWN in shelves() else steps
+
+
+def in_language(found: Shelves, course: Course) -> Shelves:
+    """The shelves with the built-in lessons in the language of `course`, as far as they are translated."""
+    if course.language == ENGLISH:
+        return found
+    label = Phrases(course.language).label
+    covers = {cover.name: cover for cover in course.covers}
+
+    def translated(item: Item) -> Item:
+        if not item.number or item.folder:
+            return item
+        cover = covers[item.name]
+        return item._replace(title=cover.title, about=cover.about, line=label(item.line))
+
+    return {Heading(*map(label, heading)): tuple(map(translated, items)) for heading, items in found.items()}
 
 
 def own_items(folder: Path) -> list[Item]:

@@ -69,6 +69,8 @@ class Tools:
         self.irreplaceable = ""
         """Why no other run can be loaded into this screen; empty if one can."""
         self.has_library = True
+        self.language = "en"
+        """The language in which the library lists and opens the built-in lessons."""
         self.practice_topics: tuple[str, ...] = ()
         """What the key for practice asks about; everything if this is empty."""
         self.saving = Saving(controls)
@@ -155,7 +157,7 @@ class Tools:
         from tui.screens.library import Library
 
         if self.has_library:
-            library = Library(self._controls, lambda item: self._voice.attempt(lambda: self._open(item)))
+            library = Library(self._controls, lambda item: self._voice.attempt(lambda: self._open(item)), self.language)
             self._screen.app.push_screen(library)
         else:
             self._voice.warn(f'{self.irreplaceable}; run "playground" in another terminal for the library')
@@ -168,7 +170,8 @@ class Tools:
         if item.topics:
             self._practise(item.topics)
         elif item.number:
-            self._screen.app.post_message(LessonChosen(Sitting(Course(item.folder), item.name, ProgressStore())))
+            course = Course(item.folder) if item.folder else Course(language=self.language)
+            self._screen.app.post_message(LessonChosen(Sitting(course, item.name, ProgressStore())))
         else:
             self._replace_run(load(item.scenario), plays=True)
 

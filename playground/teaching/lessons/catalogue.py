@@ -53,6 +53,12 @@ def translated_captions(language: str) -> dict[str, str]:
 
 
 @cache
+def translated_labels(language: str) -> tuple[tuple[str, str], ...]:
+    """The labels of pictures that exist in this language, each as its English and its translation."""
+    return tuple(read_catalogue(HOME / language / "labels.toml").items())
+
+
+@cache
 def released_paragraphs(language: str) -> dict[str, str]:
     """The translations that only released editions of built-in lessons need, for those who have begun one."""
     return read_catalogue(HOME / language / "released.toml")
@@ -69,7 +75,7 @@ class Phrases:
         return self._texts[id].format(*listed, **named)
 
     def label(self, english: str) -> str:
-        """The name of a key in the footer, whose English is in the table of keys."""
+        """The name of a key in the footer or a line of the library, whose English is in the code."""
         return self._texts.get(f"label-{english}", english)
 
     def __contains__(self, id: str) -> bool:

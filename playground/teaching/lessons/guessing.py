@@ -11,14 +11,15 @@ from typing import NamedTuple
 
 from playground.teaching.lessons.lesson import Lesson
 from playground.teaching.lessons.player import LessonPlayer, Stage
+from playground.teaching.lessons.prediction import Bet
 
 MARGIN = 0.1
 """The share of the questions by which a blind strategy may beat chance."""
 DEVIATIONS = 2.5
 """A lead of fewer standard deviations may be luck. Two would be too few, because several strategies are tried."""
 
-YES = re.compile(r"Yes\b|(是|会|能|有可能)[。，：]")
-NO = re.compile(r"No\b|(否|不会|不能|不可能)[。，：]")
+YES = re.compile(r"(?i)yes\b|(是|能|会|可以|有可能)的?\b")
+NO = re.compile(r"(?i)no($|[.,:;!])|(否|不(是|能|会|可以|可能)?)\b")
 REASON = re.compile(r"[,:;.] \w|\b(because|since)\b|[，：；。]\w")
 """A second clause, which mostly gives a reason."""
 
@@ -44,7 +45,7 @@ class Choice(NamedTuple):
 
 def choices_in(lesson: Lesson) -> list[Choice]:
     """The questions that have options and one right answer. The lesson is played, since only its runs know that."""
-    bets = {}
+    bets: dict[int, Bet] = {}
     with closing(LessonPlayer(lesson)) as player:
         while player.stage is not Stage.OVER:
             if player.is_stuck:

@@ -35,4 +35,5 @@ def mentions_in(caption: str, session: Session) -> Mentions:
 def _is_name(key: str, caption: str) -> bool:
     """A key that is also a word, such as "text", must be marked as a key."""
     is_word = key.isalpha() and (len(key) > 1 or key == "a")
-    return not is_word or any(form in caption for form in (f"`{key}`", f'"{key}"', f"key {key}"))
+    forms = (f"`{key}`", f'"{key}"', f"“{key}”", f"key {key}", f"键 {key}")
+    return not is_word or any(form in caption for form in forms)

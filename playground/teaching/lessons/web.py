@@ -20,8 +20,8 @@ from playground.io.pages import render, source
 from playground.status.details import SPOILERS, Detail
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.check import guarded
-from playground.teaching.lessons.glossary import terms_in, terms_of
 from playground.teaching.lessons.free_hint import has_free_hint
+from playground.teaching.lessons.glossary import terms_in, terms_of
 from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Predict, Quiz
 from playground.teaching.lessons.player import LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, truths

@@ -191,7 +191,7 @@ def test_an_untranslated_lesson_says_so_and_is_otherwise_english(shell: Shell) -
     said = shell("learn one.md --plain --lang zh", "\n1\nhint\nkill n2\n\n")
     assert [line for line in said.splitlines() if CHINESE.search(line)] == ["本课还没有中文译文，以下用英文显示。"]
     listed = shell("learn --lang zh").splitlines()
-    assert [bool(CHINESE.search(line)) for line in listed if " min " in line or "Paxos" in line].count(True) == 0
+    assert [bool(CHINESE.search(line)) for line in listed if " min " in line or "multi-paxos" in line].count(True) == 0
 
 
 @pytest.mark.slow

@@ -91,15 +91,17 @@ def test_a_released_lesson_still_follows_a_write(name: str) -> None:
 
 @pytest.mark.slow
 def test_every_run_of_a_chinese_lesson_is_told_in_chinese() -> None:
-    told = set()
+    told, shown = set(), set()
     translated = [name for name in SHIPPED if Course(language="zh").catalogue(name)]
-    for lesson in (*map(load, translated), *(as_released(name, "cdfbf4b6") for name in translated)):
+    for lesson in (*map(load, translated), *(as_released(name, "cdfbf4b6") for name in SHIPPED[:8])):
         for number, page in enumerate(lesson.pages):
             if isinstance(page.task, Demonstration):
-                runs = [(page.task, lesson.setup_of(number).spec)]
-                runs += [(Demonstration(each.lines), each.setup.spec) for each in page.task.counters]
-                told |= {step.text for run, spec in runs for step in steps_of(run, spec, "en")}
-    assert told == set(translated_captions("zh"))
+                own = steps_of(page.task, lesson.setup_of(number).spec, "en")
+                counters = (steps_of(Demonstration(each.lines), each.setup.spec, "en") for each in page.task.counters)
+                shown |= {step.text for steps in counters for step in steps}
+                shown |= {step.text for step in own if "steps" not in lesson.hidden_on(number)}
+                told |= {step.text for step in own}
+    assert shown <= set(translated_captions("zh")) <= shown | told
 
 
 def test_the_course_has_one_order_in_which_prerequisites_come_first() -> None:
@@ -120,7 +122,7 @@ def test_a_lesson_asks_lets_one_try_and_is_true_as_the_reader_sees_it(name: str)
     assert proof.ok, proof.report()
 
 
-@pytest.mark.parametrize("name", SHIPPED[:8])
+@pytest.mark.parametrize("name", sorted({*SHIPPED[:8], *FIRST_HOUR}))
 def test_the_first_lessons_are_in_chinese_as_they_are_now(name: str) -> None:
     assert drift(load(name), Course(language="zh").catalogue(name)) == []
 
