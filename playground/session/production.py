@@ -106,7 +106,8 @@ def longest_reaction(spec: Spec) -> int:
         own, usual = _failover_times(service)
         # A raised timeout counts twice, since a vote may be split.
         further = 2 * max(0, own - usual) if spec.has_tcp else 0
-        longest = max(longest, part.longest_reaction + further + spec.start_time)
+        expiry = part.time_to_expire(service) if part.time_to_expire else 0
+        longest = max(longest, max(part.longest_reaction + further, expiry) + spec.start_time)
     return longest
 
 

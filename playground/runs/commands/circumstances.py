@@ -52,6 +52,7 @@ class Played:
         """What of it concerns this service."""
         return Circumstances(
             settings=service.settings,
+            client=service.client,
             workload=self.spec.work(service.name),
             servers=self.spec.members(service.name),
             zones=zone_names(self.spec),

@@ -49,6 +49,8 @@ class Circumstances(NamedTuple):
     """Whether its longest outage has lasted until the last step."""
     is_harmed: bool
     """Whether requests were slow, have failed or still wait, or writes were lost."""
+    client: Any = None
+    """The settings of its clients."""
 
     def of_kind(self, *kinds: str) -> list[Hit]:
         return [hit for hit in self.hits if hit.kind in kinds]

@@ -68,6 +68,8 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     waits for no timeout."""
     is_in_edition: Callable[[ProductionRules], bool] | None = None
     """For a system that runs only when `services` names it: whether an edition gives it this part."""
+    time_to_expire: Callable[[ServiceSpec], int] | None = None
+    """By then the session of a silent client has ended (us). A longer one extends the `longest_reaction`."""
 
 
 def values_of(defaults: Mapping[str, Default]) -> dict[str, Any]:

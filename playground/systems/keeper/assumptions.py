@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from algorithms.keeper.settings import granted_timeout
 from playground.session.plugin.assumptions import CUTS, Assumption, Circumstances, data_size
+from playground.status.words import lasting
 
 
 def _waits_for_session_timeout(run: Circumstances) -> bool:
@@ -11,7 +13,18 @@ def _waits_for_session_timeout(run: Circumstances) -> bool:
     return bool(silences and run.is_harmed) or any(hit.clients for hit in run.of_kind("kill", "pause", *CUTS))
 
 
+def _granted(run: Circumstances) -> int:
+    return granted_timeout(run.settings, run.client.session_timeout)
+
+
 ASSUMPTIONS = (
+    Assumption(
+        "session-timeout",
+        "Sessions get {granted}, although clients ask for {asked}. minSessionTimeout and maxSessionTimeout bound that, "
+        "by default to 2 and 20 ticks",
+        lambda run: _granted(run) != run.client.session_timeout,
+        values=lambda run: {"granted": lasting(_granted(run)), "asked": lasting(run.client.session_timeout)},
+    ),
     Assumption(
         "session-timeout",
         "Assumes a session timeout of 30 s. A client leaves a silent server after two thirds of it",

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Any
 
+from algorithms.keeper.settings import granted_timeout
 from algorithms.keeper.zookeeper import channel_of
 from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
@@ -40,12 +41,20 @@ def implied_bounds(service: ServiceSpec, asked: Mapping[str, Any]) -> Iterator[s
             yield f"{service.name}.{name}={write_duration(time)}"
 
 
+def time_to_expire(service: ServiceSpec) -> int:
+    """A silent leader may have to be replaced first, and its successor gives every session its whole timeout again."""
+    settings: Any = service.settings
+    clients: list[Any] = [service.client, *(each.settings for each in service.special)]
+    session = granted_timeout(settings, max(each.session_timeout for each in clients))
+    return session + int((settings.sync_limit + 2) * settings.tick_time)
+
+
 _REAL = REAL_TIMINGS.settings
 
 PRODUCTION = Production(
     product="ZooKeeper 3.9",
     is_in_edition=lambda rules: rules.has_zookeeper,
-    longest_reaction=45 * SECOND,  # A silent leader is replaced, and its successor lets a session expire.
+    longest_reaction=45 * SECOND,
     workload=KeeperWorkload(keys=3, get=1, set=3, create=0, delete=0, children=0, careful=True, remembers=True),
     settings={
         "tick_time": Default(_REAL["tick_time"], "tickTime", "as in zoo_sample.cfg"),
@@ -80,5 +89,6 @@ PRODUCTION = Production(
     spelling=SPELLING,
     assumptions=ASSUMPTIONS,
     measured_start=1_700 * MS,
+    time_to_expire=time_to_expire,
     derived=implied_bounds,
 )

@@ -16,7 +16,7 @@ UNMODELLED = """
 """
 IN_MILLISECONDS = (
     "tick_time", "min_session_timeout", "max_session_timeout", "notification_timeout_shortest",
-    "notification_timeout_longest", "container_interval", "client.session_timeout",
+    "notification_timeout_longest", "container_interval", "client.session_timeout", "client.request_timeout",
 )  # fmt: skip
 
 

@@ -83,6 +83,10 @@ class KeeperState(ElectionState):
         return self.world.transport is not None and self.service in self.world.transport.services
 
     @property
+    def _is_backing_off(self) -> bool:
+        return self.world.transport is not None and self.world.transport.is_backing_off(self.service)
+
+    @property
     def _sync_timeout(self) -> str:
         return f"syncLimit ticks: {lasting(self.settings.sync_limit * self.settings.tick_time)}"
 
@@ -101,6 +105,8 @@ class KeeperState(ElectionState):
         match causes.get(WHOLE):
             case Cause(Reason.LEADER_LOST, [old]) as cause if self._is_zookeeper and not self.servers.refuses(old.node):
                 return {WHOLE: replace(cause, timeout=self._sync_timeout)}
+            case Cause(Reason.LEADER_LOST | Reason.ELECTION) if self._is_backing_off:
+                return {WHOLE: Cause(Reason.TCP_BACKOFF)}
         return causes
 
     def why_stranded(self, client: str) -> Cause | None:

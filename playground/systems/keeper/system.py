@@ -16,7 +16,7 @@ from algorithms.keeper.client.machine import KeeperClient
 from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.commands import GetData, Reconnect
 from algorithms.keeper.machine import KeeperMachine
-from algorithms.keeper.settings import KeeperSettings, granted_timeout
+from algorithms.keeper.settings import KeeperSettings
 from algorithms.keeper.zab import messages as zab
 from algorithms.keeper.zab.messages import NewLeader, PeerSegment
 from algorithms.keeper.zookeeper import ZooKeeperMachine
@@ -235,13 +235,6 @@ class KeeperFaultModel(FaultModel):
 
     def failover_time(self, settings: KeeperSettings) -> int:
         return settings.sync_limit * settings.tick_time
-
-    def reaction_time(self, service: ServiceSpec) -> int:
-        """A new leader gives every session its whole timeout again."""
-        settings: Any = service.settings
-        client: Any = service.client
-        session = granted_timeout(settings, client.session_timeout)
-        return max(super().reaction_time(service), self.failover_time(settings) + session + int(settings.tick_time))
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
         """No setting makes up for a majority."""

@@ -107,14 +107,23 @@ class Sequence:
         """By path: the paths of all children that it has ever had."""
         self._owned: dict[int, dict[str, None]] = {}
         """By session: the paths of all ephemerals that it has ever had."""
+        self._take_tree()
+
+    def begin_after(self, tree: DataTree) -> None:
+        """Take a server's word for what was delivered before the checking began."""
+        self.tree.restore(tree.contents())
+        self.floor = tree.last_zxid.number
+        self._take_tree()
+
+    def _take_tree(self) -> None:
         for znode in self.tree.walk():
             self._children[znode.path] = sum(map(name_hash, znode.children))
-            self._keep(0, znode.path)
+            self._keep(self.floor, znode.path)
 
     @property
     def last(self) -> int:
         """The last zxid; 0 if there is none."""
-        return self.order[-1] if self.order else 0
+        return self.order[-1] if self.order else self.floor
 
     def txn(self, zxid: int) -> Txn | None:
         """The transaction with this zxid; None if there is none."""

@@ -23,7 +23,7 @@ from playground.systems.keeper.checks.logs import LogRules
 from playground.systems.keeper.checks.missing_events import EventOrigins
 from playground.systems.keeper.checks.names import DURABLE, EPHEMERALS, EQUAL, LEADERS, TOTAL_ORDER, ZXIDS
 from playground.systems.keeper.checks.sequence import KEPT, Sequence
-from playground.systems.keeper.lookup import servers
+from playground.systems.keeper.lookup import furthest, servers
 
 MANY = 4_096
 """The number of digests that are kept."""
@@ -52,6 +52,10 @@ class ServerRules:
         """By node: the newest epoch that it has acknowledged to a leader."""
         self._digests: dict[int, tuple[str, str]] = {}
         self._looked: dict[str, int] = {}
+        if (ahead := furthest(world, service)) and ahead.tree.last_zxid.number:  # The screen misses a head start.
+            self.sequence.begin_after(ahead.tree)
+            for name, state in servers(world, service).items():
+                self._booted(name, state)
 
     def observe(self, observation: Observation) -> None:
         if type(observation) is Turn:

@@ -10,11 +10,14 @@ from playground.runs.playing.run import Run
 from playground.runs.reports.headline import headline
 from playground.runs.scenarios.scenario import read_scenario, script_scenario
 from playground.session.default_cluster import named_cluster
+from playground.session.production import longest_reaction
+from playground.session.session import Session
 from playground.session.spec import service_of
 from playground.session.timings import cluster_line
 from playground.session.variation import varied
 from playground.status.causes import Reason
 from playground.status.holdings import Belongings
+from playground.systems.keeper.checks.watcher import KeeperWatcher
 
 ZOOKEEPER = """use production
 set services=["zookeeper"]
@@ -97,6 +100,19 @@ def test_a_follower_whose_disk_stalls_is_dropped_although_it_answers_pings():
 def test_a_rolling_restart_waits_until_each_server_serves_again():
     result = result_of("restart n1\nexpect health() == degraded\nrolling restart\nwait 3s")
     assert result.figures["keeper"].recovery["elections"] == 1
+
+
+def test_a_script_waits_for_the_longest_session_that_the_servers_grant():
+    assert longest_reaction(cluster_with("sessionTimeout=90000")) < 90 * SECOND
+    assert longest_reaction(cluster_with("sessionTimeout=90000", "maxSessionTimeout=90000")) > 90 * SECOND
+
+
+def test_the_checks_of_the_screen_accept_what_was_committed_in_the_head_start():
+    world = Session(cluster_with("snapCount=5"), 1).world
+    watcher = KeeperWatcher(world, "keeper")
+    world.add_observer(watcher.observe)
+    world.run_until(SECOND)
+    assert watcher.violations == ()
 
 
 def test_zookeeper_runs_only_when_it_is_named_and_earlier_editions_keep_their_keeper():
