@@ -1,4 +1,4 @@
-"""Holds the simulator against real Kafka, etcd and Cassandra, on the same chaos scripts.
+"""Holds the simulator against real Kafka, etcd, Cassandra and ZooKeeper, on the same chaos scripts.
 
     beside_real.py [PATTERN ...]                 the chosen experiments, against their stored real values
     beside_real.py --draw FOLDER --predict SEED  draw experiments, and store what the simulator says
@@ -35,6 +35,8 @@ from playground.io.errors import BadInput
 TREE = Path(__file__).resolve().parents[2]
 BUILD = TREE / "build" / "real"
 BLIND = FOLDER.with_name("blind")
+USUAL_SYSTEMS = ("etcd", "kafka", "cassandra")
+"""Those of the draw in `BLIND`. ZooKeeper has a draw of its own."""
 MANUAL = TREE / "docs" / "reference" / "compared.md"
 END = "<!-- end of what it writes -->"
 
@@ -42,10 +44,10 @@ END = "<!-- end of what it writes -->"
 def predict(chosen: argparse.Namespace) -> None:
     prediction.refuse_used(chosen.draw)
     if chosen.start_times:
-        start_times = dict(zip(SYSTEMS, chosen.start_times, strict=True))
+        start_times = dict(zip(chosen.systems, chosen.start_times, strict=True))
     else:
-        enter_namespace(SYSTEMS, chosen.cache)
-        start_times = {system: round(start_time_of(system, chosen.cache), 2) for system in SYSTEMS}
+        enter_namespace(chosen.systems, chosen.cache)
+        start_times = {system: round(start_time_of(system, chosen.cache), 2) for system in chosen.systems}
     print("Start times:", ", ".join(f"{system} {time} s" for system, time in start_times.items()))
     chosen.draw.mkdir(parents=True, exist_ok=True)
     for name, script in draw(chosen.predict, chosen.count, start_times).items():
@@ -82,7 +84,7 @@ def compare(experiments: list[Experiment], measured: dict[str, Any], chosen: arg
     if chosen.write:
         differing = {pair.experiment for pair in pairs if not pair.agrees}
         published = tables.medians([pair for pair in pairs if pair.experiment in differing])
-        write_block("--draw --write" if chosen.draw else "--write", "\n".join([*summary, *published]))
+        write_block(chosen.draw, "\n".join([*summary, *published]))
     if done[0].file.parent != FOLDER:
         return True
     surprises = sum(pair.is_surprise for pair in pairs)
@@ -104,7 +106,9 @@ def gaps(experiments: list[Experiment], measured: dict[str, Any]) -> Iterator[st
             yield f"`{experiment.name}` has no real values."
 
 
-def write_block(flags: str, text: str) -> None:
+def write_block(drawn: Path | None, text: str) -> None:
+    """Put the text into the manual's place for this draw, or for the chosen experiments."""
+    flags = f"--draw {drawn.name} --write" if drawn else "--write"
     begin = f"<!-- written by tests/bench/beside_real.py {flags} -->"
     before, _, rest = MANUAL.read_text(encoding="utf-8").partition(begin)
     if END not in rest:
@@ -123,7 +127,8 @@ def arguments() -> argparse.Namespace:
     add("--draw", type=absolute, nargs="?", const=BLIND, metavar="FOLDER", help="by default, the published draw")
     add("--predict", type=int, metavar="SEED", help="make the draw, and store the prediction")
     add("--count", type=int, default=24, help="of the experiments that are drawn")
-    add("--start-times", type=float, nargs=3, metavar=tuple(SYSTEMS), help="in seconds; otherwise they are measured")
+    add("--systems", nargs="+", choices=SYSTEMS, default=USUAL_SYSTEMS, help="of a draw; by default the first three")
+    add("--start-times", type=float, nargs="+", metavar="SECONDS", help="of these systems; otherwise they are measured")
     add("--today", action="store_true", help="simulate a draw anew; its stored prediction stays")
     add("--seeds", type=int, default=len(SEEDS), help="of each simulated experiment")
     add("--jobs", type=int, help="how many processes simulate")
@@ -136,6 +141,8 @@ def arguments() -> argparse.Namespace:
     chosen = options.parse_args()
     if chosen.predict is not None and (chosen.runs or not chosen.draw):
         options.error("--predict needs --draw, and --runs comes in a command of its own")
+    if chosen.start_times and len(chosen.start_times) != len(chosen.systems):
+        options.error(f"--start-times needs one time for each of {', '.join(chosen.systems)}")
     if chosen.write and (chosen.today or chosen.patterns != ["*"]):
         options.error("--write publishes all experiments, and of a draw only its stored prediction")
     return chosen

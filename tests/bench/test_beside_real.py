@@ -1,4 +1,4 @@
-"""The simulation agrees with the stored values of real Kafka, etcd and Cassandra. No real system is started."""
+"""The simulation agrees with the stored values of real Kafka, etcd, Cassandra and ZooKeeper. None is started."""
 
 import sys
 from pathlib import Path
@@ -15,10 +15,11 @@ from real_systems.accuracy import accuracy, interval
 from real_systems.cluster import Stuck
 from real_systems.comparison import REPORTED, SEEDS, Pair, pairs_of
 from real_systems.drawing import FAULTS, draw
-from real_systems.experiment import experiments_in, read_experiment
+from real_systems.experiment import SYSTEM_OF, experiments_in, read_experiment, written_list
 from real_systems.figures import Event, Timeline
 from real_systems.simulated import ClientLog, reported, simulate, timeline_of
 from real_systems.tables import score
+from real_systems.zookeeper import ZooKeeper, sessions_expired
 
 from algorithms.broker.commands import Polled
 from algorithms.machine import Answer
@@ -28,7 +29,7 @@ from playground.systems.broker.lookup import leading_replica, newest_image
 
 EXPERIMENTS = {experiment.name: experiment for experiment in experiments_in()}
 NAMES = [*EXPERIMENTS]
-START_TIMES = {"etcd": 0.1, "kafka": 1, "cassandra": 6}
+START_TIMES = {"etcd": 0.1, "kafka": 1, "cassandra": 6, "zookeeper": 1}
 LEAST_RUNS = 5
 QUICK = ("etcd-leader-killed",)
 VARYING = ("cassandra-replica-returns", "etcd-majority-returns", "kafka-consumer-leaves-eager")
@@ -88,7 +89,7 @@ def test_the_score_has_both_shares_of_the_same_values_and_counts_apart_where_not
     lines = list(score(pairs))
     assert "| durations | 0 of 1 | 4 | 1 (25%) | 3 (75%) |" in lines
     assert "| counts | 0 of 1 | 4 | 0 (0%) | 4 (100%) |" in lines
-    assert "In 1 more, nothing happens on either side." in lines
+    assert "Figures that are about zero on both sides are not counted, which leaves out 1." in lines
 
 
 def test_the_accuracy_sets_packet_loss_apart_and_tells_the_direction_of_each_miss(tmp_path):
@@ -127,8 +128,8 @@ def written(scripts, folder):
 
 @pytest.mark.parametrize("seed", cases(quick=[1], long=range(2, 20)))
 def test_a_draw_has_every_fault_for_every_system_in_scripts_that_both_sides_accept(seed, tmp_path):
-    scripts = draw(seed, 24, START_TIMES)
-    assert scripts == draw(seed, 24, START_TIMES) != draw(seed + 1, 24, START_TIMES)
+    scripts = draw(seed, 32, START_TIMES)
+    assert scripts == draw(seed, 32, START_TIMES) != draw(seed + 1, 32, START_TIMES)
     experiments = written(scripts, tmp_path)
     for system, cluster in measuring.SYSTEMS.items():
         own = [each for each in experiments if each.system == system]
@@ -137,6 +138,12 @@ def test_a_draw_has_every_fault_for_every_system_in_scripts_that_both_sides_acce
         for each in own:
             cluster.check(each)
             assert each.scenario().lines
+
+
+def test_the_scripts_of_a_system_do_not_depend_on_which_others_are_drawn():
+    alone = draw(1, 8, {"zookeeper": START_TIMES["zookeeper"]})
+    assert len(alone) == 8
+    assert alone.items() <= draw(1, 32, START_TIMES).items()
 
 
 def test_a_prediction_is_needed_and_holds_only_for_its_own_scripts(tmp_path):
@@ -172,7 +179,11 @@ def test_a_stuck_run_is_repeated_on_a_new_cluster_and_a_measurement_continues(tm
 
 def script(service, lines, folder):
     header = ["use production", f'set services=["{service}"]', "set nodes=3"]
-    workload = [f'set workload.{service}.clients=["app1"]', f"set workload.{service}.rate=50"]
+    senders = measuring.SYSTEMS[SYSTEM_OF[service]].SENDERS
+    workload = [
+        f"set workload.{service}.clients={written_list(senders)}",
+        f"set workload.{service}.rate={50 // len(senders)}",
+    ]
     (folder / "own.chaos").write_text("\n".join([*header, *workload, *lines]), encoding="utf-8")
     return read_experiment(folder / "own.chaos")
 
@@ -202,11 +213,30 @@ def test_real_faults_overlap_and_end_as_a_script_says(tmp_path, monkeypatch):
     assert timeline.ended > 5, "A script that ends with a fault waits for the reaction."
 
 
+def test_real_zookeeper_gets_its_tick_in_milliseconds_and_its_limits_in_ticks():
+    setup = ZooKeeper.setup_for({"keeper.tick_time": "1s", "keeper.sync_limit": 2})
+    assert dict(setup.options) == {"tickTime": 1000, "syncLimit": 2}
+
+
+def test_a_fault_cannot_single_out_one_real_session(tmp_path):
+    with pytest.raises(SystemExit, match="cannot single out app1"):
+        ZooKeeper.check(script("keeper", ["cut n1 -- app1"], tmp_path))
+
+
+def test_an_expiry_counts_once_and_only_if_it_was_committed_during_the_script(tmp_path):
+    """The deposed leader gives up three sessions. One survives, and the new leader ends one after the script."""
+    expiries = {"new": [(5, "0xa"), (9, "0xb")], "deposed": [(1, "0xa"), (1, "0xb"), (1, "0xc")]}
+    for leader, own in expiries.items():
+        lines = (f"1970-01-01T00:00:0{at}.000Z Expiring session {session}, timeout exceeded\n" for at, session in own)
+        (tmp_path / leader).write_text("".join(lines), encoding="utf-8")
+    assert sessions_expired([tmp_path / leader for leader in expiries], survivors=["0xc"], until=8) == 1
+
+
 class LogWithConsumers(ClientLog):
     """Also notes what real Kafka's consumers and its watermarks would."""
 
-    def __init__(self):
-        super().__init__()
+    def __init__(self, experiment):
+        super().__init__(experiment)
         self.reads = []
         self.readable = {}
 
@@ -226,7 +256,7 @@ class LogWithConsumers(ClientLog):
 
 
 def from_report_and_from_logs(experiment):
-    log = LogWithConsumers()
+    log = LogWithConsumers(experiment)
     run = Run(experiment.scenario(), 1, observers=(log.observe,))
     for _ in run.go_on():
         if experiment.service == "broker":
@@ -246,6 +276,7 @@ def from_report_and_from_logs(experiment):
     ("service", "lines"),
     [
         ("raft", ["set workload.raft.get=0", "kill leader(raft)", "wait 8s"]),
+        ("keeper", ["pause leader(keeper) for 12s", "wait 3s"]),
         ("ring", ["pause n1 n2 for 3s", "wait 1s"]),
         ("broker", ["set broker.client.session_timeout=6s", "pause n1 for 2s", "kill c2", "wait 9s"]),
     ],

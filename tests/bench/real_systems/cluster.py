@@ -12,7 +12,7 @@ from statistics import median
 from typing import ClassVar, NamedTuple
 
 from real_systems import network
-from real_systems.experiment import Experiment, Settings, real_options
+from real_systems.experiment import Experiment, Settings, real_options, written_list
 from real_systems.figures import Figures, Timeline, events_in
 
 CLIENTS = Path(__file__).with_name("clients")
@@ -59,6 +59,8 @@ class Cluster(ABC):
     """Seconds between two turns of its slowest regular timer, such as a heartbeat."""
     IS_REUSED: ClassVar = True
     """Whether a boot takes so long that the next run gets the healed servers."""
+    SENDERS: ClassVar = [APPLICATION]
+    """The simulated clients for which the real application stands."""
 
     def __init__(self, setup: Setup, cache: Path, folder: Path) -> None:
         self.servers = list(network.SERVERS[: setup.size])
@@ -84,8 +86,8 @@ class Cluster(ABC):
         common = {"services", "nodes", "start_time", clients, rate}
         if unknown := settings.keys() - {*common, *cls.SETTINGS, *cls.SERVER_TIMEOUTS, *cls.CLIENT_TIMEOUTS}:
             raise SystemExit(f"{experiment.name}: {min(unknown)} cannot be set on the real system.")
-        if settings.get(clients) != [APPLICATION] or rate not in settings:
-            raise SystemExit(f'{experiment.name} must set {clients}=["{APPLICATION}"] and {rate}.')
+        if settings.get(clients) != cls.SENDERS or rate not in settings:
+            raise SystemExit(f"{experiment.name} must set {clients}={written_list(cls.SENDERS)} and {rate}.")
 
     # ------------------------------------------------------------ what each system adds
 

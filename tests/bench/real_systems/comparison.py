@@ -18,7 +18,7 @@ SHARE = 0.25
 SLACK = {"durations": 0.5, "counts": 5}
 SEEDS = range(1, 6)
 
-COUNTS = ("lost", "failed", "read_twice")
+COUNTS = ("lost", "failed", "read_twice", "sessions_expired")
 OTHERS = ("errors", "errors_before_dead", "errors_after_dead", "exactly_those_fail", "stays_down")
 """The figures that are no numbers."""
 REPORTED = {
@@ -26,6 +26,8 @@ REPORTED = {
     "kafka": ("outage", "p99", "failed", "lost", "unread_for", "read_twice"),
     # The outage of one range rests on the servers' state, which no client sees. Three nodes all hold every range.
     "cassandra": ("full_outage", "p99", "failed"),
+    # Without the servers' state, `outage` would take a gap of under a second for slowness, since clients return late.
+    "zookeeper": ("full_outage", "p99", "failed", "sessions_expired"),
 }
 """By system: the figures of a drawn experiment, or of any other script."""
 COMPARED = {
@@ -40,6 +42,7 @@ COMPARED = {
     "etcd-*": ("outage", "failed"),
     "cassandra-replica-returns": ("caught_up_after_restart",),
     "cassandra-*": ("dead_for_one_after", "errors_before_dead", "errors_after_dead"),
+    "zookeeper-*": REPORTED["zookeeper"],
 }
 """By the first pattern that fits the name of a chosen experiment: its figures."""
 

@@ -10,7 +10,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from random import Random
 from typing import NamedTuple, TypeVar
 
-from real_systems.experiment import SYSTEM_OF
+from real_systems.experiment import SYSTEM_OF, written_list
+from real_systems.measuring import SYSTEMS
 
 T = TypeVar("T")
 
@@ -42,15 +43,17 @@ class Space(NamedTuple):
     timeouts: tuple[tuple[str, ...], ...]
 
 
+def _by_role(service: str) -> tuple[tuple[str, str], ...]:
+    """The targets in a service with one leader, which gets half of the first faults."""
+    leader = f"leader({service})"
+    follower = f"follower({service})"
+    return (leader, follower), (leader, follower), (follower, leader), (follower, f"{follower} but first")
+
+
 SPACES = {
     "raft": Space(
         workload=("rate=50", "get=0"),
-        targets=(
-            ("leader(raft)", "follower(raft)"),
-            ("leader(raft)", "follower(raft)"),
-            ("follower(raft)", "leader(raft)"),
-            ("follower(raft)", "follower(raft) but first"),
-        ),
+        targets=_by_role("raft"),
         short=(0.3, 1.0),
         long=(2, 9),
         aftermath=8,
@@ -85,6 +88,14 @@ SPACES = {
         aftermath=10,
         timeouts=(("client.request_timeout=1s",), ("client.request_timeout=6s",)),
     ),
+    "keeper": Space(
+        workload=("rate=5",),
+        targets=_by_role("keeper"),
+        short=(1, 8),
+        long=(12, 25),
+        aftermath=12,
+        timeouts=(("tick_time=500ms",), ("sync_limit=2",), ("client.session_timeout=6s",)),
+    ),
 }
 
 
@@ -97,8 +108,9 @@ class Drawn(NamedTuple):
 
 
 def draw(seed: int, count: int, start_times: Mapping[str, float]) -> dict[str, str]:
-    """The scripts by their names. `start_times` say how long each system's process takes to start."""
-    streams = [_scripts(service, Random(f"{seed} {service}"), start_times[SYSTEM_OF[service]]) for service in SPACES]
+    """The scripts by their names. `start_times` name the systems, and say how long each takes to start."""
+    services = [service for service in SPACES if SYSTEM_OF[service] in start_times]
+    streams = [_scripts(service, Random(f"{seed} {service}"), start_times[SYSTEM_OF[service]]) for service in services]
     return dict(next(streams[number % len(streams)]) for number in range(count))
 
 
@@ -139,7 +151,8 @@ def _lines(service: str, settings: list[str], faults: list[Drawn], rng: Random) 
     yield "use production"
     yield f'set services=["{service}"]'
     yield "set nodes=3"
-    yield from (f"set workload.{service}.{each}" for each in ('clients=["app1"]', *space.workload))
+    yield f"set workload.{service}.clients={written_list(SYSTEMS[SYSTEM_OF[service]].SENDERS)}"
+    yield from (f"set workload.{service}.{each}" for each in space.workload)
     yield from (f"set {each}" for each in settings)
     start = 1
     if any(fault.target == CONSUMER for fault in faults):

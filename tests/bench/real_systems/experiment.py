@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -12,7 +13,7 @@ from playground.session.language.steps import commands_in
 from playground.session.language.values import OnLinks
 
 FOLDER = Path(__file__).with_name("experiments")
-SYSTEM_OF = {"raft": "etcd", "broker": "kafka", "ring": "cassandra"}
+SYSTEM_OF = {"raft": "etcd", "broker": "kafka", "ring": "cassandra", "keeper": "zookeeper"}
 Settings = dict[str, Any]
 
 
@@ -68,6 +69,11 @@ def real_options(settings: Settings, timeouts: dict[str, str]) -> dict[str, int]
 
 def milliseconds(time: str) -> int:
     return parse_step(f"wait {time}").duration // 1000
+
+
+def written_list(names: Sequence[str]) -> str:
+    """The names as the value of a `set` line."""
+    return json.dumps(names, separators=(",", ":"))
 
 
 def _value_of(text: str) -> Any:

@@ -19,8 +19,9 @@ from real_systems.etcd import Etcd
 from real_systems.experiment import Experiment
 from real_systems.kafka import Kafka
 from real_systems.running import run
+from real_systems.zookeeper import ZooKeeper
 
-SYSTEMS: dict[str, type[Cluster]] = {"etcd": Etcd, "kafka": Kafka, "cassandra": Cassandra}
+SYSTEMS: dict[str, type[Cluster]] = {"etcd": Etcd, "kafka": Kafka, "cassandra": Cassandra, "zookeeper": ZooKeeper}
 MOST_STUCK = 3
 """An experiment is given up when so many of its runs have got stuck."""
 

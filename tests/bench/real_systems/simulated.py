@@ -13,6 +13,7 @@ from algorithms.broker.client.partitioner import partition_of_key
 from algorithms.broker.commands import ProduceRecord
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import OffsetCommitResponse
+from algorithms.keeper.commands import GetData
 from algorithms.machine import Answer, Failed, Invoke, Received, Record, Unknown
 from algorithms.ring.commands import Read
 from algorithms.units import SECOND
@@ -20,10 +21,10 @@ from nodes.observation import Observation, Turn
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.systems.broker.lookup import newest_image
+from playground.systems.keeper.narration.report import KeeperFacts
 from playground.systems.ring.lookup import servers
 from real_systems import figures
 from real_systems.cassandra import around_death
-from real_systems.cluster import APPLICATION
 from real_systems.experiment import FOLDER, Experiment
 from real_systems.figures import OK, UNSHARDED, Fault, Request, Timeline
 from real_systems.kafka import PARTITIONS, of_partitions, stays_down
@@ -35,8 +36,9 @@ KAFKAS_ERRORS = {"REQUEST_TIMED_OUT": "TimeoutException", "NOT_ENOUGH_REPLICAS":
 class ClientLog:
     """Notes the application's requests and the group's commits in a run, as real clients do. Times are in seconds."""
 
-    def __init__(self) -> None:
-        self.requests: dict[int, Request] = {}
+    def __init__(self, experiment: Experiment) -> None:
+        self._senders = experiment.settings[f"workload.{experiment.service}.clients"]
+        self.requests: dict[tuple[str, int], Request] = {}
         self.commits: list[float] = []
 
     def observe(self, seen: Observation) -> None:
@@ -46,15 +48,16 @@ class ClientLog:
         match seen.event:
             case Received(message=OffsetCommitResponse(error=Error.NONE)):
                 self.commits.append(at)
-        if seen.node != APPLICATION:
+        if seen.node not in self._senders:
             return
         for effect in seen.effects:
             if type(effect) is Invoke:
                 shard = _shard_of(effect.command)
-                is_read = type(effect.command) is Read
-                self.requests[effect.request_id] = Request(str(effect.request_id), shard, is_read, at)
-            elif type(effect) is Answer and (request := self.requests.get(effect.request_id)):
-                self.requests[effect.request_id] = request._replace(ended=at, outcome=_outcome_of(effect.result))
+                is_read = type(effect.command) in (Read, GetData)
+                self.requests[seen.node, effect.request_id] = Request(str(effect.request_id), shard, is_read, at)
+            elif type(effect) is Answer and (request := self.requests.get((seen.node, effect.request_id))):
+                outcome = _outcome_of(effect.result)
+                self.requests[seen.node, effect.request_id] = request._replace(ended=at, outcome=outcome)
 
 
 def _shard_of(command: Record) -> str:
@@ -86,6 +89,7 @@ def _as_a_user(experiment: Experiment, seed: int) -> dict[str, Any]:
 def reported(result: RunResult) -> dict[str, Any]:
     """What the report of a run says, also if a check has failed."""
     (found,) = result.figures.values()
+    facts = result.sections[0].facts
     times = {
         "outage": found.longest_outage,
         "full_outage": found.longest_full_outage,
@@ -97,6 +101,7 @@ def reported(result: RunResult) -> dict[str, Any]:
         "failed": found.failed,
         "lost": found.lost_writes,
         "read_twice": found.read_twice,
+        "sessions_expired": facts.sessions_expired if isinstance(facts, KeeperFacts) else None,
         "verdict": result.verdict,
         "digest": result.digest,
     }
@@ -108,7 +113,7 @@ def timeline_of(result: RunResult) -> Timeline:
 
 
 def _with_details(experiment: Experiment, seed: int) -> dict[str, Any]:
-    log = ClientLog()
+    log = ClientLog(experiment)
     run = Run(experiment.scenario(), seed, observers=(log.observe,))
     service = experiment.service
     replicas = _replicas(run) if service == "broker" else {}

@@ -22,6 +22,7 @@ LABELS = {
     "failed": "failed",
     "unread_for": "unread for",
     "read_twice": "read twice",
+    "sessions_expired": "sessions expired",
     "dead_for_one_after": "time until it counts as dead",
     "errors_before_dead": "errors until then",
     "errors_after_dead": "errors after that",
@@ -52,7 +53,7 @@ def totals(pairs: Sequence[Pair]) -> Iterator[str]:
     telling = [pair for pair in pairs if not pair.is_trivial]
     experiments = len({pair.experiment for pair in pairs})
     yield f"{_agreeing(telling)} figures agree, in {experiments} experiments."
-    yield f"In {len(pairs) - len(telling)} more, nothing happens on either side."
+    yield f"Figures that are about zero on both sides are not counted, which leaves out {len(pairs) - len(telling)}."
 
 
 def _agreeing(pairs: Sequence[Pair]) -> str:
