@@ -70,6 +70,8 @@ def _outcome_of(result: Record) -> str:
     if type(result) is not Failed and type(result) is not Unknown:
         return OK
     name, _, rest = result.reason.partition(": ")
+    if name == "NODEEXISTS":  # Our clients race to create the znodes, and a report counts that answer as served.
+        return OK
     if name == "AllNodesFailedException":
         return f"{name}({rest.partition(':')[0]})"
     return KAFKAS_ERRORS.get(name, name)
