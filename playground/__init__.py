@@ -46,7 +46,7 @@ STABLE = {
     "ClusterEvent": "playground.testing.events:ClusterEvent",
     "Holdings": "playground.testing.balance:Holdings",
     "Move": "playground.testing.balance:Move",
-    "HandOver": "playground.status.holdings:HandOver",
+    "HandOver": "playground.testing.balance:HandOver",
     "ChecksFailed": "playground.testing.reports:ChecksFailed",
     "Spec": "playground.session.spec:Spec",
     "service_of": "playground.session.spec:service_of",
@@ -216,13 +216,12 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.session.session import Session
     from playground.session.spec import PresetSpec, ServiceSpec, Spec, service_of
     from playground.session.workload import WorkloadSpec
-    from playground.status.holdings import HandOver
     from playground.systems.broker.typed_client import BrokerClient
     from playground.systems.broker.typed_consumer import Consumer, TopicRecord
     from playground.systems.keeper.typed_client import KeeperClient
     from playground.systems.raft.typed_client import RaftClient
     from playground.systems.ring.typed_client import RingClient
-    from playground.testing.balance import Holdings, Move
+    from playground.testing.balance import HandOver, Holdings, Move
     from playground.testing.cluster import Cluster as _Cluster
     from playground.testing.cluster import run as run_simulated
     from playground.testing.events import ClusterEvent, EventKind, EventStream

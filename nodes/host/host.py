@@ -93,7 +93,6 @@ class Host:
         """Wait for the answer to an earlier request. Each answer can be taken once."""
         if request_id not in self.world.outcomes:
             await self._room.wait(request_id, f"for the answer to request {request_id}")
-        self.world.answered_at.pop(request_id, None)
         return self.world.outcomes.pop(request_id)
 
     def inject(self, fault: Fault) -> None:

@@ -24,6 +24,8 @@ class Narrator:
     """The messages, or their envelopes, that only an enlarged tile draws. Time slows for them only then."""
     timer: ClassVar[str] = ""
     """A timer that messages keep from running out. `timer_set` has, by node, when one last did."""
+    awaits_holders = False
+    """Whether to tell the end of a move only once the new holders are at work. A program looks at them at once."""
 
     def __init__(self, timeline: Timeline, tell: Callable[[Line], None]) -> None:
         self.timeline, self.servers = timeline, timeline.servers

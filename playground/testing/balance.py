@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+
+from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.figures.balance import BalanceMeter
+from playground.figures.measure.moves import added_up, by_holding, net_hand_overs
 from playground.io.errors import BadInput
 from playground.io.wording import listed
 from playground.runs.checking.checked_session import CheckedSession
 from playground.status import holdings
-from playground.status.holdings import HandOver, Held, Holding
+from playground.status.holdings import Held, Holding
 
 
 @dataclass(frozen=True)
@@ -29,9 +33,18 @@ class Holdings:
 
 
 @dataclass(frozen=True)
+class HandOver:
+    """An item that has passed from its last holder, `old`, to a `new` one. Either is empty if there is none."""
+
+    item: str
+    old: str
+    new: str
+
+
+@dataclass(frozen=True)
 class Move:
     """A change of holders, in which `moved` of `total` items, or `share` percent, got a new one. `gained` counts them
-    by node. `by_modulo` is how many copies hash mod n would move instead. Times are in seconds."""
+    by node. The ring has `by_modulo`, the copies that hash mod n would move, but no `hand_overs`."""
 
     kind: str
     group: str
@@ -53,7 +66,7 @@ def holdings_of(run: CheckedSession, service: str, kind: str | None, group: str 
     found = [each for each in present if wanted in (None, each.shares.kind) and group in (None, each.shares.group)]
     if not found:
         what = f'{wanted or Held.PARTITIONS} of the group "{group}"' if group else wanted or "holdings"
-        instead = f"; ask for {_choices(present)}" if present else ""
+        instead = f"; it has {_choices(present)}" if present else ""
         raise BadInput(f"{service} has no {what} at the moment{instead}")
     if wanted and len(found) > 1:
         raise BadInput(f"{service} has several groups; ask for {_choices(found)}")
@@ -75,10 +88,31 @@ def holdings_of(run: CheckedSession, service: str, kind: str | None, group: str 
     )
 
 
-def moves_of(meter: BalanceMeter, kind: str | None) -> list[Move]:
+def moves_of(meter: BalanceMeter, kind: str | None, now: int) -> list[Move]:
     """Those of this kind, or of all. Raises BadInput."""
     wanted = _held(kind) if kind else None
-    return [_in_seconds(move) for move in meter.fields()["moves"] if wanted in (None, move.kind)]
+    found: list[holdings.Move] = []
+    for moves in by_holding(move for move in meter.fields()["moves"] if wanted in (None, move.kind)):
+        found += _whole(moves, now) if moves[0].kind in (Held.LEADERS, Held.PARTITIONS) else moves
+    return [_in_seconds(move) for move in sorted(found, key=lambda move: move.until)]
+
+
+def _whole(steps: Sequence[holdings.Move], now: int) -> Iterator[holdings.Move]:
+    """Join the steps of each fail-over or rebalance. It lasts until every partition has a holder again."""
+    taken = []
+    for step in (each for each in steps if each.hand_overs):
+        taken.append(step)
+        if not step.after.unheld:
+            yield _joined(taken)
+            taken = []
+    if taken:
+        yield replace(_joined(taken), until=now, is_open=True)
+
+
+def _joined(steps: Sequence[holdings.Move]) -> holdings.Move:
+    move = added_up(steps)
+    changes = tuple(each for each in net_hand_overs(move) if each.old != each.new)
+    return replace(move, hand_overs=changes, gained=Counter(each.new for each in changes if each.new))
 
 
 def _held(kind: str) -> Held:
@@ -105,5 +139,5 @@ def _in_seconds(move: holdings.Move) -> Move:
         share=move.share,
         gained=dict(move.gained),
         by_modulo=move.by_modulo,
-        hand_overs=move.hand_overs,
+        hand_overs=tuple(HandOver(each.item, each.old, each.new) for each in move.hand_overs),
     )

@@ -179,9 +179,9 @@ class Cluster(TypedFaults):
         return holdings_of(self._measured(), name, kind, group)
 
     def moves(self, service: str, kind: str | None = None) -> list[Move]:
-        """What has moved in the service, oldest first. The latest 300 moves of each kind are kept."""
+        """What has moved in the service, oldest first. Of a long run, only the latest moves are kept."""
         name = Inquiry(self.session).service(service)
-        return moves_of(self._measured().balance[name], kind)
+        return moves_of(self._measured().balance[name], kind, self.world.now)
 
     def events(self, service: str | Sequence[str] = (), kind: EventKind | Sequence[EventKind] = ()) -> EventStream:
         """What happens from this call on, in these services and of these kinds; by default, everything."""

@@ -163,6 +163,7 @@ class EventSource:
         watchers = watching(session, None) if self._sees_losses else [_Unwatched() for _ in services]
         monitor = Monitor(session.world, session.spec, watchers, listener=self._publish)
         for service in monitor.services.values():
+            service.narrator.awaits_holders = True
             service.look()  # A narrator begins by telling how things stand, which is no news.
 
     def stream(self, service: str | Sequence[str], kind: str | Sequence[str]) -> EventStream:

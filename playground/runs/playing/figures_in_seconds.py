@@ -56,6 +56,10 @@ class Figures(_ReleasedFigures):
     served_share: Measured = None
     """The share of the requests that were served, from 0 to 1. `availability` is the same in percent."""
 
+    def __repr__(self) -> str:
+        later = (name for name in Figures.__annotations__ if getattr(self, name) is not None)
+        return f"Figures({', '.join(f'{name}={getattr(self, name)!r}' for name in (*self._fields, *later))})"
+
 
 def in_seconds(measured: ServiceFigures) -> Figures:
     """The same figures, of which the times were in microseconds."""

@@ -110,8 +110,36 @@ async def test_holdings_are_chosen_by_kind_and_group(cluster):
         assert cluster.holdings("broker", group="b").items == {"c2": ["t/0"]}
         with pytest.raises(BadInput, match='group="a" or group="b"'):
             cluster.holdings("broker", "partitions")
-        with pytest.raises(BadInput, match='no copies at the moment; ask for "replicas"'):
+        with pytest.raises(BadInput, match='no copies at the moment; it has "replicas"'):
             cluster.holdings("broker", "copies")
+
+
+@pytest.mark.parametrize(
+    "client", [{}, {"partition_assignment_strategy": "cooperative_sticky"}, {"group_protocol": "consumer"}]
+)
+def test_at_the_event_of_a_rebalance_its_holdings_and_its_one_move_are_there(client):
+    async def body(cluster):
+        await cluster.broker.create_topic("t", partitions=6)
+        rebalances = cluster.events("broker", "rebalanced")
+        for name, counts in (("c1", {"c1": 6}), ("c2", {"c1": 3, "c2": 3})):
+            cluster.session.do(f"consume t --group g on {name}")
+            await rebalances.receive()
+            assert cluster.holdings("broker", group="g").counts == counts
+        (move,) = cluster.moves("broker", "partitions")
+        assert [(each.old, each.new) for each in move.hand_overs] == [("c1", "c2")] * 3
+        assert (move.share, move.has_ended) == (50, True)
+        assert move.duration > 0
+
+    played(body, services=["broker"], nodes=3, clients=2, broker={"client": client})
+
+
+def test_a_report_says_how_long_a_request_has_waited():
+    async def body(cluster):
+        await cluster.sleep(1)
+        await cluster.slow("c1", "n1", 0.2, one_way=True)
+        await cluster.raft.get("x")
+
+    assert ", after 20" in played(body, nodes=1).report()
 
 
 async def test_a_dead_voter_keeps_its_vote(cluster):

@@ -76,6 +76,15 @@ class GroupState:
                 return True
         return False
 
+    @property
+    def is_finding_offsets(self) -> bool:
+        """Whether a member that reaches all brokers has yet to learn where to read one of its partitions."""
+        servers = self._servers
+        running = list(filter(servers.runs, servers))
+        in_reach = (name for name in self.members if all(servers.talk(name, each) for each in running))
+        clients = filter(None, (client_of(servers.world, name, servers.service) for name in in_reach))
+        return any(len(each.consumer.reading()) < each.consumer.partition_count for each in clients)
+
     @cached_property
     def positions(self) -> dict[TopicPartition, int]:
         """Where the group reads on: at the position of the owner, or else at the committed offset or the start."""

@@ -158,12 +158,18 @@ class GroupNarrator:
             text = f"{they(owners, 'has', 'have')} given up all partitions (an eager rebalance){pause}."
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=not pause)  # A pause gives time to read it.
         is_new = group.state == STABLE and group.generation > known.generation
-        if is_new and state.groups[group.name].is_telling:
+        if is_new and self._is_about_to_read(state, state.groups[group.name]):
             self._narrator.is_expecting = not known.absent
         elif is_new:
             known.generation = group.generation
             text, kind = _assignment(state, group)
             self._say(text, (*by, *known.members), is_outcome=True, kind=kind, subjects=list(known.members))
+
+    def _is_about_to_read(self, state: BrokerState, group: GroupState) -> bool:
+        """Whether it is a moment too early to say who reads what."""
+        if group.is_telling:
+            return True
+        return self._narrator.awaits_holders and group.is_finding_offsets and not state.blocked()
 
 
 def _given_up(state: BrokerState, group: Group, ids: list[str]) -> list[str]:
