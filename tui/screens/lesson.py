@@ -61,6 +61,8 @@ class LessonScreen(MainScreen):
         self._typing = CommandTyping(self, lesson)
         self.tools.irreplaceable = "the lesson needs this cluster"
         self.tools.practice_topics = lesson.sitting.practice
+        if lesson.sitting.lesson.is_trusted:  # A teacher's course may have a language that the library lacks.
+            self.tools.language = lesson.sitting.course.language
         self.tools.help = lambda: LessonHelp(self.controls, lesson.player, lesson.sitting.prerequisites(lesson.player))
 
     def on_mount(self) -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from time import monotonic
@@ -16,6 +15,7 @@ from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
 from playground.session.language.table import STEPS
 from playground.teaching.lessons import Stage
+from playground.teaching.lessons.guessing import NO, YES
 from playground.teaching.lessons.lesson import ENGLISH, Cover
 from playground.teaching.lessons.onward import GO_DEEPER, HUNT, Offer
 from playground.teaching.lessons.player import is_step
@@ -33,10 +33,7 @@ from tui.widgets.typing_line import TypingLine
 
 FIELD = 6
 """Columns of the field for an answer."""
-YES_OR_NO = {
-    "y": re.compile(r"(?i)yes\b|(是|能|会|可以)的?\b"),
-    "n": re.compile(r"(?i)no($|[.,:;!])|不(是|能|会|可以)?\b"),
-}
+YES_OR_NO = {"y": YES, "n": NO}
 GIVE_WAY = ("leave", "back")
 """The words of the buttons that a full footer leaves out, the first one first."""
 FOR_A_GOAL = ("pause", "forth", "heal", "links", "partition", "grow", "kill")
@@ -238,7 +235,7 @@ class LessonControl:
     def labels(self, usual: dict[str, str]) -> dict[str, str]:
         """Of the dashboard's keys, the footer has only those that the open goal needs."""
         needed = []
-        if self.view.is_at_open_goal and not self._screen.has_class("typing"):
+        if self.view.is_at_open_goal and not (self._screen.has_class("typing") or self.player.hides_commands):
             needed = [action for action in self.view.actions_for_goal if action in FOR_A_GOAL]
             needed += ["forth", "pause"] if needed else ["pause"]
         named = usual | {"pause": "Run" if self.run.standing else "Pause"}
@@ -378,7 +375,7 @@ class LessonControl:
 
     def action_lesson_hint(self) -> None:
         self.view.is_reading = True
-        self._move(self.player.hint)
+        self._move(self.player.next_hint)
         self._show_goal()
 
     def action_branches(self) -> None:

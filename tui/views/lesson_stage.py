@@ -6,6 +6,7 @@ import re
 
 from playground.status.details import SPOILERS
 from playground.teaching.lessons import LessonPlayer, Stage
+from playground.teaching.lessons.catalogue import translated_labels
 from playground.teaching.lessons.mentions import mentions_in
 from playground.teaching.lessons.sheet import diagram_of
 from playground.teaching.lessons.slides import Slide, slide_counts
@@ -65,4 +66,5 @@ def staging_of(player: LessonPlayer, slide: Slide, later: int) -> Staging:
         messages=named.messages,
         case=slide.case,
         conversation=player.scene.conversation,
+        labels=translated_labels(lesson.language),
     )

@@ -117,7 +117,7 @@ class _Dialogue:
             case [key] if key == player.page.focus.press and player.asked is None:
                 self._go_on()
             case ["hint" | "i"]:
-                player.hint()
+                player.next_hint()
             case ["solution"]:
                 player.give_up()
                 self.visit = player.visits

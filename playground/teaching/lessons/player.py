@@ -26,6 +26,7 @@ from playground.session.plugin.running import Done
 from playground.session.session import Session
 from playground.teaching.lessons.attempt import Attempt, Move, Verb
 from playground.teaching.lessons.catalogue import Phrases
+from playground.teaching.lessons.free_hint import has_free_hint
 from playground.teaching.lessons.lesson import Demonstration, Exercise, Goal, Lesson, Page, Predict, Quiz
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, answer_in, truths
 from playground.teaching.lessons.reaction import ReactionWatch
@@ -80,6 +81,8 @@ class LessonPlayer:
         self._races: dict[int, bool] = {}
         self.hints = 0
         """How many hints are shown."""
+        self._free_hints: set[int] = set()
+        """The pages whose free hint the reader has taken."""
         self.is_shown = False
         """Whether the lesson plays, or has played, the solution on this page."""
         self.visits = 0
@@ -120,6 +123,12 @@ class LessonPlayer:
     def is_stuck(self) -> bool:
         """Whether only the reader's work, or the solution, leads on from here."""
         return self.stage in (Stage.TRYING, Stage.CODING)
+
+    @property
+    def hides_commands(self) -> bool:
+        """Whether the open goal keeps its list of commands for the free hint."""
+        has_asked = self.hints > 0 or self.number in self._free_hints
+        return self.is_stuck and self.goal is not None and has_free_hint(self.lesson, self.goal) and not has_asked
 
     @property
     def was_reached(self) -> bool:
@@ -231,8 +240,17 @@ class LessonPlayer:
         self._note("answer", given)
         self.bets[self.number] = given
 
+    def next_hint(self) -> None:
+        """Show the free hint first, and then those that cost points. Raises BadInput if there is none."""
+        if not self.hides_commands:
+            self.hint()
+            return
+        if self.has_strayed:
+            self.restore()
+        self._free_hints.add(self.number)
+
     def hint(self) -> None:
-        """Show one more hint. Raises BadInput if there is none."""
+        """Show one more of the author's hints. Raises BadInput if there is none."""
         if self.hints == len(self._open_goal().hints):
             raise BadInput(self.say("no-more-hints"))
         self._note("hint")

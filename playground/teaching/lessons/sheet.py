@@ -26,6 +26,7 @@ from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.teaching.lessons.catalogue import Phrases, translated_captions
+from playground.teaching.lessons.free_hint import has_free_hint
 from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Predict, Quiz
 from playground.teaching.lessons.player import TYPED, LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, option_of, rounded
@@ -200,9 +201,13 @@ def _goal(player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
         yield Passage("good", "", say("reached-before"))
     if player.is_stuck and (reason := why_lost(goal, scene, say)):
         yield Passage("bad", say("start-again", reason), say("lost"))  # Ticks would only suggest that it is close.
+        if has_free_hint(player.lesson, goal) and not player.hides_commands:
+            yield from needed(player.as_typed(goal), say, keys)
         yield from _hints(goal, player)
         return
-    if player.is_stuck:
+    if player.hides_commands:
+        yield Passage("muted", say("free-hint"))
+    elif player.is_stuck:
         yield from needed(player.as_typed(goal), say, keys)
     if player.has_manual_time:
         yield Passage("muted", say("manual-time"))
