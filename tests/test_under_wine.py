@@ -5,6 +5,9 @@ Every test works in a folder with a space and letters outside ASCII in its name.
 It needs `wine` and `micromamba`, and installs Python into `build/wine`. Wine is not Windows. Its console does not
 interpret escape sequences, so the test sees that the screen draws text, takes keys and closes, but not how it looks. It
 also lacks a socket control that Trio uses at its start, so the test replaces that call in its copy of Trio.
+
+For Windows and macOS, mypy looks for missing names, and the fall-backs are tested on Linux with a feature such as
+`fork` taken away.
 """
 
 from __future__ import annotations

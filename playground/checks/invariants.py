@@ -14,6 +14,10 @@ Four invariants are general, and a system only declares what they mean for it:
 
 A system that names a `cell` gets a fifth: a promise is saved in the turn that makes it. It adds the steps of its own
 proof through `receiving` and `turn`.
+
+The declaration `claims` is checked at each message of a listed type. The others are mostly checked in *audits*, which
+boot a spare copy of a server from its disk. Audits come about once in 500 turns, and less often as the disk grows, so a
+value that is wrong only briefly can go unnoticed.
 """
 
 from __future__ import annotations

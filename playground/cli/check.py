@@ -57,7 +57,7 @@ Your own model is a Python file with init() and step(state, op)."""
 @click.option("--json", is_flag=True, help="Print JSON, one line for each file.")
 @click.option("--svg", metavar="FILE", help="Draw the operations of the violation as SVG.")
 @click.option("--html", metavar="FILE", help="Write the verdict and the drawing as a page.")
-@click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
+@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 def check(**options: Any) -> int:
     """Check a real system's history for consistency anomalies.
 

@@ -90,7 +90,7 @@ def _number(name: str, default: float | None, least: float, most: float, help: s
 @click.option("--html", metavar="FILE", help="Write the report as one page, with diagrams.")
 @click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")
 @click.option("--save", metavar="FILE", help="Save the run, for `playground replay`.")
-@click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
+@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 @click.option("--verbose", "-v", is_flag=True, help="Report every check and all statistics.")
 @_ignoring
 def test(program: str, arguments: tuple[str, ...], seed: int, test_count: int, lockstep: bool, **given: Any) -> int:

@@ -176,7 +176,7 @@ RUN_EXIT_CODES = (
 @click.option("--save", metavar="FILE", help="Save the run, for `playground replay`.")
 @click.option("--verbose", "-v", is_flag=True, help="Report every check and all statistics.")
 @click.option("--verify-determinism", is_flag=True, help="Run twice and report the first difference, if any.")
-@click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
+@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 @click.option("--input", "given", metavar="PATH", help="For scenarios that store a file: use this one.")
 @event_options
 @click.option("--profile", metavar="NAME", help=PROFILE)
@@ -273,7 +273,7 @@ def list_scenarios(json: bool, words: tuple[str, ...] = (), shows_all: bool = Fa
 @click.option("--until", metavar="TIME", help='Stop at this virtual time, such as "12.5s".')
 @click.option("--as-typed", is_flag=True, help="Evaluate leader(raft) and the like again, not as recorded.")
 @click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")
-@click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
+@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 @plantable
 @event_options
 def replay(

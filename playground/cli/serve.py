@@ -44,7 +44,7 @@ class WithProgram(click.Command):
 @click.option("--json", is_flag=True, help="Print the ports and the report as a JSON line each. Implies --headless.")
 @click.option("--save", metavar="FILE", help="Save the run, for `playground replay`.")
 @click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")
-@click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
+@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 @click.option("--verbose", "-v", is_flag=True, help="Report every check and all statistics.")
 def serve(what: tuple[str, ...], time: str | None = None, **options: Any) -> int:
     """Run a cluster for real Kafka, ZooKeeper and Redis clients.

@@ -46,7 +46,7 @@ a_count = click.IntRange(1, 10**9)
 @click.option("--junit", metavar="FILE", help="Write JUnit XML, with a test for each seed.")
 @click.option("--html", metavar="FILE", help="Write a page with the failures, the first one in full.")
 @click.option("--shrink", metavar="FILE", help="Write the first failure as a small scenario.")
-@click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
+@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 @a_store
 @click.option("--no-store", is_flag=True, help="Do not keep the results.")
 @node_options

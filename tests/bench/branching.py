@@ -6,6 +6,9 @@ copies the run several times. Each copy begins a round aimed at that server, wit
 The copies are made by `fork`, which is cheaper than a keyframe, so the comparison favours branching. It needs Unix.
 
 Run alone: python tests/bench/branching.py [--bugs FILE] [--only NAME...] [--seconds 10] [--clients]
+
+Untuned, branching catches twelve hard bugs of Raft and Paxos no sooner than fresh seeds do (`--clients --from
+9300001`).
 """
 
 from __future__ import annotations

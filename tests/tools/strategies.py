@@ -5,6 +5,8 @@
 Both strategies need a bounded run in which any event may come next, so all three play the models of `playground
 explore`. A cell has the number of runs until the first violation. Sources: Ozkan and others, "Randomized Testing of
 Distributed Systems with Probabilistic Guarantees" (OOPSLA 2018) and "Trace Aware Random Testing" (OOPSLA 2019).
+
+In these models, scheduling by priorities is little better than a random walk.
 """
 
 from __future__ import annotations

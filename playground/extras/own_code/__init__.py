@@ -18,4 +18,7 @@ observations and rules for a plan, in `programs`. Whichever search finds a bug, 
 
 The steps share one budget of real time, and `io.deadline` breaks off whatever outlasts its part. A loop that the
 search takes for endless gets a `second_look` outside that budget. If no run ends in time, `slowness` says why.
+
+A node in another language is tested in real time. Four runs go at once, because they mostly wait. Each server gets up
+to three clients, so that requests overlap.
 """

@@ -1,4 +1,8 @@
-"""Fits random faults to what a user has stated about the cluster, and to the real timeouts of `production`."""
+"""Fits random faults to what a user has stated about the cluster, and to the real timeouts of `production`.
+
+There, unless they are stated, `gap` is the time that the slowest service needs to notice a dead server, `longest` four
+times that, and `duration` at least six times.
+"""
 
 from __future__ import annotations
 

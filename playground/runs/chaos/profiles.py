@@ -203,7 +203,7 @@ _PROGRAMS = Profile(
 )
 
 _BLACKOUTS = _PROGRAMS._replace(
-    summary="Like `programs`, but some seeds take down several servers, stage a race, or vary the settings.",
+    summary="Like `programs`, but some seeds take down several servers, aim at a protocol step, or vary settings.",
     wide_runs=0.5,
     race_runs=0.15,
     varied_runs=0.3,
@@ -268,7 +268,7 @@ PROFILES: dict[str, Profile] = {
         gaps=(300 * MS, 1 * SECOND, 3 * SECOND),
     ),
     ROUNDS: _SEQUENCES._replace(
-        summary="Each fault interrupts the recovery from the last one, and races are staged.",
+        summary="Each fault interrupts the recovery from the last one. Some are timed to hit a step of the protocol.",
         schedule="rounds",
         weight=2,
         light_weight=6,

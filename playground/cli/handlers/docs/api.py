@@ -16,10 +16,11 @@ import playground
 
 def described(exports: Mapping[str, str]) -> str:
     """A section in Markdown for each name. The members of a class are listed only if the class is stable."""
-    return "\n".join("\n\n".join(_section(name)) + "\n" for name in exports)
+    first_class: dict[object, str] = {}
+    return "\n".join("\n\n".join(_section(name, first_class)) + "\n" for name in exports)
 
 
-def _section(name: str) -> Iterator[str]:
+def _section(name: str, first_class: dict[object, str]) -> Iterator[str]:
     value = getattr(playground, name)
     yield f"### {name}"
     if isinstance(value, UnionType):
@@ -28,11 +29,12 @@ def _section(name: str) -> Iterator[str]:
     if not inspect.isclass(value):
         yield f"`{_signature(name, value)}`"
     yield _summary(value)
-    if inspect.isclass(value) and name in playground.STABLE and (members := list(_members(value))):
+    if inspect.isclass(value) and name in playground.STABLE and (members := list(_members(value, first_class))):
         yield "\n".join(members)
 
 
-def _members(kind: type) -> Iterator[str]:
+def _members(kind: type, first_class: dict[object, str]) -> Iterator[str]:
+    """`first_class` collects where each member is described. Further classes that inherit it only name it."""
     if issubclass(kind, Enum):
         yield f"- Values: {', '.join(f'`{each.name}`' for each in kind)}"
         return
@@ -43,11 +45,21 @@ def _members(kind: type) -> Iterator[str]:
     bases = (each for each in kind.__mro__[1:] if each.__module__.startswith("playground."))
     owners = (kind, *(each for each in bases if each.__name__ not in playground.__all__))
     members = {name: getattr(kind, name) for owner in owners for name in vars(owner) if not name.startswith("_")}
+    repeated: dict[str, list[str]] = {}
     for name, member in members.items():
         if isinstance(member, property | cached_property):
-            yield f"- `{name}`: {_summary(member)}"
+            written = name
         elif inspect.isfunction(member) and member.__doc__:
-            yield f"- `{_signature(name, member)}`: {_summary(member)}"
+            written = _signature(name, member)
+        else:
+            continue
+        home = first_class.setdefault(member, kind.__name__)
+        if home == kind.__name__:
+            yield f"- `{written}`: {_summary(member)}"
+        else:
+            repeated.setdefault(home, []).append(f"`{name}`")
+    for home, names in repeated.items():
+        yield f"- As in [{home}](#{home.lower()}): {', '.join(names)}"
 
 
 def _fields(kind: type) -> tuple[str, ...]:

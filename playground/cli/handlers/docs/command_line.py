@@ -11,12 +11,15 @@ import click
 
 from playground.cli.commands import RUN
 from playground.cli.contents import MainCommands
+from playground.cli.handlers.docs.only_named import OPTIONS, names_in
 
 Table = Callable[[Iterable[str], Iterable[Iterable[str]]], str]
 Row = tuple[str, str]
 
 SHARED_BY = 2
 """An option that means the same in this many commands is explained only once."""
+PROFILE = ("`--profile NAME`", "Inject the random faults of this [profile](../guide/random-faults.md).")
+"""Its help lists all profiles, which have a table in the guide."""
 
 
 def command_line(table: Table) -> str:
@@ -31,7 +34,8 @@ def command_line(table: Table) -> str:
     rows = ((heading, ", ".join(f"[`{name}`](#playground-{name})" for name in names)) for heading, names in groups)
     shared = _shared(each for _, commands in groups for each in commands.values())
     parts = [table(("purpose", "commands"), rows), "## Shared options\n", _first_paragraph(RUN)]
-    parts.append(_listed(shared[name] for name in sorted(shared)))
+    explained = shared | {"--profile": PROFILE}
+    parts.append(_listed(explained[name] for name in sorted(explained)))
     for heading, commands in groups:
         parts.append(f"## {heading}\n")
         for name, command in commands.items():
@@ -64,8 +68,12 @@ def _section(context: click.Context, shared: Mapping[str, Row]) -> Iterator[str]
     yield f"`{' '.join((path, *command.collect_usage_pieces(context)))}`\n"
     yield _first_paragraph(command.help or "")
     options = _options(command)
-    if own := [_without_shared_text(row, shared.get(name)) for name, row in options.items() if shared.get(name) != row]:
-        yield _listed(own)
+    groups = OPTIONS.get(path, ())
+    own = {name: row for name, row in options.items() if shared.get(name) != row and name not in names_in(groups)}
+    if own:
+        yield _listed(_without_shared_text(row, shared.get(name)) for name, row in own.items())
+    written = {name: option for name, (option, _) in options.items()}
+    yield from (group.sentence(written) for group in groups)
     if others := [f"`{name}`" for name, row in options.items() if shared.get(name) == row]:
         yield f"[Also](#shared-options)  {', '.join(others)}.\n"
     for name, each in command.commands.items() if isinstance(command, click.Group) else ():

@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import inspect
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from importlib import import_module
 from itertools import pairwise
@@ -24,6 +25,7 @@ from playground.cli.handlers.docs import clusters
 from playground.cli.handlers.docs.api import described
 from playground.cli.handlers.docs.command_line import command_line
 from playground.cli.handlers.docs.limits import limits
+from playground.cli.handlers.docs.only_named import SETTINGS, names_in
 from playground.io.errors import BadInput, nearest
 from playground.io.ranges import COUNT, TIME, Ranges, range_of
 from playground.io.terminal import say
@@ -31,6 +33,7 @@ from playground.runs.chaos.fault_kinds import KINDS, LISTED
 from playground.runs.chaos.profiles import PROFILES
 from playground.session.default_cluster import PRODUCTION
 from playground.session.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
+from playground.session.language.figures import BY_QUESTION
 from playground.session.language.keywords import RESERVED
 from playground.session.plugin.catalogue import BUILT_IN, PROGRAM, module_of
 from playground.session.plugin.registry import system_of
@@ -46,6 +49,8 @@ PLAIN_PLACEHOLDERS = frozenset(
     | {"N", "R", "W", "ID", "GROUP", "TOPIC", "TOPICS", "OFFSET", "PATH", "DATA", "ITEM", "RESOURCE", "TIME"}
 )
 """A form that has no other placeholders needs no example: they are names and numbers, or the page explains them."""
+OWN_TABLE_FROM = 10
+"""So many limits with the same effect get a table of their own."""
 
 
 def stale(folder: Path) -> dict[Path, str]:
@@ -85,9 +90,16 @@ def _form_row(described_form: Form | Question) -> tuple[str, str]:
     return f"`{form}`", described_form.help + ("" if is_plain else f": `{described_form.example}`")
 
 
+def _questions() -> str:
+    """The table of questions. Those for figures are only named, because their own page defines them."""
+    figures = ", ".join(f"`{each.form}`" for each in QUESTIONS if each.name in BY_QUESTION)
+    others = language("question", (each for each in QUESTIONS if each.name not in BY_QUESTION))
+    return f"These questions give the [figures](figures.md) of the run so far: {figures}.\n\n{others}"
+
+
 def reserved_words() -> str:
     """The words that must be quoted where they could be read either way."""
-    return table(("word", "is a keyword in"), ((f"`{word}`", f"`{line}`") for word, line in RESERVED.items()))
+    return ", ".join(f"`{word}`" for word in RESERVED) + "\n"
 
 
 def terms() -> str:
@@ -107,15 +119,19 @@ def settings() -> str:
     for system in (*BUILT_IN, PROGRAM):
         machines = system_of(system).machines
         parts.append(f"## {system}\n")
-        for where, record, ranges in (
-            (f"`[cluster.{system}]`", machines.settings, machines.ranges),
-            (f"`[cluster.{system}.client]`", machines.client_settings, machines.client_ranges),
+        for key, record, ranges in (
+            (system, machines.settings, machines.ranges),
+            (f"{system}.client", machines.client_settings, machines.client_ranges),
         ):
+            where = f"`[cluster.{key}]`"
             if first_table.setdefault(record, where) != where:
                 parts.append(f"{where} has the settings of {first_table[record]}.\n")
             else:
-                homes = {row: first_table.setdefault(row, where) for row in _rows(record, ranges)}
+                groups = SETTINGS.get(key, ())
+                homes = {row: first_table.setdefault(row, where) for row in _rows(record, ranges, names_in(groups))}
                 parts += _table_of_settings(where, homes)
+                written = {name: f"`{name}`" for name in record.__struct_fields__}
+                parts += (group.sentence(written) for group in groups)
     return "\n".join(parts)
 
 
@@ -136,9 +152,11 @@ def _table_of_settings(where: str, homes: Mapping[tuple[str, str, str], str]) ->
         yield f"As in {earlier}: {names}.\n"
 
 
-def _rows(record: type[Record], ranges: Ranges) -> Iterable[tuple[str, str, str]]:
+def _rows(record: type[Record], ranges: Ranges, left_out: set[str]) -> Iterable[tuple[str, str, str]]:
     kinds, texts = get_type_hints(record, include_extras=True), docstrings(record)
     for each in msgspec.structs.fields(record):
+        if each.name in left_out:
+            continue
         kind = kinds[each.name]
         default, others = _default(each.default, kind), _values(ranges, each.name, kind, each.default)
         yield f"`{each.name}`", f"{default} ({others})" if others else default, texts[each.name]
@@ -221,9 +239,19 @@ def fault_kinds() -> str:
 
 
 def limits_table() -> str:
-    """What happens beyond a limit follows its amount, since most limits only refuse their input."""
-    rows = ((what, f"{most}. {beyond}" if beyond else most) for what, most, beyond in limits())
-    return table(("what", "at most, and what happens beyond it"), rows)
+    """The limits. What happens beyond one follows its amount, or stands above the table of all that share it."""
+    counts = Counter(beyond for _, _, beyond in limits())
+    shared: dict[str, list[tuple[str, str]]] = {}
+    rows = []
+    for what, most, beyond in limits():
+        if beyond and counts[beyond] >= OWN_TABLE_FROM:
+            shared.setdefault(beyond, []).append((what, most))
+        else:
+            rows.append((what, f"{most}. {beyond}" if beyond else most))
+    parts = [table(("what", "at most, and what happens beyond it"), rows)]
+    for beyond, alike in shared.items():
+        parts += [f"The following limits all have the same effect. {beyond}\n", table(("what", "at most"), alike)]
+    return "\n".join(parts)
 
 
 def served(path: str) -> str:
@@ -238,7 +266,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "requests": lambda: language("request", (each for each in COMMANDS if each.form.startswith(REQUEST))),
     "selectors": lambda: language("selector", SELECTORS),
     "steps": lambda: language("step", STEPS),
-    "questions": lambda: language("question", QUESTIONS),
+    "questions": _questions,
     "reserved words": reserved_words,
     "settings": settings,
     "clusters": named_clusters,

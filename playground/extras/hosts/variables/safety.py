@@ -6,6 +6,15 @@ correct server whichever of its states are missed.
 Entries are compared field by field. Those of different forms, such as a dict and a line of text, are compared by the
 words of each field. One may have further fields. Flags, and fields for acknowledgements, counts, states and times, are
 ignored.
+
+Each check allows something that a correct server may do:
+
+- `one-leader`: a leader takes a newer term and steps down in the same update. Otherwise it counts for that term too.
+- `one-vote`: a server withdraws as a candidate, notes the elected leader as its vote, or restarts before it has sent
+  the first vote.
+- `same-commits`: a follower's commit index is ahead of its log.
+- `commits-stay`: the server has restarted in between.
+- `complete-leader`: late votes elect a leader in an older term.
 """
 
 from __future__ import annotations

@@ -2,6 +2,15 @@
 
 A simulated consumer can be asked for its positions. A real one may pause, seek or exit unseen, so it only counts as a
 reader for as long as it keeps fetching.
+
+With real consumers, these checks fail only in these cases:
+
+- `unseen`: consumers have fetched a partition from offset 0 to its end, and a record was in none of the replies.
+- `no-stalled-reader`: a connection keeps fetching for over a minute and gets nothing, while a reachable leader has
+  records for it.
+- `one-owner-a-generation`: the group's leader assigns a partition to two members.
+- `no-orphaned-partition`: the group's leader leaves a partition unassigned for five minutes (Kafka's
+  `metadata.max.age.ms`) plus a session timeout.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""What the brokers do not guarantee, depending on their settings and on those of the producers."""
+"""What the brokers do not guarantee, depending on their settings and on those of the producers.
+
+A power loss excuses a violation only if it took that very record from the broker that then led as the last replica in
+sync. A transaction that hangs or ends the wrong way is excused only if its own marker, or its coordinator's record of
+it, was lost like that.
+"""
 
 from __future__ import annotations
 

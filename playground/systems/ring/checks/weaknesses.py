@@ -1,4 +1,7 @@
-"""What a ring does not guarantee, depending on its settings."""
+"""What a ring does not guarantee, depending on its settings.
+
+Last-write-wins excuses only the loss of a write that another has beaten.
+"""
 
 from __future__ import annotations
 

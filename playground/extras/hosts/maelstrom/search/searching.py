@@ -1,4 +1,8 @@
-"""Hands out the batches of a search, takes their results in order, and lets the simulator confirm a failure."""
+"""Hands out the batches of a search, takes their results in order, and lets the simulator confirm a failure.
+
+A node's search adds up the time of all `--jobs`, and compares it with `--time` only every few thousand steps, so it can
+overrun.
+"""
 
 from __future__ import annotations
 
