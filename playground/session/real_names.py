@@ -166,7 +166,7 @@ def conflicts_in(spec: Spec, settings: Sequence[str]) -> tuple[str, ...]:
 
 
 def _with_meanings(spec: Spec, settings: Sequence[str]) -> Iterator[tuple[str, Meaning]]:
-    """Those of the settings that belong to a service, each with what it sets."""
+    """The settings that belong to a service, each with what it sets."""
     for setting in settings:
         with suppress(BadInput):
             if reading := read_setting(spec, key_of(setting), value_of(setting.partition("=")[2])):

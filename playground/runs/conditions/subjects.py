@@ -39,7 +39,8 @@ class Subjects:
         return next((each for each in services if self._meant in ("", each)), "")
 
     def service(self, name: str) -> str:
-        """`name`, if there is a service of this name. Raises BadInput."""
+        """The service of this name, or of this product. Raises BadInput."""
+        name = self.service_called(name)
         if name not in self._kinds:
             raise BadInput(no_such("service", name, self._kinds, self._kinds))
         return name
