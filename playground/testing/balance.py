@@ -44,7 +44,8 @@ class HandOver:
 @dataclass(frozen=True)
 class Move:
     """A change of holders, in which `moved` of `total` items, or `share` percent, got a new one. `gained` counts them
-    by node. The ring has `by_modulo`, the copies that hash mod n would move, but no `hand_overs`."""
+    by node. The ring has `by_modulo`, the copies that hash mod n would move, but no `hand_overs`. A rebalance or
+    a fail-over `began` when the first partition lost its holder."""
 
     kind: str
     group: str
@@ -78,13 +79,16 @@ def holdings_of(run: CheckedSession, service: str, kind: str | None, group: str 
             if (item, node) not in holding.absent:
                 items.setdefault(node, []).append(item)
     dead = [name for name, node in run.session.world.nodes.items() if not node.up]
+    down = tuple(name for name in shares.counts if name in (*shares.down, *dead))
+    # A dead node that holds nothing must not lower the mean.
+    loads = [count for name, count in shares.counts.items() if count or name not in down]
     return Holdings(
         kind=shares.kind.value,
         counts=dict(shares.counts),
         items=items,
-        down=tuple(name for name in shares.counts if name in (*shares.down, *dead)),
+        down=down,
         unheld=shares.unheld,
-        imbalance=shares.imbalance,
+        imbalance=shares.imbalance if shares.kind.has_imbalance else holdings.imbalance(loads),
     )
 
 

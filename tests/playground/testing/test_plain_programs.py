@@ -129,6 +129,8 @@ def test_at_the_event_of_a_rebalance_its_holdings_and_its_one_move_are_there(cli
         assert [(each.old, each.new) for each in move.hand_overs] == [("c1", "c2")] * 3
         assert (move.share, move.has_ended) == (50, True)
         assert move.duration > 0
+        await cluster.kill("c2")
+        assert cluster.holdings("broker", group="g").imbalance == 100
 
     played(body, services=["broker"], nodes=3, clients=2, broker={"client": client})
 
