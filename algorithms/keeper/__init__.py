@@ -5,7 +5,7 @@
 To follow a write: `requests` at the client's server forwards it, `leader` and `request_processor` make a transaction of
 it, `zab` has a quorum agree, and `delivery` applies it on every server, fires the watches and answers the client.
 
-The cluster `production` runs `zookeeper` and `client/java`, which add TCP and the real system's timing.
+The production cluster runs `zookeeper` and `client/java`, which add TCP and the real system's timing.
 
 Start with `machine`. Nothing here knows ZooKeeper's bytes, which the playground's gateway translates.
 """

@@ -103,7 +103,7 @@ class Belongings(Record, frozen=True):
     locks: tuple[str, ...]
     """The locks that it holds, and the elections that it leads."""
     queues: tuple[str, ...]
-    """Those for which it waits."""
+    """The locks and elections for which it waits."""
     ephemerals: tuple[str, ...]
     """Its other znodes."""
 

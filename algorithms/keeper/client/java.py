@@ -19,7 +19,7 @@ from algorithms.keeper.client.state import Client
 from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import ConnectRequest, ConnectResponse, Gone
-from algorithms.machine import Failed, Record, Rule
+from algorithms.machine import Failed, Record
 from algorithms.units import MS, SECOND
 
 CLEAN_UP = 100 * MS
@@ -63,8 +63,8 @@ class JavaClient(KeeperClient):
             return
         for each in self._channels.ended(source, message):
             self._happened(each)
-            if message.cause == "timed out" and self._has_lost_hope:
-                self._expire(rules.CLIENT_GIVES_UP)
+            if message.cause == "timed out" and self._is_overdue:
+                self._expire(gives_up=True)
 
     def from_server(self, message: Record) -> None:
         client = self.state
@@ -72,7 +72,7 @@ class JavaClient(KeeperClient):
             case Gone("expired"):  # A real server only closes the connection, and the next one says why.
                 session.try_another(client, rules.SERVER_SAYS.words(server=client.server, answer=message.why))
             case ConnectResponse(session_id=0, refused=""):
-                self._expire(rules.CLIENT_EXPIRED)
+                self._expire(gives_up=False)
             case ConnectResponse(refused=""):
                 self._round_ends_at = client.server
                 if client.server in client.servers:  # A script may have chosen it.
@@ -87,8 +87,8 @@ class JavaClient(KeeperClient):
             client.heard_at = client.sent_at  # An accepted connection counts as a sign of life, even if it is silent.
         if timer == "retry" and client.is_cleaning_up:
             self._clean_up()
-        elif timer == "retry" and self._has_lost_hope:
-            self._expire(rules.CLIENT_GIVES_UP)
+        elif timer == "retry" and self._is_overdue:
+            self._expire(gives_up=True)
         else:
             super()._on_timer(timer)
 
@@ -100,14 +100,14 @@ class JavaClient(KeeperClient):
         client.set_timer("retry", client.settings.backoff_shortest + further, client.settings.backoff_longest + further)
 
     @property
-    def _has_lost_hope(self) -> bool:
+    def _is_overdue(self) -> bool:
         """Whether no server was reached for 4/3 of the timeout. The client then takes its session for expired."""
         client = self.state
         return client.session_id != 0 and client.now - client.heard_at >= client.timeout * 4 // 3
 
-    def _expire(self, why: Rule) -> None:
+    def _expire(self, gives_up: bool) -> None:
         self._fail_operations(Error.SESSIONEXPIRED.reason)
-        session.expire(self.state, why)
+        session.expire(self.state, gives_up)
         self._round_ends_at = self.state.server
 
     def _fail_operations(self, reason: str) -> None:

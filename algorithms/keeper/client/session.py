@@ -24,7 +24,7 @@ from algorithms.keeper.messages import (
     WatchEvent,
 )
 from algorithms.keeper.status import MODES, Status, StatusRequest
-from algorithms.machine import Record, Rule, Words
+from algorithms.machine import Record, Words
 
 CHANGES = Create | Delete | SetData | SetAcl | Multi | CloseSession
 
@@ -211,9 +211,9 @@ def _end_probes(client: Client) -> None:
 # ---------------------------------------------------------------- the end
 
 
-def expire(client: Client, why: Rule = rules.CLIENT_EXPIRED) -> None:
-    """The session has expired: its ephemerals and watches are gone. Open a new one."""
-    client.explain(why, session=client.session_id)
+def expire(client: Client, gives_up: bool = False) -> None:
+    """A server says that the session has expired, or the client `gives_up` on it. Open a new one."""
+    client.explain(rules.CLIENT_GIVES_UP if gives_up else rules.CLIENT_EXPIRED, session=client.session_id)
     leave(client, "the session has expired")
     client.session_id, client.password = 0, ""
     client.status = "expired"
