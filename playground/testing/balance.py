@@ -61,7 +61,7 @@ class Move:
 
 
 def holdings_of(run: CheckedSession, service: str, kind: str | None, group: str | None) -> Holdings:
-    """Those of this kind, or else of the service's first. Raises BadInput."""
+    """The holdings of this kind, or else of the service's first. Raises BadInput."""
     present = run.balance[service].holdings()
     wanted = _held(kind) if kind else None
     found = [each for each in present if wanted in (None, each.shares.kind) and group in (None, each.shares.group)]
@@ -93,7 +93,7 @@ def holdings_of(run: CheckedSession, service: str, kind: str | None, group: str 
 
 
 def moves_of(meter: BalanceMeter, kind: str | None, now: int) -> list[Move]:
-    """Those of this kind, or of all. Raises BadInput."""
+    """The moves of this kind, or of all. Raises BadInput."""
     wanted = _held(kind) if kind else None
     found: list[holdings.Move] = []
     for moves in by_holding(move for move in meter.fields()["moves"] if wanted in (None, move.kind)):
