@@ -297,7 +297,9 @@ def rules(goal: Goal, say: Phrases, used: int = 0) -> Iterator[Passage]:
     """The budget of a goal and what it forbids."""
     if goal.faults is not None:
         yield Passage("muted", say("budget", used, goal.faults))
-    if goal.forbidden:
+    if goal.forbidden == ("disk",):
+        yield Passage("muted", say("without-disk"))
+    elif goal.forbidden:
         yield Passage("muted", say("without", ", ".join(goal.forbidden)))
 
 
