@@ -350,11 +350,11 @@ class Cluster(TypedFaults):
 
     def machine(self, node: str, service: str) -> Machine | None:
         """The machine of `service` on `node`; None while the node is down."""
-        return self.world.machine(node, service)
+        return self.world.machine(node, Inquiry(self.session).service_called(service))
 
     def leader(self, service: str) -> str | None:
         """The running leader with the highest term; None if there is none."""
-        return self.session.leader(service)
+        return self.session.leader(Inquiry(self.session).service(service))
 
 
 def run(main: Callable[[*Ts], Awaitable[T]], *args: *Ts, pace: Pace | None = None) -> T:

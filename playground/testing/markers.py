@@ -20,6 +20,7 @@ from playground.runs.scenarios.chaos_script import is_script
 from playground.runs.scenarios.scenario import Scenario, load, read_scenario
 from playground.session.default_cluster import CLUSTERS
 from playground.session.language import read_duration
+from playground.session.real_tables import translate_products
 from playground.session.recording import cluster_table, workload_table
 
 CHAOS_SETTINGS = {"profile": "swarm", "start": "0s", "duration": "10s", "longest": "2s"}
@@ -76,6 +77,7 @@ def _base(file: Path, scenario: object) -> tuple[str, dict[str, Any]]:
     if is_script(source, path):
         return path, {"seed": found.seed, "cluster": cluster_table(found.spec), "workload": workload_table(found.spec)}
     root = read_toml(source, path)
+    translate_products(root, found.spec)
     if found.stated:  # Under two names, the marker's value would not replace the file's.
         root.values["cluster"] = cluster_table(found.spec)
     return path, root.values

@@ -344,7 +344,7 @@ def tidied(situation: Situation, line: str) -> str:
     rest = re.sub(r"\b[A-Za-z]+\b", lambda word: _word(situation, word[0]) if word[0] not in names else word[0], rest)
     roles, services = "|".join(language().roles), "|".join(map(re.escape, situation.services))
     rest = re.sub(rf"\b(?:the |a )?({roles}) (?:of|in) (?:the )?({services})\b", r"\1(\2)", rest)
-    rest = re.sub(rf"\b(?:the |a )?({services})(?:'s)? ({roles})\b", r"\2(\1)", rest)
+    rest = re.sub(rf"\b(?:the |a )?({services})(?:(?:'s)? |[.])({roles})\b", r"\2(\1)", rest)
     rest = re.sub(rf"\b(?:a |the current |current )({roles}|random)(?: node| server| machine)?\b", r"\1", rest)
     rest = re.sub(rf"\b({'|'.join(language().places)}) of (\S+)", r"\1(\2)", rest)
     rest = re.sub(rf"(?<!any )\b(\d|{'|'.join(NUMBERS)}) (?:random )?(?:node|server|machine)s?$", _some, rest)

@@ -52,6 +52,21 @@ def test_python_takes_products_too(product, kind):
     assert scenario.spec.services == (service_of(product),) == (service_of(kind),)
 
 
+@pytest.mark.cluster(services=["etcd"], nodes=1)
+async def test_a_clusters_methods_take_the_product(cluster):
+    elected = await cluster.events("etcd", "elected").receive()
+    assert cluster.leader("etcd") == elected.node
+    assert cluster.machine("n1", "etcd") is cluster.machine("n1", "raft")
+
+
+def test_a_marker_overrides_what_its_file_says_under_the_products_name(tmp_path):
+    file = 'title="t"\n[cluster]\nservices=["etcd"]\n[cluster.etcd]\nmax_batch=5\n'
+    (tmp_path / "mine.toml").write_text(file, encoding="utf-8")
+    marker = {"scenario": "mine.toml", "raft": {"max_batch": 7}}
+    scenario, _ = read_markers(tmp_path / "test_it.py", "test", marker, None, None)
+    assert scenario.spec.services[0].settings.max_batch == 7
+
+
 @pytest.mark.parametrize("step", ["kill leader(@)", "@: put x 1", "expect leader(@) == n1", "expect term(@) > 0"])
 def test_a_step_may_name_the_product(step):
     assert what_decides(read(step.replace("@", "etcd"))) == what_decides(read(step.replace("@", "raft")))
