@@ -68,7 +68,8 @@ def for_slide(
         return _cluster(width, height - band, view) | {TUTOR: Region(0, height - rows, width, rows)}
     if rows <= most:
         return with_strip(width, height, view, max(band, rows))
-    needs_screen = slide.kind == "block" and rows_of(slide.passages, _column(width)) >= height
+    overflows_column = rows_of(slide.passages, _column(width)) >= height
+    needs_screen = slide.kind == "block" and (overflows_column or _needs_whole_labels(view, width))
     return alone(width, height) if needs_screen or width < layout.UPRIGHT else with_column(width, height, view)
 
 
@@ -77,6 +78,11 @@ def depends_on(slide: Slide, before: Slide, view: Viewpoint) -> bool:
     if slide.kind == "question":
         return before.kind == "block" or (before.kind == "text" and "steps" not in view.hidden)
     return slide.kind == "block" and before.subject.endswith((":", "："))
+
+
+def _needs_whole_labels(view: Viewpoint, width: int) -> bool:
+    """Whether a column could spoil a translation. A narrow picture cuts its labels, which then stay English."""
+    return width < layout.BESIDE and view.staging is not None and bool(view.staging.labels)
 
 
 def _ends_in_empty_rows(view: Viewpoint) -> bool:
