@@ -8,11 +8,11 @@ Old names know today's code, not the reverse. The import contract "Old names sta
 
 Older plug-ins can rely on these:
 
-- `System` groups its fields into parts, such as `checking`. It still has the ungrouped keywords and attributes, such as
-  `server`, `judges` and `storm`, and you may mix both. `cluster_playground/compat/flat_systems.py` maps each to its
+- `System` groups its fields into parts, such as "checking". It still has the ungrouped keywords and attributes, such as
+  "server", "judges" and "storm", and you may mix both. `cluster_playground/compat/flat_systems.py` maps each to its
   part.
 - Renamed attributes and methods, such as `Ask.wish` and `cluster.outlast_storm()`, keep their old names too.
-  `cluster_playground/compat/renamed_members.py` lists them. A plug-in's own faults may still define `deeds` for
-  `actions`.
+  `cluster_playground/compat/renamed_members.py` lists them. A plug-in's own faults may still define "deeds" for
+  "actions".
 - A `Reporter`, a `ServiceLog` and `Sentences` still work.
 """

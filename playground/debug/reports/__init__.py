@@ -5,6 +5,6 @@ that are already decided, and change no verdict.
 The report in the terminal is in `playground.runs.reports.terminal`.
 
 The table of a comparison leaves out minor differences. Lost writes, stale reads and failed checks always get a row,
-since one such run proves that a design allows them. So does each `show` line. Balance and the busiest server get rows
+since one such run proves that a design allows them. So does each "show" line. Balance and the busiest server get rows
 if the designs differ in them.
 """

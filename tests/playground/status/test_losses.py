@@ -8,7 +8,7 @@ from playground.runs.narration.story.losses import GAP, Losses
 
 def test_the_cause_of_one_loss_is_not_given_for_all():
     harm, said = Harm(), []
-    losses = Losses(harm, SimpleNamespace(say=lambda text, *_: said.append(text)))
+    losses = Losses(harm, SimpleNamespace(say=lambda text, *_, **__: said.append(text)))
     harm.lose(2, "n1 lacks them")
     losses.tell(0)
     harm.lose(1, "no disk has a")

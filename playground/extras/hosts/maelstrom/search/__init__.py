@@ -24,7 +24,7 @@ Each strategy aims at a kind of bug:
   attempt breaks off, to find bugs between the phases of Paxos.
 - `leases` runs if servers read alone. It reads at the old leader after the fastest takeover, to find leases that
   outlast a leader.
-- `compactions` runs if the code reads `max_log`. It cuts the power between the saves of a snapshot, on a bare majority,
+- `compactions` runs if the code reads "max_log". It cuts the power between the saves of a snapshot, on a bare majority,
   to find a log that does not fit its snapshot.
 - A long run has many requests and no faults for ten minutes. It finds servers that stop late.
 """
