@@ -91,7 +91,7 @@ def _as_a_user(experiment: Experiment, seed: int) -> dict[str, Any]:
 def reported(result: RunResult) -> dict[str, Any]:
     """What the report of a run says, also if a check has failed."""
     (found,) = result.figures.values()
-    facts = result.sections[0].facts
+    expiries = (each.facts.sessions_expired for each in result.sections if isinstance(each.facts, KeeperFacts))
     times = {
         "outage": found.longest_outage,
         "full_outage": found.longest_full_outage,
@@ -103,7 +103,7 @@ def reported(result: RunResult) -> dict[str, Any]:
         "failed": found.failed,
         "lost": found.lost_writes,
         "read_twice": found.read_twice,
-        "sessions_expired": facts.sessions_expired if isinstance(facts, KeeperFacts) else None,
+        "sessions_expired": next(expiries, None),
         "verdict": result.verdict,
         "digest": result.digest,
     }
