@@ -56,5 +56,7 @@ async def test_the_screen_names_neither_the_command_nor_its_key_before_the_hint(
         await reader.press("n")
         assert "The first hint is free" in reader.sees
         assert ("Commands:" in reader.sees, "Kill" in reader.footer) == (False, False)
+        assert "═►" not in reader.picture, "The arrow at the keys' node would look like a clue."
         await reader.press("i")
         assert ("Commands:" in reader.sees, "Kill" in reader.footer) == (True, True)
+        assert "═►" in reader.picture

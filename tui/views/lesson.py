@@ -176,7 +176,8 @@ class LessonView:
             slide = Slide("play", tuple(free_play(player, [caption])))
         self._shown = slide if self.later or player.has_strayed else slide.followed_by(*self._closing_words())
         self._staging = staging_of(player, slide, self.later)
-        if self._selection.is_on_node or (self.is_at_open_goal and self.actions_for_goal):
+        offers_keys = self.is_at_open_goal and self.actions_for_goal and not player.hides_commands
+        if self._selection.is_on_node or offers_keys:
             # Nothing else in a scene says which node the keys would act on.
             view.spotlight = Spotlight(self._selection.service, ("node", self._selection.node))
         hide_details(view, player, slide)

@@ -205,9 +205,9 @@ def _goal(player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
             yield from needed(player.as_typed(goal), say, keys)
         yield from _hints(goal, player)
         return
-    if player.hides_commands:
+    if player.hides_commands and not scene.commands:  # Later, the reason for a miss needs its row.
         yield Passage("muted", say("free-hint"))
-    elif player.is_stuck:
+    elif player.is_stuck and not player.hides_commands:
         yield from needed(player.as_typed(goal), say, keys)
     if player.has_manual_time:
         yield Passage("muted", say("manual-time"))

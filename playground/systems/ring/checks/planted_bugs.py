@@ -21,7 +21,7 @@ COLLECTION = Collection(
         ),
         Mutation(
             name="owner-stands-in",
-            forgets="A node that has a write already may stand in for a silent owner.",
+            forgets="A node that has a write already may stand in for a silent replica.",
             breaks="One disk counts as two replicas.",
             source="Dynamo 4.3",
             rule=rules.STAND_IN,
