@@ -19,7 +19,6 @@ from playground.runs.conditions.inquiry import Inquiry
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.narration.story.watchers import watching
 from playground.runs.playing.service_client import microseconds
-from playground.session.language.names import no_such
 from playground.session.session import Session
 from playground.status.values import Health, Line, LineKind
 
@@ -173,7 +172,7 @@ class EventSource:
         known = get_args(EventKind)
         for each in kinds:
             if each not in known:
-                raise BadInput(no_such("kind of event", str(each), known, known))
+                raise BadInput(f'there is no kind of event "{each}"; there are {", ".join(known)}')
         if "data-lost" in kinds and not self._sees_losses:
             raise BadInput('"data-lost" needs to see every write; call `events` first, before any time has passed')
         stream = EventStream(services, kinds)

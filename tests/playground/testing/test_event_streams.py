@@ -126,6 +126,25 @@ async def test_a_cancelled_reader_loses_nothing_and_its_stream_is_freed(cluster)
     assert left() is None
 
 
+def test_a_listener_wakes_only_at_the_end_of_an_instant():
+    """Otherwise a task whose `trio.sleep` ends in that instant would find less of it done."""
+
+    async def main():
+        async with open_cluster() as cluster, trio.open_nursery() as nursery:
+
+            async def restart_all():
+                await trio.sleep(1)
+                await cluster.kill(*cluster.nodes)
+                await cluster.restart(*cluster.nodes)
+
+            nursery.start_soon(restart_all)
+            await cluster.events(kind="fault").receive()
+            return cluster.now, cluster.world.next_at()
+
+    now, next_at = run_simulated(main)
+    assert now == 1 < next_at / 1e6
+
+
 def test_a_loop_ends_with_the_cluster():
     seen = []
 
@@ -155,7 +174,7 @@ def test_waiting_for_what_never_happens_ends():
 
 
 async def test_a_wrong_name_gets_the_right_one(cluster):
-    with pytest.raises(BadInput, match='"elected"'):
+    with pytest.raises(BadInput, match="elected"):
         cluster.events(kind="election")
     with pytest.raises(BadInput, match="raft"):
         cluster.events("paxos")
