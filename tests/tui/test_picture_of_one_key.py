@@ -18,6 +18,7 @@ from tui.dashboard.board import Board, paint_part
 from tui.dashboard.picture import Viewpoint
 from tui.drawing.style import Look
 from tui.filming.replay import Replay
+from tui.tiles.one_key.picture import NARROWEST, _shortened
 from tui.tiles.one_key.requests import spans_of
 
 RING = 'services = ["ring"]\nring.virtual_nodes = 1\nring.client = { c1.coordinator = "n1", c2.coordinator = "n3" }\n'
@@ -146,3 +147,10 @@ def test_after_any_commands_each_running_server_stands_above_its_own_value(clust
 def test_a_wrong_line_is_refused_with_what_it_can_have(words):
     with pytest.raises(BadInput, match=r'line 8: replicas takes "off", or a key and any of versions, '):
         lesson(f"```show\nreplicas {words}\n```\n")
+
+
+@pytest.mark.parametrize("width", range(NARROWEST - 1, 15))
+def test_a_narrow_row_keeps_the_whole_result(width):
+    row = _shortened("writes 2: no ok", width)
+    assert row.endswith("…no ok")
+    assert len(row) == width

@@ -75,8 +75,10 @@ def remark_on(arrows: list[Arrow], has_times: bool = True) -> str:
         remarks.append("duplicate")
     if unread_for := min(each.unread_for for each in arrows):
         remarks.append(f"read {lasting(unread_for)} later")
+    # Without times, a late copy is told by how long it took. What it has passed on its way would only add words.
+    ordered = [] if arrows[0].is_duplicate and not has_times else arrows
     for order, words in ORDERS.items():
-        if early := [each for each in arrows if each.order is order and (not has_times or _is_notable(each))]:
+        if early := [each for each in ordered if each.order is order and (not has_times or _is_notable(each))]:
             whose = f"{early[0].source}'s " if len({each.source for each in arrows}) > 1 else ""
             when = f"at {seconds(early[0].flight.at)}" if has_times else "earlier"
             words = "sent" if has_times and order is Order.CROSSED else words

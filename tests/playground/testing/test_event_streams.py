@@ -132,12 +132,12 @@ def test_a_listener_wakes_only_at_the_end_of_an_instant():
     async def main():
         async with open_cluster() as cluster, trio.open_nursery() as nursery:
 
-            async def restart_all():
+            async def kill_and_read():
                 await trio.sleep(1)
-                await cluster.kill(*cluster.nodes)
-                await cluster.restart(*cluster.nodes)
+                await cluster.kill("n1")
+                await cluster.raft.get("x")
 
-            nursery.start_soon(restart_all)
+            nursery.start_soon(kill_and_read)
             await cluster.events(kind="fault").receive()
             return cluster.now, cluster.world.next_at()
 

@@ -135,5 +135,7 @@ def _shortened(text: str, width: int) -> str:
     """A row loses its middle, because its end has the value or the result."""
     if cell_len(text) <= width or width < NARROWEST - 1:
         return clip(text, width)
-    ending = text[-(width // 3) :]
+    _, colon, result = text.rpartition(": ")
+    # The mere end of a result can say its opposite, as that of "no ok" does.
+    ending = clip(result, width - 1) if colon else text[-(width // 3) :]
     return clip(text, width - cell_len(ending)) + ending
