@@ -124,7 +124,7 @@ def arguments() -> argparse.Namespace:
     options = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = options.add_argument
     add("patterns", nargs="*", default=["*"], help="names of experiments, such as 'etcd-*', or files of scripts")
-    add("--draw", type=absolute, nargs="?", const=BLIND, metavar="FOLDER", help="by default, the published draw")
+    add("--draw", type=absolute, nargs="?", const=BLIND, metavar="FOLDER", help="by default, real_systems/blind")
     add("--predict", type=int, metavar="SEED", help="make the draw, and store the prediction")
     add("--count", type=int, default=24, help="of the experiments that are drawn")
     add("--systems", nargs="+", choices=SYSTEMS, default=USUAL_SYSTEMS, help="of a draw; by default the first three")

@@ -107,10 +107,11 @@ def test_the_interval_is_that_of_as_many_coins_as_there_are_scripts():
 
 
 @pytest.mark.slow
-def test_the_manual_has_the_accuracy_of_the_stored_predictions():
-    experiments = experiments_in(BLIND)
-    predicted = prediction.read(BLIND)
-    measured = store.read(BLIND / store.MEASURED.name)
+@pytest.mark.parametrize("folder", [BLIND, BLIND.with_name("blind_zookeeper")], ids=lambda folder: folder.name)
+def test_the_manual_has_the_accuracy_of_the_stored_predictions(folder):
+    experiments = experiments_in(folder)
+    predicted = prediction.read(folder)
+    measured = store.read(folder / store.MEASURED.name)
     pairs = [
         one for each in experiments for one in pairs_of(each, predicted[each.name], measured[each.name]["figures"])
     ]
