@@ -288,6 +288,8 @@ class LogClient(Client):
             # The deadline came before the try timed out, so nothing else makes the client leave a dead leader.
             self._turn_away_from(request.server)
         reason = request.refusal or _why(request)
+        if request.unanswered and not request.refusal:
+            request.given_up_on = tuple(dict.fromkeys(request.silent))
         if request.refusal and request.unanswered:  # The doubt comes from the silence, and not from the refusal.
             self.hindsight.keep(request.request_id, Unknown(f"{_why(request)}; another try was refused by {reason}"))
         # A change was turned away only for the moment. No server remembers that, so it would carry out a duplicate.
@@ -304,7 +306,7 @@ class LogClient(Client):
         if isinstance(outcome, (Failed, Unknown)):
             rule = rules.REFUSED if type(outcome) is Failed else rules.UNKNOWN_OUTCOME
             failure = request.refusal_words if outcome.reason == request.refusal else outcome.reason
-            self._explain(rule, request=request.words, failure=failure)
+            self._explain(rule, request=request.words, failure=failure, silent=request.given_up_on)
         self._effects.append(Answer(request.request_id, outcome))
 
 

@@ -63,6 +63,8 @@ class Request:
         self.refusals = 0
         """How many times it was refused for a reason that passes."""
         self.unanswered: list[tuple[str, Identity]] = []
+        self.given_up_on: tuple[str, ...] = ()
+        """For the last note: the servers whose silence is the reason why it has ended."""
         self.next_timer = f"try {request_id}"
         """The timer that starts the next try: the last one got no answer, or a pause is over."""
         self.deadline_timer = f"deadline {request_id}"

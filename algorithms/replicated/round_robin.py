@@ -209,6 +209,7 @@ class GrpcClient(LogClient):
         if not request.tries:
             self._end(request, Failed("context deadline exceeded: no server could be reached"))
             return
+        request.given_up_on = (request.server,)
         reason = f"context deadline exceeded: no answer from {request.server}"
         self._end(request, Failed(reason) if self._surely_not_done(request) else Unknown(reason))
 

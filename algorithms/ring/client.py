@@ -93,6 +93,8 @@ class Request:
         """The last answer of a coordinator that the outcome is uncertain; empty if there was none."""
         self.silent: list[str] = []
         """The server of each try without an answer in time."""
+        self.given_up_on: tuple[str, ...] = ()
+        """For the last note: the servers whose silence is the reason why it has ended."""
         self.refusal = ""
         """Why the last try failed, "" while it is open."""
 
@@ -363,6 +365,7 @@ class RingClient(Client, WallClock):
     def _give_up(self, request: Request) -> None:
         if not request.refusal:
             self._no_answer(request)
+            request.given_up_on = tuple(dict.fromkeys(request.silent))
         reason = request.refusal or request.silence
         self._keep_account(request, reason)
         # Even if the only try was refused, that was just for the moment: a duplicate of it may still be stored.
@@ -379,11 +382,11 @@ class RingClient(Client, WallClock):
             self._effects.append(CancelTimer(f"{timer} {request.sequence}"))
         transfer = self._transfers.pop(request.sequence, None)
         if transfer is None:
-            self._answer(request.request_id, request.command, outcome, request.doubt)
+            self._answer(request.request_id, request.command, outcome, request.doubt, request.given_up_on)
             return
         result = transfer.ended(request.sequence, outcome)
         if result is not None:
-            self._answer(transfer.request_id, transfer.command, result)
+            self._answer(transfer.request_id, transfer.command, result, silent=request.given_up_on)
         else:
             self._continue(transfer)
 
@@ -393,13 +396,15 @@ class RingClient(Client, WallClock):
             transfer.started(sequence, number)
             self._transfers[sequence] = transfer
 
-    def _answer(self, request_id: int, command: RingCommand, outcome: Record, doubt: str = "") -> None:
+    def _answer(
+        self, request_id: int, command: RingCommand, outcome: Record, doubt: str = "", silent: tuple[str, ...] = ()
+    ) -> None:
         self._count(outcome)
         if isinstance(outcome, Failed):
-            self._explain(rules.OUTCOME, request=words(command), failure=outcome.reason)
+            self._explain(rules.OUTCOME, request=words(command), failure=outcome.reason, silent=silent)
         elif isinstance(outcome, Unknown):
             errors = dict.fromkeys(filter(None, (doubt, outcome.reason)))
-            self._explain(rules.UNKNOWN_OUTCOME, request=words(command), failure="; then ".join(errors))
+            self._explain(rules.UNKNOWN_OUTCOME, request=words(command), failure="; then ".join(errors), silent=silent)
         self._effects.append(Answer(request_id, outcome))
 
 

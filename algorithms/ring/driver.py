@@ -141,6 +141,7 @@ class DriverPolicies(RingClient):
             super()._give_up(request)
             return
         self._orphan(request)
+        request.given_up_on = (request.server,)
         self._fail(request, f"DriverTimeoutException: no answer from {request.server} in time")
 
     def _fail(self, request: Request, reason: str) -> None:

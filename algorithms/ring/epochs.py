@@ -261,10 +261,19 @@ def _answer_settled_requests(state: State) -> None:
 def _explain_epoch(state: State, before: Ring, ring: Ring) -> None:
     if ring.coming:
         change = _difference(ring.members, ring.coming)
-        state.explain(rules.EPOCH_OF_CHANGE if change else rules.EPOCH_OF_NEW_SHARES, epoch=ring.epoch, change=change)
+        rule = rules.EPOCH_OF_CHANGE if change else rules.EPOCH_OF_NEW_SHARES
+        state.explain(rule, epoch=ring.epoch, change=change, changed=_changed(ring.members, ring.coming))
     else:
         is_reverted = before.coming and ring.members == before.members
         state.explain(rules.EPOCH_REVERTED if is_reverted else rules.EPOCH, epoch=ring.epoch, members=tuple(ring.names))
+
+
+@lru_cache(maxsize=16)
+def _changed(old: tuple[Member, ...], new: tuple[Member, ...]) -> tuple[str, ...]:
+    """The nodes that join, leave or get another weight."""
+    before = {member.name: member.weight for member in old}
+    after = {member.name: member.weight for member in new}
+    return tuple(name for name in before | after if before.get(name) != after.get(name))
 
 
 @lru_cache(maxsize=16)

@@ -462,4 +462,4 @@ def test_a_refused_read_has_failed_even_after_an_unanswered_try() -> None:
     fire(machine, "try 1")
     effects = reply(machine, "n3", "refused", reason="no")
     assert outcome(effects) == Failed("no")
-    assert explained(effects, rules.OUTCOME) == [{"request": words(GET), "failure": "no"}]
+    assert explained(effects, rules.OUTCOME) == [{"request": words(GET), "failure": "no", "silent": ()}]

@@ -169,9 +169,19 @@ def test_a_node_that_the_new_table_drops_is_sent_it_too():
 @pytest.mark.parametrize(
     ("before", "after", "rule", "values"),
     [
-        (STEADY, Ring(3, FIVE, SIX), rules.EPOCH_OF_CHANGE, {"change": "n6 joins"}),
-        (STEADY, Ring(3, FIVE, HEAVIER[:4]), rules.EPOCH_OF_CHANGE, {"change": "n5 leaves, n1 gets weight 2"}),
-        (STEADY, Ring(3, FIVE, (*FOUR, Member("n5", zone="west"))), rules.EPOCH_OF_NEW_SHARES, {"change": ""}),
+        (STEADY, Ring(3, FIVE, SIX), rules.EPOCH_OF_CHANGE, {"change": "n6 joins", "changed": ("n6",)}),
+        (
+            STEADY,
+            Ring(3, FIVE, HEAVIER[:4]),
+            rules.EPOCH_OF_CHANGE,
+            {"change": "n5 leaves, n1 gets weight 2", "changed": ("n1", "n5")},
+        ),
+        (
+            STEADY,
+            Ring(3, FIVE, (*FOUR, Member("n5", zone="west"))),
+            rules.EPOCH_OF_NEW_SHARES,
+            {"change": "", "changed": ()},
+        ),
         (LEAVING, Ring(3, FOUR), rules.EPOCH, {"members": NODES[:4]}),
         (STEADY, Ring(3, FIVE), rules.EPOCH, {"members": NODES}),
         (LEAVING, Ring(3, FIVE), rules.EPOCH_REVERTED, {"members": NODES}),
