@@ -14,15 +14,17 @@ from playground.runs.commands.given_commands import Given, given_commands
 from playground.runs.commands.given_commands import resized_service as resized_service
 from playground.runs.commands.halts import Halt
 from playground.session.language import Ask, Command, parse, write
-from playground.session.language.requests import verb_of
+from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.sockets import is_socket_line
-from playground.session.language.values import Choice, OnLinks, OnNodes, Partition, Some, names_in
+from playground.session.language.values import Choice, OnLinks, OnNodes, OnPoint, Partition, Some, names_in
 from playground.session.recording import Intervention
 from playground.status.patience import SILENCE
 
 _USUAL_QUEUE = f" queue {Limit('', '', 0).queue}B"
 _CHANGES = ("consume stop", "group remove", "elect", "topic alter", "topic delete")
 """The requests that change a cluster although they name no server."""
+_OF_A_CONSUMER = ("consume", "consume stop", "group remove")
+"""The requests whose client is also the node that they concern."""
 _SENT_TO_A_NODE = ("propose", "learn", "reconnect")
 """The requests that name a server only as their addressee."""
 
@@ -39,6 +41,8 @@ class FaultSpan(Record, frozen=True):
     """The node that the service has then removed, or that has stopped by itself."""
     is_command: bool = True
     """False for what has happened by itself. `command` then says what, as in "n2 crashed"."""
+    targets: tuple[str, ...] = ()
+    """The nodes that the command names. A `*` stands for none of them."""
 
 
 def removal_spans(service: str, removals: Sequence[Removal], end: int) -> Iterator[FaultSpan]:
@@ -94,29 +98,54 @@ def has_span(given: Given) -> bool:
 
 def span_of(fault: Given, end: int) -> FaultSpan:
     """The span of a fault in a run that goes up to the instant `end`."""
-    return FaultSpan(_label(fault.recorded, fault.nodes), fault.recorded.at, fault.until(end))
+    recorded = fault.recorded
+    command = _with_stars(recorded, fault.nodes)
+    targets = tuple(dict.fromkeys(_targets(command)))
+    return FaultSpan(_label(recorded, command), recorded.at, fault.until(end), targets=targets)
 
 
-def _label(command: Intervention, nodes: Sequence[str]) -> str:
-    """The command as a script would have it: without its client or defaults, and with `*` for all nodes."""
-    done = parse(command.text)
-    if isinstance(done, Ask):
-        if not verb_of(done.request).startswith("consume"):
-            return write(replace(done, client=None))
-        original = _as_typed(command)
+def _label(recorded: Intervention, command: Command) -> str:
+    """The command as a script would have it: without its client or defaults."""
+    if isinstance(command, Ask):
+        if not verb_of(command.request).startswith("consume"):
+            return write(replace(command, client=None))
+        original = _as_typed(recorded)
         verb = verb_of(original.request) if isinstance(original, Ask) else ""
-        return f"{verb} {done.client}" if verb.endswith("consumer") else write(replace(done, service=None))
+        return f"{verb} {command.client}" if verb.endswith("consumer") else write(replace(command, service=None))
+    return write(command).removesuffix(_USUAL_QUEUE).removesuffix(" --whole")
+
+
+def _targets(command: Command) -> tuple[str, ...]:
+    match command:
+        case OnNodes(_, nodes):
+            return names_in(nodes)
+        case OnLinks(_, sources, targets):
+            return names_in((*sources, *targets))
+        case Partition(sides):
+            return tuple(node for side in sides for node in names_in(side))
+        case OnPoint(who, fault=fault):
+            return *names_in((who,)), *_targets(fault)
+        case Ask(request, client) if client and verb_of(request) in _OF_A_CONSUMER:
+            return (client,)
+        case Ask(request):
+            return names_in(nodes_of(request))
+    return ()
+
+
+def _with_stars(command: Intervention, nodes: Sequence[str]) -> Command:
+    """The command with `*` for all nodes, where the recording has listed them."""
+    done = parse(command.text)
     everyone = (Some(Choice.EVERYONE),)
     match done, _as_typed(command):
         case Partition(sides), Partition(typed) if len(typed) == len(sides):
             pairs = zip(typed, sides, strict=True)
-            return write(Partition(tuple(said if said == everyone else side for said, side in pairs)))
+            return Partition(tuple(said if said == everyone else side for said, side in pairs))
         case OnLinks(_, sources), OnNodes("isolate"):
-            return write(OnNodes("isolate", sources))
+            return OnNodes("isolate", sources)
         case OnLinks(_, sources, targets) as links, _:
             sources, targets = (everyone if {*names_in(end)} == {*nodes} else end for end in (sources, targets))
-            return write(replace(links, sources=sources, targets=targets)).removesuffix(_USUAL_QUEUE)
-    return command.text.removesuffix(" --whole")
+            return replace(links, sources=sources, targets=targets)
+    return done
 
 
 def _as_typed(command: Intervention) -> Command | None:

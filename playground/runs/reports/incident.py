@@ -20,7 +20,6 @@ from playground.figures.measure.summary import kind_of
 from playground.figures.record import Period, ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
-from playground.session.language.names import words_in
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.patience import LONG, PATIENCE
 from playground.status.stoppage import Stoppage
@@ -167,7 +166,7 @@ def _follows(period: Period, ended: FaultSpan, until: int) -> bool:
     if not ended.until <= period.since < until - PATIENCE:
         return False
     missing = {each.node for phase in period.phases[:1] for each in phase.cause.missing}
-    return not missing or not missing.isdisjoint(words_in(ended.command))
+    return not missing or not missing.isdisjoint(ended.targets)
 
 
 def _waited_for(ended: FaultSpan, until: int, experience: Experience) -> bool:
@@ -176,7 +175,7 @@ def _waited_for(ended: FaultSpan, until: int, experience: Experience) -> bool:
         return False
     periods = (each for each in experience.figures.periods if each.since < ended.until <= each.until)
     missing = {each.node for period in periods for phase in period.phases for each in phase.cause.missing}
-    return not missing.isdisjoint(words_in(ended.command))
+    return not missing.isdisjoint(ended.targets)
 
 
 # ---------------------------------------------------------------- what belongs to each

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 
 from playground.figures.words.moves import AT_ONCE
 from playground.runs.reports.incident import Step
-from playground.session.language.names import words_in
 from playground.status.holdings import Held, Move
 
 
@@ -14,7 +13,7 @@ def moves_by_step(moves: Sequence[Move], steps: Sequence[Step]) -> dict[range, l
     """By the time of each step. A move goes to the step that has begun it, or else to the last that names its nodes."""
     found: dict[range, list[Move]] = {step.time: [] for step in steps}
     lasting = [step for step in steps if step.time]
-    named = [{word for fault in step.faults for word in words_in(fault.command)} for step in lasting]
+    named = [_targets_of(step) for step in lasting]
     vacated_in: dict[tuple[Held, str, str], int] = {}
     deposed_in: dict[tuple[str, str], int] = {}
     for move in moves:
@@ -36,6 +35,10 @@ def moves_by_step(moves: Sequence[Move], steps: Sequence[Step]) -> dict[range, l
             deposed_in |= {(each.item, each.old): place for each in move.hand_overs}
         found[lasting[place].time].append(move)
     return found
+
+
+def _targets_of(step: Step) -> set[str]:
+    return {node for fault in step.faults for node in fault.targets}
 
 
 def _is_answer_to(step: Step, move: Move) -> bool:

@@ -103,3 +103,20 @@ def test_a_run_without_a_fault_is_that_of_the_script_without_its_lines(faults):
     assert played_without(run, []).digest == run.digest
     for span, other in zip(given, reversed(faults), strict=True):
         assert played_without(run, [span]).digest == ran(other).digest
+
+
+@pytest.mark.parametrize(
+    ("command", "targets"),
+    [
+        ("kill n2 n3", ("n2", "n3")),
+        ("isolate n2", ("n2",)),
+        ("partition n1 | *", ("n1",)),
+        ("cut n1 -> n2", ("n1", "n2")),
+        ("lose * -- * 10%", ()),
+        ("stop raft on n2", ("n2",)),
+        ("remove node n3", ("n3",)),
+        ("when n1 sends AppendEntries: kill n2", ("n1", "n2")),
+    ],
+)
+def test_a_span_lists_the_nodes_that_its_command_names(command, targets):
+    assert ran(f"at 500ms {command}").fault_spans()[0].targets == targets

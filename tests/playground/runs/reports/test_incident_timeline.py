@@ -20,6 +20,7 @@ from playground.runs.playing.leaving_out import played_without
 from playground.runs.playing.run import Run
 from playground.runs.reports import timeline
 from playground.runs.reports.headline import headline
+from playground.runs.reports.incident import steps_of
 from playground.runs.reports.json_report import as_json
 from playground.runs.reports.timeline import timeline_of, timeline_of_run
 from playground.status.cause_words import in_words
@@ -290,3 +291,9 @@ def test_a_partition_is_not_in_force_under_the_one_that_has_replaced_it():
     run, _ = script("at 1s partition n1 | rest for 500ms\nat 1400ms partition n2 | rest for 400ms\nwait 1s", RAFT)
     first, second = run.fault_spans()
     assert first.until == second.since
+
+
+def test_an_outage_does_not_follow_the_end_of_a_fault_that_has_the_name_of_its_node_as_a_word():
+    steps = "at 600ms transfer full\nat 1s disk n2 full for 500ms\nat 1520ms kill full\nwait 1s"
+    _, result = script(f'set {RAFT}\nset nodes=["n1","n2","full"]\n{steps}')
+    assert [step.ended for step in steps_of(result.overview) if step.ended] == []

@@ -120,3 +120,10 @@ def test_a_new_topic_takes_no_replica_over_from_its_deleted_namesake():
     result = Run(load("broker-recreated-topic")).play().result()
     gains = [move.gained for move in result.figures["broker"].moves if move.kind.is_data and move.gained]
     assert gains == [{"n2": 1}], "Only `reassign` moves one."
+
+
+@pytest.mark.slow
+def test_a_move_does_not_stand_under_a_fault_that_has_the_name_of_its_node_as_a_word():
+    cluster = f'set {RING}\nset nodes=["n1","n2","n3","n4","slow"]'
+    _, result = script(f"{cluster}\nat 500ms kill slow\nat 1500ms disk n2 slow 2ms\nwait 5s")
+    assert ["move from slow" in each for each in steps_in(result)[-2:]] == [True, False]
