@@ -16,7 +16,7 @@ from playground.runs.commands.given_commands import Given
 from playground.runs.conditions.evaluation import calls_in
 from playground.runs.conditions.inquiry import Nodes, Value, tell
 from playground.runs.conditions.unit_mistakes import UNITS
-from playground.runs.narration.captions.answers import answer_words
+from playground.runs.narration.captions.answers import AnswerCaption, answer_caption
 from playground.runs.narration.captions.conditions import condition_clause
 from playground.runs.narration.captions.naming import Naming
 from playground.runs.scenarios.scenario import Scenario
@@ -47,7 +47,7 @@ class Kind(Enum):
 class Reply(NamedTuple):
     """How a request has ended, in a few words, and how long that `took` (us)."""
 
-    words: str
+    caption: AnswerCaption
     is_success: bool = True
     error: str = ""
     took: int = 0
@@ -55,9 +55,13 @@ class Reply(NamedTuple):
     """Whether it came only after the last step, when all faults were healed."""
 
     @property
+    def words(self) -> str:
+        return self.caption.words
+
+    @property
     def gist(self) -> str:
         """The words without a detail such as an offset."""
-        return self.words.partition(", ")[0]
+        return self.caption.gist
 
 
 class Moment(NamedTuple):
@@ -137,16 +141,17 @@ def _reply(session: Session, request_id: int, at: int, end: int) -> Reply:
     ask = session.answers.requests[request_id]
     outcome = session.answers.outcome(request_id)
     if outcome is None:
-        return Reply("no answer", is_success=False)
+        return Reply(AnswerCaption("no answer"), is_success=False)
     answered_at = session.world.answered_at.get(request_id, at)
-    words, _ = answer_words(ask, outcome, session.system(ask.service or ""))
-    reply = Reply(words, took=answered_at - at, is_late=answered_at > end)
+    caption = answer_caption(ask, outcome, session.system(ask.service or ""))
+    reply = Reply(caption, took=answered_at - at, is_late=answered_at > end)
     if isinstance(outcome, Failed | Unknown):
         return reply._replace(is_success=False, error=outcome.reason)
     row = request_of(type(ask.request))
     if row is not None and row.is_intact is not None:
         is_whole = row.is_intact(ask.request, outcome, session)
-        return reply._replace(words=f"it comes back {'whole' if is_whole else 'damaged'}", is_success=is_whole)
+        caption = AnswerCaption("it comes back whole" if is_whole else "it comes back damaged")
+        return reply._replace(caption=caption, is_success=is_whole)
     return reply
 
 

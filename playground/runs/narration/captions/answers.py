@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
 from algorithms.machine import Failed, Record, Unknown
 from playground.session.language.requests import verb_of
@@ -14,35 +15,56 @@ from playground.session.requests import comparable
 from playground.session.timelines import state_of
 
 ANSWERS = {
-    "set": "ok, version {}",
-    "lock": "granted, with token {}",
-    "elect PATH": "elected",
-    "guarded": "ok",
-    "create": "ok, as {}",
-    "enqueue": "ok",
-    "reconnect": "connected to {}",
-    "propose": "{} is chosen",
+    "set": ("ok", "version {}"),
+    "lock": ("granted", "with token {}"),
+    "elect PATH": ("elected", ""),
+    "guarded": ("ok", ""),
+    "create": ("ok", "as {}"),
+    "enqueue": ("ok", ""),
+    "reconnect": ("connected to {}", ""),
+    "propose": ("{} is chosen", ""),
 }
-"""By verb, where a bare value would not say what it is."""
+"""The gist and the detail by verb, where a bare value would not say what it is."""
+
+
+class AnswerCaption(NamedTuple):
+    """An answer in a few words. Answers with the same `gist` differ only in a `detail`, such as an offset."""
+
+    gist: str
+    detail: str = ""
+    tone: Tone = "plain"
+
+    @property
+    def words(self) -> str:
+        return f"{self.gist}, {self.detail}" if self.detail else self.gist
 
 
 def answer_words(ask: Ask, outcome: Record | None, system: System) -> tuple[str, Tone]:
-    """A refusal is a proper answer, and a result counts it as one."""
+    """The whole caption of an outcome, and its tone."""
+    caption = answer_caption(ask, outcome, system)
+    return caption.words, caption.tone
+
+
+def answer_caption(ask: Ask, outcome: Record | None, system: System) -> AnswerCaption:
+    """Words the outcome of a request. A refusal is a proper answer, and a result counts it as one."""
     if outcome is None:
-        return "no answer yet", "waiting"
+        return AnswerCaption("no answer yet", tone="waiting")
     if isinstance(outcome, Unknown):
-        return "outcome unknown", "waiting"
+        return AnswerCaption("outcome unknown", tone="waiting")
     if outcome == Failed(f"{ask.client} is down"):
-        return f"not sent, since {ask.client} is down", "waiting"
+        return AnswerCaption("not sent", f"since {ask.client} is down", "waiting")
     if isinstance(outcome, Failed):
-        return "refused" if state_of(system).is_served("fail", outcome.reason) else "it fails", "waiting"
-    verb, value = verb_of(ask.request), comparable(ask, outcome, system)
+        is_refusal = state_of(system).is_served("fail", outcome.reason)
+        return AnswerCaption("refused" if is_refusal else "it fails", tone="waiting")
+    verb = verb_of(ask.request)
+    value = comparable(ask, outcome, system)
     if value is None:
-        return "nothing", "plain"
+        return AnswerCaption("nothing")
     if value == "done" or (verb == "create" and value == getattr(ask.request, "path", None)):
-        return "ok", "plain"
+        return AnswerCaption("ok")
     if verb == "get" and (siblings := len(getattr(outcome, "values", ()))) > 1:
-        return f"{siblings} concurrent values", "plain"
+        return AnswerCaption(f"{siblings} concurrent values")
     if verb == "produce" and (place := re.fullmatch(r".+/(\d+)@(\d+)", str(value))):
-        return f"ok, offset {place[2]} of p{place[1]}", "plain"
-    return ANSWERS.get(verb, "{}").format(shown(value)), "plain"
+        return AnswerCaption("ok", f"offset {place[2]} of p{place[1]}")
+    gist, detail = ANSWERS.get(verb, ("{}", ""))
+    return AnswerCaption(gist.format(shown(value)), detail.format(shown(value)))

@@ -122,3 +122,9 @@ def test_a_condition_with_nested_parts_is_confirmed():
     _, result = script("expect (up(n1) and term(raft) > 0) and up(n2)", 'services=["raft"]')
     (line,) = (each for each in first_lines(result) if each.startswith("✓"))
     assert re.search("n1.*term.*n2", line)
+
+
+def test_answers_that_differ_after_a_comma_in_their_value_are_counted_apart():
+    reads = "get x\nwait 50ms\n" * 4 + "get y\nwait 50ms\n" * 5
+    result = result_of(toml_scenario(f'wait 500ms\nput x "a, b"\nput y "a, c"\nwait 100ms\n{reads}', ""))
+    assert first_lines(result)[-1].endswith("→ a, b (4 of 9); a, c (5 of 9)")
