@@ -7,6 +7,7 @@ from functools import lru_cache
 
 from rich.style import Style
 
+from playground.session.events.mentions import FUNCTION_WORDS
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look
 from tui.drawing.theme import ON_TERM
@@ -55,8 +56,9 @@ def _on_color(style: Style, color: str) -> Style:
 
 @lru_cache(maxsize=8)
 def _pattern(servers: tuple[str, ...]) -> tuple[re.Pattern[str], dict[str, int]]:
-    """A name of one letter would be found in ordinary text, such as "A" at the start of a sentence."""
-    names = "|".join(re.escape(name) for name in servers if len(name) > 1) or "(?!)"
+    """A name such as "the", or one of a single letter, would be found in ordinary text, and so gets no colour."""
+    distinct = (name for name in servers if len(name) > 1 and name not in FUNCTION_WORDS)
+    names = "|".join(map(re.escape, distinct)) or "(?!)"
     return re.compile(rf"\b(?:{names})\b"), {name: hue for hue, name in enumerate(servers)}
 
 

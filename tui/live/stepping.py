@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from algorithms.machine import Note, Received, Send
 from nodes.observation import Crashed, Injected, Lost, Turn
-from playground.session.events.sentences import fault_sentence, note_clause
+from playground.session.events.sentences import fault_sentence, note_sentence
 from playground.status.words import listed
 from tui.capture.changes import Change
 from tui.capture.tree import turn_words
@@ -41,8 +41,7 @@ def change_sentence(run: LiveRun, change: Change) -> str:
 def _turn_sentence(run: LiveRun, turn: Turn) -> str:
     """The machine's own note, or else its messages."""
     if note := next((each for each in turn.effects if type(each) is Note), None):
-        clause = note_clause(run.session.system(turn.service).name, turn.node, note)
-        return f"{clause}." if turn.node in clause else f"{turn.node}: {clause}."
+        return note_sentence(run.session.system(turn.service).name, turn.node, note)
     words = run.log.displays[turn.service].words
     clauses = []
     if type(turn.event) is Received:

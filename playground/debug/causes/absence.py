@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from typing import NamedTuple
 
+from algorithms.machine import Answer, CancelTimer, SetTimer
 from nodes import faults
 from nodes.agenda import is_of_kind
 from nodes.losses import LOSING, NO_CONNECTION
@@ -14,7 +15,6 @@ from playground.debug.causes.in_force import is_needless
 from playground.debug.causes.roles import DOWN, PAUSED
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
-from playground.session.language.names import words_in
 
 STALLING = tuple(dict.fromkeys(kind for kinds in LOSING.values() for kind in kinds))
 HEALS = (faults.Heal, faults.Calm, faults.HealLink, faults.Release)
@@ -23,7 +23,7 @@ HEALS = (faults.Heal, faults.Calm, faults.HealLink, faults.Release)
 class Absence(NamedTuple):
     """A sentence about missing messages, the moment to look at, and the fault behind it if there is one.
 
-    `said` is the sentence for the short form of an answer, if it belongs there.
+    `said` is the sentence for the short form of an answer, if it belongs there. It is about the `nodes`.
     """
 
     text: str
@@ -31,6 +31,7 @@ class Absence(NamedTuple):
     fault: Point | None = None
     flights: tuple[Flight, ...] = ()
     said: str = ""
+    nodes: tuple[str, ...] = ()
 
 
 def setter(point: Point) -> tuple[Point | None, int]:
@@ -122,12 +123,30 @@ def _missed_peers(graph: Graph, point: Point) -> list[str]:
 
 def _named_peers(graph: Graph, point: Point) -> list[str]:
     """The peers in the first kind of note that names any. Later notes draw conclusions, and may name a successor."""
-    by_rule = ([each.text for each in point.notes if each.rule == note.rule] for note in point.notes)
-    for texts in (*by_rule, point.actions):
-        words = words_in(" ".join(texts))
-        if peers := [each for each in graph.nodes if each in words and each != point.node]:
+    for rule in dict.fromkeys(note.rule for note in point.notes):
+        mentioned = graph.mentioned_in(note for note in point.notes if note.rule == rule)
+        if peers := [node for node in mentioned if node != point.node]:
             return peers
+    return [] if point.notes else _asked_in_last_try(point)
+
+
+def _asked_in_last_try(point: Point) -> list[str]:
+    """If a deadline ends a request: whom its last try has asked. That try has set a timer which is now cancelled."""
+    effects = point.turn.effects if point.turn else ()
+    if not any(type(effect) is Answer for effect in effects):
+        return []
+    cancelled = {effect.name for effect in effects if type(effect) is CancelTimer} - {point.timer}
+    for earlier in point.earlier():
+        if _sets_any(earlier, cancelled):
+            return list(dict.fromkeys(flight.target for flight in earlier.sent))
+        if earlier is point.cause:
+            break
     return []
+
+
+def _sets_any(point: Point, timers: Collection[str]) -> bool:
+    effects = point.turn.effects if point.turn else ()
+    return any(type(effect) is SetTimer and effect.name in timers for effect in effects)
 
 
 def has_older_silence(graph: Graph, point: Point) -> bool:
@@ -164,7 +183,7 @@ def _silence(
             said = f"{point.node} hears nothing more from {peer}, {how}."
             if fault is None:  # It is older than the graph, so the line's time is not when the silence began.
                 said = f"{point.node} still hears nothing from {peer}, where {point.service} {be} {state}."
-            found.append(Absence(text, fault or last, fault, said=said))
+            found.append(Absence(text, fault or last, fault, said=said, nodes=(point.node, peer)))
             break
     going = [each for each in missing if (each.sender.node, each.target) == (point.node, peer)]
     found = [it for it in found if not (it.fault and is_needless(graph, it.fault, peer, point.node, point.at))]
@@ -196,7 +215,7 @@ def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
         # The line has the time of the first message, at which a count of all would be false.
         noun, verb = ("messages", "are") if group[1:] else ("message", "is")
         said = f"{first.sender.node}'s {noun} to {first.target} ({kinds}) {verb} {ending}."
-        yield Absence(text, first.sender, fault, tuple(group), said if fault else "")
+        yield Absence(text, first.sender, fault, tuple(group), said if fault else "", first.ends)
 
 
 # ---------------------------------------------------------------- the fault behind it
@@ -230,8 +249,7 @@ def stalled_by(graph: Graph, flight: Flight, now: int) -> Point | None:
     """The fault for which TCP has held up the message, by losing it, an earlier one, or their acknowledgements."""
     if not flight.has_tcp or not (flight.setbacks or now - flight.at >= RTO_MIN):
         return None
-    ends = flight.sender.node, flight.target
-    for way in (ends, ends[::-1]):
+    for way in (flight.ends, flight.ends[::-1]):
         concerning = [each for each in graph.faults if each.at <= now and _concerns(each, flight, way)]
         healed_at = now
         for each in reversed(concerning):
@@ -262,7 +280,7 @@ def _hits(
     fault: faults.Fault, kinds: tuple[type[faults.Fault], ...], flight: Flight, way: tuple[str, ...] = ()
 ) -> bool:
     """Whether the fault is of these kinds and on the flight's link, or else on the link `way`."""
-    source, target = way or (flight.sender.node, flight.target)
+    source, target = way or flight.ends
     if isinstance(fault, faults.OfKind):
         return is_of_kind(flight.message, fault.kind) and _hits(fault.fault, kinds, flight, way)
     if type(fault) not in kinds:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pickle
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cache
@@ -40,6 +40,7 @@ from playground.debug.travel.keyframes import Keyframe, Snapshot
 from playground.io.job import checkpoint
 from playground.runs.commands.no_effect import is_void
 from playground.session.events.faults import fault_line
+from playground.session.events.mentions import mentioned_nodes
 from playground.session.events.sentences import note_clause
 from playground.session.plugin.catalogue import BUILT_IN, OWN_CODE
 from playground.session.plugin.registry import system_of
@@ -168,6 +169,11 @@ class Flight:
     has_tcp: bool = False
     setbacks: tuple[int, ...] = ()
     """When packets with it were lost, which TCP was to send again."""
+
+    @property
+    def ends(self) -> tuple[str, str]:
+        """Its source and its target."""
+        return self.sender.node, self.target
 
     @property
     def contents(self) -> str:
@@ -436,6 +442,12 @@ class Graph:
     def nodes(self) -> list[str]:
         """The servers, then the clients."""
         return sorted(self.session.world.names, key=self.recording.spec.clients.__contains__)
+
+    def mentioned_in(self, notes: Iterable[Note]) -> list[str]:
+        """The nodes that any of these notes is about, in the order of `nodes`."""
+        nodes = self.nodes
+        mentioned = {node for note in notes for node in mentioned_nodes(note, nodes)}
+        return [node for node in nodes if node in mentioned]
 
     def between(self, since: int, until: int) -> list[Point]:
         """The points of these instants, both included."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.machine import Words
 from playground.debug.causes.graph import Graph, Point
-from playground.debug.causes.summary import Reason, Weight
+from playground.debug.causes.summary import Reason, Weight, note_aside
 from playground.session.events.sentences import log_of, note_clause
 from playground.session.events.service_log import EarlierNote
 
@@ -18,20 +18,20 @@ def groundwork(graph: Graph, point: Point) -> tuple[list[Reason], Point | None]:
     turns = [each for each in graph.points[: point.number] if each.service == point.service]
     # Another node may have decided the same without effect, after it was deposed.
     own = [each for each in turns if each.node == point.node]
-    undone = _latest(own, reversal.undoes, words) or _latest(turns, reversal.undoes, words)
+    undone = _latest(graph, own, reversal.undoes, words) or _latest(graph, turns, reversal.undoes, words)
     if undone is not None:
         turns = turns[turns.index(undone.point) :]
     may_be_older = undone is None or undone.point.node != point.node
     needs = graph.since if may_be_older and graph.start is not None else None
     rule = Reason(point, reversal.remark, aside=True, said=reversal.remark, needs=needs, is_remark=True)
-    steps = filter(None, (_latest(turns, each, words) for each in reversal.waits_for))
+    steps = filter(None, (_latest(graph, turns, each, words) for each in reversal.waits_for))
     return [rule, *steps], undone.point if undone else None
 
 
-def _latest(turns: list[Point], wanted: EarlierNote, later: Words) -> Reason | None:
+def _latest(graph: Graph, turns: list[Point], wanted: EarlierNote, later: Words) -> Reason | None:
     for turn in reversed(turns):
         for note in turn.notes:
             if note.words is not None and wanted.fits(note.words, later):
                 clause = note_clause(turn.system, turn.node, note)
-                return Reason(turn, f"it waited for: {clause}", aside=True, said=f"{clause}.", weight=Weight.RELIED_ON)
+                return note_aside(graph, turn, f"it waited for: {clause}", [note], Weight.RELIED_ON)
     return None

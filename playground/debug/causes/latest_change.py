@@ -8,6 +8,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from playground.session.events.happening import Happening, Sort
+from playground.session.events.mentions import mentioned_nodes
 from playground.session.events.sentences import sentence
 
 RESULTS = (Sort.LEADER, Sort.EPOCH, Sort.TROUBLE)
@@ -60,5 +61,5 @@ def latest_change(lines: Iterable[Happening], service: str, node: str) -> Change
 
 def _weight(line: Happening, node: str) -> tuple[int, ...]:
     """Results come first, then what is said of the node or by it, and then the newest."""
-    is_named = line.words is not None and node in line.words.values.values()
+    is_named = bool(mentioned_nodes(line, [node]))
     return line.sort in RESULTS, is_named, node in line.node.split(), line.at

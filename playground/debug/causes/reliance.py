@@ -32,15 +32,32 @@ OPAQUE = (list, deque, set, type)
 ABSENT = ("absent",)
 """The value of a field that does not exist."""
 
-Path = tuple[object, ...]
+
+class _Key(NamedTuple):
+    """A step into a dict. Any other step of a path is the name of an attribute."""
+
+    value: object
+
+
+Path = tuple[str | _Key, ...]
 """The attributes and keys that lead from a machine to a field."""
+
+
+class Field(NamedTuple):
+    """An attribute of a machine or, with a `key`, one entry of such a table."""
+
+    name: str
+    key: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.name}[{self.key}]" if self.key else self.name
 
 
 class Reliance(NamedTuple):
     """The turn that last set the `fields`, without which the decision would have been another."""
 
     point: Point
-    fields: tuple[str, ...]
+    fields: tuple[Field, ...]
 
 
 class _History(NamedTuple):
@@ -53,7 +70,11 @@ class _History(NamedTuple):
 
 def relied_on(graph: Graph, point: Point) -> list[Reliance]:
     """Newest first. Empty if the machine cannot be copied."""
-    return list(islice(_reliances(point, _decider(graph, point)), MOST))
+    found = []
+    for setting, paths in islice(_reliances(point, _decider(graph, point)), MOST):
+        fields = dict.fromkeys(_field_at(path, graph.nodes) for path in paths)
+        found.append(Reliance(setting, tuple(fields)))
+    return found
 
 
 def news_in(flight: Flight) -> Point | None:
@@ -62,13 +83,16 @@ def news_in(flight: Flight) -> Point | None:
     def contents(effects: Sequence[Effect]) -> list[object]:
         return [each.message for each in effects if type(each) is Send and each.target == flight.target]
 
-    return next((each.point for each in _reliances(flight.sender, contents, only_noted=True)), None)
+    return next((setting for setting, _ in _reliances(flight.sender, contents, only_noted=True)), None)
 
 
 def _reliances(
     point: Point, decision: Callable[[Sequence[Effect]], list[object]], only_noted: bool = False
-) -> Iterator[Reliance]:
-    """Newest first. Each experiment copies the machine, so it is made only when the caller asks for more."""
+) -> Iterator[tuple[Point, list[Path]]]:
+    """Each turn that has set fields which matter, with those fields, newest first.
+
+    Each experiment copies the machine, so it is made only when the caller asks for more.
+    """
     turns = since_a_state(point) if point.turn is not None else []
     if len(turns) < 2:
         return
@@ -87,8 +111,8 @@ def _reliances(
         if history.point.notes or not only_noted:
             changed.setdefault(history.point, []).append(path)
     for setting in sorted(changed, key=lambda each: -each.number):
-        if names := dict.fromkeys(_name(path) for path in changed[setting] if matters(path)):
-            yield Reliance(setting, tuple(names))
+        if paths := [path for path in changed[setting] if matters(path)]:
+            yield setting, paths
 
 
 def _decider(graph: Graph, point: Point) -> Callable[[Sequence[Effect]], list[object]]:
@@ -156,9 +180,9 @@ def _slots(kind: type) -> tuple[str, ...]:
     return tuple(name for base in kind.__mro__ for name in getattr(base, "__slots__", ()))
 
 
-def _members(owner: object) -> list[tuple[object, object]]:
+def _members(owner: object) -> list[tuple[str | _Key, object]]:
     if isinstance(owner, dict):
-        return list(owner.items()) if len(owner) <= LARGEST else []
+        return [(_Key(key), value) for key, value in owner.items()] if len(owner) <= LARGEST else []
     kind: type = type(owner)
     return [(name, getattr(owner, name, ABSENT)) for name in (*_slots(kind), *getattr(owner, "__dict__", ()))]
 
@@ -169,20 +193,32 @@ def _with(
     """The decision with another value in one field; None if the machine cannot run so, which proves nothing."""
     try:
         owner = machine = state.copy()
-        for name in path[:-1]:
-            owner = owner[name] if isinstance(owner, dict) else getattr(owner, str(name))
-        if value is ABSENT:
-            del owner[path[-1]]
-        elif isinstance(owner, dict):
-            owner[path[-1]] = Snapshot(value).copy()
+        for step in path[:-1]:
+            owner = owner[step.value] if isinstance(step, _Key) else getattr(owner, step)
+        last = path[-1]
+        if isinstance(last, str):
+            if value is ABSENT:
+                return None
+            setattr(owner, last, Snapshot(value).copy())
+        elif value is ABSENT:
+            del owner[last.value]
         else:
-            setattr(owner, str(path[-1]), Snapshot(value).copy())
+            owner[last.value] = Snapshot(value).copy()
         return decision(retake(machine, point))
     except Exception:
         return None
 
 
-def _name(path: Path) -> str:
-    """The field's own name. A short one, such as a key or a node, says more with the name of its table."""
-    names = [str(each).lstrip("_") for each in path]
-    return f"{names[-2]}[{names[-1]}]" if len(names) > 1 and not names[-1].replace("_", "").isalpha() else names[-1]
+def _field_at(path: Path, nodes: Sequence[str]) -> Field:
+    """The field's own name. A node, a number or a key such as `k1` says more with the name of its table."""
+    last = path[-1]
+    if isinstance(last, _Key) and last.value in nodes:
+        return Field(_name_of(path[-2]), str(last.value))
+    name = _name_of(last)
+    is_word = name.replace("_", "").isalpha()
+    return Field(name) if is_word or len(path) == 1 else Field(_name_of(path[-2]), name)
+
+
+def _name_of(step: str | _Key) -> str:
+    name = str(step.value) if isinstance(step, _Key) else step
+    return name.lstrip("_")

@@ -7,15 +7,15 @@ from enum import IntEnum
 from typing import NamedTuple
 
 from algorithms.machine import Answer, Asked, Note, Received, TimerFired
-from playground.debug.causes.graph import Flight, Point
+from playground.debug.causes.graph import Flight, Graph, Point
 from playground.debug.causes.sentences import outcome_words
 from playground.io.wording import listed
 from playground.runs.narration.captions.commands import caption
 from playground.runs.narration.story.actions import action_lines
 from playground.session.events.happening import Sort
-from playground.session.events.sentences import log_of, note_clause
+from playground.session.events.mentions import mentioned_nodes
+from playground.session.events.sentences import log_of, note_clause, note_sentence
 from playground.session.language import parse
-from playground.session.language.names import words_in
 
 MOST_LINES = 8
 FEWEST_LINES = 4
@@ -55,6 +55,8 @@ class Reason(NamedTuple):
     """Whether it follows from routine that began before the keyframe, at an unknown time, such as heartbeats."""
     is_remark: bool = False
     """Whether it states a rule, and not something that has happened."""
+    nodes: tuple[str, ...] = ()
+    """For an aside: the nodes that `said` is about."""
 
     def __str__(self) -> str:
         source = f"  [{self.source}]" if self.source else ""
@@ -96,26 +98,36 @@ def is_routine(point: Point, note: Note) -> bool:
     return any(each.id == note.rule for each in (*log.routine, *commits))
 
 
-def decision_words(point: Point, about: str = "") -> str:
-    """The first two things that a turn remarks on, without routine unless there is nothing else; empty if none.
+def decision_words(point: Point) -> str:
+    """What a turn has decided, in one or two sentences; empty if it has no note."""
+    return note_words(point, decisive_notes(point))
+
+
+def decisive_notes(point: Point, about: str = "") -> list[Note]:
+    """The first two notes of a turn, without routine unless there is nothing else.
 
     Of more than two, those `about` this node are taken.
     """
     if not point.notes:
-        return ""
+        return []
     log = log_of(point.system)
     routine = {rule.id for rule in (*log.routine, *(each for each, sort in log.notes.items() if sort is Sort.COMMIT))}
     notes = [each for each in point.notes if each.rule not in routine] or point.notes
     if notes[2:]:
-        notes = [each for each in notes if about in words_in(each.text)] or notes
+        notes = [each for each in notes if mentioned_nodes(each, [about])] or notes
     length = sum(len(note_clause(point.system, point.node, each)) for each in notes[:2])
-    return note_words(point, notes[: 1 if length > LONGEST_PAIR else 2])
+    return notes[: 1 if length > LONGEST_PAIR else 2]
 
 
 def note_words(point: Point, notes: Sequence[Note]) -> str:
     """These notes of a turn as sentences."""
-    clauses = (note_clause(point.system, point.node, each) for each in notes)
-    return " ".join(f"{each}." if point.node in each else f"{point.node}: {each}." for each in clauses)
+    return " ".join(note_sentence(point.system, point.node, note) for note in notes)
+
+
+def note_aside(graph: Graph, point: Point, text: str, notes: Sequence[Note], weight: Weight) -> Reason:
+    """An aside on a turn, whose short form is these notes of it."""
+    nodes = point.node, *graph.mentioned_in(notes)
+    return Reason(point, text, aside=True, said=note_words(point, notes), weight=weight, nodes=nodes)
 
 
 def trigger_words(point: Point) -> str:

@@ -38,14 +38,16 @@ from playground.debug.causes.graph import UNTRACED, Flight, Graph, Point
 from playground.debug.causes.groundwork import groundwork
 from playground.debug.causes.meaning import spelt_out
 from playground.debug.causes.missed import missed_write
-from playground.debug.causes.reliance import news_in, relied_on
+from playground.debug.causes.reliance import Field, news_in, relied_on
 from playground.debug.causes.replicas import diverged
 from playground.debug.causes.summary import (
     Reason,
     Weight,
     decision_words,
+    decisive_notes,
     fault_words,
     is_routine,
+    note_aside,
     note_words,
     passing_words,
     summary,
@@ -63,7 +65,7 @@ from playground.session.events.happening import Happening, Sort
 from playground.session.events.sentences import log_of
 from playground.session.language import parse_condition
 from playground.session.language.conditions import Call, Sum
-from playground.session.language.names import no_such, words_in
+from playground.session.language.names import no_such
 from playground.session.language.table import language, question_for
 from playground.session.language.write import write_condition
 from playground.session.recording import Recording
@@ -132,7 +134,7 @@ def chain(graph: Graph, point: Point) -> list[Reason]:
         if flight is not None and (fault := delayed_by(graph, flight, current.at)):
             text = f"the message took {duration(current.at - flight.at)} ({fault})"
             said = f"{flight.sender.node}'s {flight.kind} to {flight.target} takes {duration(current.at - flight.at)}."
-            reasons.append(Reason(flight.sender, text, aside=True, said=said))
+            reasons.append(Reason(flight.sender, text, aside=True, said=said, nodes=flight.ends))
             faults.append(fault)
         if _begins_operation(current):
             break
@@ -182,7 +184,7 @@ def _fault(graph: Graph, point: Point, label: str = "", weight: Weight = Weight.
 
 
 def _absence(absence: Absence, weight: Weight, aside: bool = True) -> Reason:
-    return Reason(absence.point, absence.text, "", aside, absence.flights, absence.said, weight)
+    return Reason(absence.point, absence.text, "", aside, absence.flights, absence.said, weight, nodes=absence.nodes)
 
 
 def _reliances(graph: Graph, point: Point, reasons: list[Reason], faults: list[Point | None]) -> None:
@@ -197,25 +199,27 @@ def _reliances(graph: Graph, point: Point, reasons: list[Reason], faults: list[P
     for setting, fields in relied_on(graph, point):
         if not is_answer and any(setting.received in each.flights for each in reasons):
             continue
-        names, said = listed(fields[:3]), decision_words(setting, about=peer)
-        if not said and is_answer and not _is_from_a_client(graph, setting):
-            said = f"{trigger_words(setting)}, and records {listed([_field_words(each) for each in fields[:3]])}."
-        reasons.append(Reason(setting, f"it relied on {names}, set by: {setting}", "", True, (), said, weight))
+        shown = fields[:3]
+        text = f"it relied on {listed([str(field) for field in shown])}, set by: {setting}"
+        reason = note_aside(graph, setting, text, decisive_notes(setting, about=peer), weight)
+        if not reason.said and is_answer and not _is_from_a_client(graph, setting):
+            said = f"{trigger_words(setting)}, and records {listed([_field_words(field) for field in shown])}."
+            reason = reason._replace(said=said)
+        reasons.append(reason)
         origin = setter(setting)[0] if setting.timer and setting.notes else None
         if origin is not None and origin.notes:
-            said = "" if is_about_others(graph, setting, origin) else decision_words(origin)
-            reasons.append(Reason(origin, f"that timer was set by: {origin}", "", True, (), said, weight))
+            notes = [] if is_about_others(graph, setting, origin) else decisive_notes(origin)
+            reasons.append(note_aside(graph, origin, f"that timer was set by: {origin}", notes, weight))
             missed = [each for each in absences(graph, setting) if each.fault]
             for each in missed:  # A line for each link of one fault would crowd out the decisions.
                 reasons.append(_absence(each, Weight.BACKGROUND if each.fault in faults else Weight.DECISION))
                 faults.append(each.fault)
 
 
-def _field_words(name: str) -> str:
+def _field_words(field: Field) -> str:
     """`"lease began"` for `lease_began`, and `"match index" of n2` for `match_index[n2]`."""
-    field, _, key = name.removesuffix("]").partition("[")
-    words = field.replace("_", " ")
-    return f'"{words}" of {key}' if key else f'"{words}"'
+    words = field.name.replace("_", " ")
+    return f'"{words}" of {field.key}' if field.key else f'"{words}"'
 
 
 def _is_from_a_client(graph: Graph, point: Point) -> bool:
@@ -263,7 +267,7 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
         how = f", on {origin.received}" if origin.received else ""
         again = f", and had run out {counted(repeats, 'time')} since" if repeats else ""
         text = f"it was set {duration(point.at - origin.at)} before{how}{again}"
-        reasons.append(Reason(origin, text, aside=True, said=_takeover_words(origin, missed)))
+        reasons.append(note_aside(graph, origin, text, _takeover(origin, missed), Weight.ESSENTIAL))
     weight = Weight.PASSING if point.node in graph.recording.spec.clients else Weight.DECISION
     reasons += [_absence(each, weight) for each in missed]
     faults += [each.fault for each in missed]
@@ -273,11 +277,11 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
     return first if first is not point else resignation(graph, point) or origin
 
 
-def _takeover_words(origin: Point, missed: list[Absence]) -> str:
-    """That a node has set its timer as a new leader, if that was after the fault; else empty."""
+def _takeover(origin: Point, missed: list[Absence]) -> list[Note]:
+    """The note that a node has set its timer as a new leader, if that was after the fault."""
     if origin.timer or not any(each.fault and each.fault.number < origin.number for each in missed):
-        return ""
-    return note_words(origin, [each for each in origin.notes if _sort(origin, each) is Sort.LEADER][:1])
+        return []
+    return [each for each in origin.notes if _sort(origin, each) is Sort.LEADER][:1]
 
 
 def _with_limits(reason: Reason, graph: Graph, timeout: Point, is_explained: bool) -> Reason:
@@ -395,13 +399,13 @@ def _narrowed(graph: Graph, reasons: list[Reason], line: Happening) -> list[Reas
         return reasons
     findings = [each for each in notes if each.rule == notes[0].rule]
     finding = [each for each in notes[: notes.index(asked) + 1] if each in findings][-1]
-    said = note_words(point, [asked] if asked is finding else [finding, asked])
-    others = {node for each in findings for node in graph.nodes if node in words_in(each.text)} - {*words_in(said)}
-    rest = (
-        each._replace(said="") if each.aside and others.intersection(words_in(each.said)) else each
-        for each in reasons[1:]
-    )
-    return [reasons[0]._replace(said=said), *rest]
+    kept = [asked] if asked is finding else [finding, asked]
+    other_peers = set(graph.mentioned_in(findings)) - {point.node, *graph.mentioned_in(kept)}
+    narrowed = [reasons[0]._replace(said=note_words(point, kept))]
+    for reason in reasons[1:]:
+        is_about_another = not other_peers.isdisjoint(reason.nodes)
+        narrowed.append(reason._replace(said="") if is_about_another else reason)
+    return narrowed
 
 
 def of_violation(graph: Graph, check: CheckResult) -> Explanation:

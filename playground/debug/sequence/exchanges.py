@@ -12,7 +12,6 @@ from playground.debug.causes.graph import Flight, Point
 from playground.debug.causes.in_force import is_needless
 from playground.debug.sequence.rows import Choice, Mark, Stretch, examples_of, speech_of
 from playground.debug.sequence.wording import SLOW
-from playground.session.language.names import words_in
 
 MOST_OF_A_REQUEST = 40
 """The most messages that are drawn for one request."""
@@ -34,7 +33,7 @@ def around(stretch: Stretch, marks: list[Mark]) -> Choice:
             choice.flights.update(_of_request(stretch, point))
         elif point not in decisions.setdefault(point.node, [])[-1:]:
             decisions[point.node].append(point)
-            choice.flights.update(_led_to(mark), _told_by(point))
+            choice.flights.update(_led_to(stretch, mark), _told_by(point))
             kind = point.timer.partition(" ")[0]
             if point.timer and kind not in explained and _add_silence(stretch, point, choice, is_first=not explained):
                 explained.add(kind)
@@ -57,14 +56,14 @@ def _is_slow(stretch: Stretch, flight: Flight) -> bool:
     return not flight.loss and (flight.receiver.at if flight.receiver else stretch.until) - flight.at >= SLOW
 
 
-def _led_to(mark: Mark) -> Iterator[Flight]:
+def _led_to(stretch: Stretch, mark: Mark) -> Iterator[Flight]:
     """The message that the turn took. An answer comes with its question, and with the others' answers so far."""
     point = mark.point
     flight = point.received
     if flight is None:
         return
     question = flight.sender.received
-    is_named = flight.sender.node in words_in(" ".join((mark.text, *point.actions)))
+    is_named = flight.sender.node in (*mark.about, *stretch.graph.mentioned_in(point.notes))
     if not _is_answer(flight) or question is None or question.sender.node != point.node:
         yield flight
     elif is_named or not speech_of(question).is_routine(question.message):

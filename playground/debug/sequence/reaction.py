@@ -30,7 +30,6 @@ from playground.runs.narration.following.ending import LONGEST, PATIENCE, SHORTE
 from playground.session.events.happening import QUIET
 from playground.session.events.sentences import log_of
 from playground.session.language import Ask, faults_of, parse, write
-from playground.session.language.names import words_in
 from playground.session.language.values import Calm
 from playground.session.production import longest_reaction
 from playground.session.recording import Intervention, Recording
@@ -232,7 +231,7 @@ class _Decisions:
             yield from self._retracted(point, notes)
             yield from (Mark(point, note=each) for each in notes)
             if step is not None and not step.rule and not point.notes:
-                yield Mark(point, step.text)
+                yield Mark(point, step.text, about=step.nodes)
 
     def _untold_causes(self, point: Point) -> Iterator[Mark]:
         """New kinds of note in the exchange that has led to this turn, such as the timeout with which it began."""
@@ -267,12 +266,14 @@ class _Decisions:
             return
         opening = log_of(point.system).openings.get(note.words.rule)
         step = self._steps.get(id(question.sender.turn))
-        if opening and (step is None or question.target not in words_in(step.text)):
+        if opening and (step is None or question.target not in step.nodes):
             yield Mark(question.sender, filled(opening, note.words.values, point.node))
 
     def _is_about_hindered_link(self, point: Point, note: Note) -> bool:
         """Whether a timeout is about the other end of a link that an action above has made slow or lossy."""
-        return bool(point.timer) and any((point.node, word) in self._hindered for word in words_in(note.text))
+        if not point.timer:
+            return False
+        return any((point.node, peer) in self._hindered for peer in self._stretch.graph.mentioned_in([note]))
 
     def _is_news(self, point: Point, note: Note, is_step: bool) -> bool:
         if is_routine(point, note) or (point.is_boot and point.at <= 0):

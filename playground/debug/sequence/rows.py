@@ -118,6 +118,8 @@ class Mark(NamedTuple):
     note: Note | None = None
     is_remark: bool = False
     """Whether it only explains, and so has no sign on a lifeline."""
+    about: tuple[str, ...] = ()
+    """If its `text` is a step of a walk: the nodes that the step is about."""
 
     @property
     def at(self) -> int:

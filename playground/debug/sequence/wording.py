@@ -6,13 +6,13 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
+from nodes.faults import Fault, LinkFault, Partition
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.summary import fault_words
 from playground.debug.sequence.rows import Arrow, Fate, Fold, Marks, Messages, Order, Row, phrase_of, speech_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.session.events.sentences import in_all, log_of, note_clause, subject
-from playground.session.language.names import words_in
 from playground.status.words import lasting
 
 SLOW = 40_000
@@ -48,7 +48,23 @@ def action_words(graph: Graph, fault: Point, services: Sequence[str]) -> str:
         return f"{words} It still took itself for the {title}, but {leaders[0]} had replaced it."
     if fault.node == leaders[0]:
         return f"{words} It was the {title}."
-    return f"{words} The {title} was {leaders[0]}." if leaders[0] in words_in(words) else words
+    servers = [node for node in graph.nodes if node not in spec.clients]
+    if any(leaders[0] in _targets(each, servers) for each in fault.faults):
+        return f"{words} The {title} was {leaders[0]}."
+    return words
+
+
+def _targets(fault: Fault, servers: Sequence[str]) -> Sequence[str]:
+    """The nodes at which a fault is aimed. A split of the whole cluster in two is aimed at the smaller side."""
+    if isinstance(fault, LinkFault):
+        return fault.source, fault.target
+    if not isinstance(fault, Partition):
+        return [getattr(fault, "node", "")]
+    if len(fault.groups) != 2:
+        return servers
+    few, many = sorted(fault.groups, key=lambda group: sum(node in servers for node in group))
+    is_split = set(few).isdisjoint(many) and set(servers) <= {*few, *many}
+    return few if is_split else (*few, *many)
 
 
 def _mark_words(row: Marks) -> str:

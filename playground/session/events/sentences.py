@@ -11,6 +11,7 @@ from playground.io.wording import listed
 from playground.session.events.fault_sentences import fault_words
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Happening, Sort
+from playground.session.events.mentions import mentioned_nodes
 from playground.session.events.service_log import ServiceNotes
 from playground.session.plugin.registry import system_of
 
@@ -29,6 +30,16 @@ def note_clause(system: str, node: str, note: Note) -> str:
     """A note as a clause, for a line that has named its node already. A plain text stays as it is."""
     found = _worded(system, node, note.words) if note.words else _by_template(system, Sort.NOTE, node, note.text)
     return found.removesuffix(".") if found else note.text
+
+
+def note_sentence(system: str, node: str, note: Note) -> str:
+    """A note as a sentence of its own. It begins with `n1: ` if it would not say whose note it is."""
+    clause = note_clause(system, node, note)
+    # A plain text has a subject only if a plug-in's template has reworded it.
+    has_subject = "@" in note.words.rule.sentence if note.words else clause != note.text
+    if has_subject or mentioned_nodes(note, [node]):
+        return f"{clause}."
+    return f"{node}: {clause}."
 
 
 def fault_sentence(fault: Fault) -> str:
