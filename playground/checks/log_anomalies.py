@@ -7,7 +7,7 @@ neither lost nor unseen.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from playground.checks.findings import Excuse, Findings
@@ -114,6 +114,8 @@ class LogFacts(NamedTuple):
     """By value that is still stored: the documented weakness that has taken the decision of its transaction."""
     excuses_for_blocking: Mapping[Partition, tuple[int, Excuse]] = {}
     """The offset at which such a weakness has left a transaction hanging, which consumers cannot pass."""
+    aborted: Collection[tuple[Partition, int, str]] = ()
+    """The partition, offset and value of each record that is still stored, in a transaction that was aborted."""
 
 
 def find(history: Iterable[Operation], logs: Mapping[Partition, Log], known: LogFacts | None = None) -> Findings:
@@ -273,7 +275,7 @@ class _Search:
                 if send.value in self.known.never_written or not self._was_deleted(send):
                     where = _at(send.partition, send.offset)
                     sentence = f"the record {send.value} was acknowledged at {where}, but is not in the log"
-                    if send.value in self.known.excuses_for_outcomes:
+                    if self._is_aborted(send):
                         sentence = f"the record {send.value} was committed at {where}, but was aborted later"
                     self._add_loss(LOST_WRITE, sentence, send)
             elif self._is_revived(send):
@@ -317,6 +319,11 @@ class _Search:
         """Whether retention, compaction or the deletion of its topic removed the record."""
         return max(send.offset, 0) < self.known.starts.get(send.partition, 0) or self._is_replaced(send)
 
+    def _is_aborted(self, send: Send) -> bool:
+        """Whether the record is still stored, and only an abort marker hides it from consumers."""
+        is_marked = (send.partition, send.offset, send.value) in self.known.aborted
+        return is_marked or send.value in self.known.excuses_for_outcomes
+
     def _is_replaced(self, send: Send) -> bool:
         """Whether compaction may remove the record. Some replicas may have done so and others not."""
         if send.partition not in self.known.compacted:
@@ -340,6 +347,8 @@ class _Search:
         if there and missing:
             who = self._who(there[0]) or self._who(missing[0].value)
             sentence = f"{there[0]}{who} is in the log, but {missing[0].value} of the same transaction is not"
+            if self._is_aborted(missing[0]):
+                sentence = f"{there[0]}{who} is committed, but {missing[0].value} of the same transaction is aborted"
             excuses = [self.known.excuses_for_outcomes.get(value) for value in there]
             if all(excuses):  # It is these that should not have been committed.
                 self._add(TORN_TRANSACTION, sentence, missing[0], "", excuses[0])

@@ -16,6 +16,7 @@ from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.travel.differences import Column, RunFigures
 from playground.runs.conditions.evaluation import look_up
 from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import load
 from playground.session.language import parse_step
 from playground.systems.broker.lookup import leading_replicas
 
@@ -103,3 +104,10 @@ def test_a_comparison_never_leaves_out_records_that_are_not_read():
     table = ComparisonTable(columns)
     assert "never read" in [row.label for row in table.rows]
     assert any(note.startswith("A, broker: ") and "never gets" in note for note in table.notes())
+
+
+@pytest.mark.slow
+def test_a_record_that_was_read_before_a_seek_back_is_not_missed_when_it_is_deleted():
+    figures = Run(load("broker-seek-and-delete-records")).play().result().figures["broker"]
+    assert figures.never_read == 0
+    assert figures.read_twice == 0

@@ -6,7 +6,7 @@ purpose: by retention, with their topic, or by compaction.
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Iterator
 
 from algorithms.broker.client.positions import Position
 from algorithms.broker.image import Image
@@ -125,7 +125,20 @@ class LastReader:
             excuse_for_reuse=lambda name, offset: losses.of_offset(logs.get(name), offset),
             excuses_for_outcomes=self._excuses_for_outcomes(),
             excuses_for_blocking=self._excuses_for_blocking(),
+            aborted=set(self._aborted()),
         )
+
+    def _aborted(self) -> Iterator[tuple[str, int, str]]:
+        """The partition, offset and value of each stored record whose transaction has an abort marker."""
+        for name, replica in self._replicas.items():
+            if replica is None:
+                continue
+            for transaction in transactions_in(replica.log.batches):
+                if transaction.marker is None or transaction.marker.control != "ABORT":
+                    continue
+                for batch in transaction.batches:
+                    for offset, record in zip(batch.offsets(), batch.records, strict=True):
+                        yield name, offset, record.value or ""
 
     def _excuse_for_loss(self, name: str, offset: int, value: str) -> Excuse | None:
         losses, replica = self._replication.power_losses, self._replicas.get(name)

@@ -77,7 +77,12 @@ class _Names:
             return known.excuse_for_loss(partition, offset, self._values.get(name, name))
 
         who = {value: who for value, who in known.who.items() if value not in self.repeated}
-        return known._replace(who=who, excuse_for_loss=excuse_for_loss)
+        aborted = {self._named(*record) for record in known.aborted}
+        return known._replace(who=who, excuse_for_loss=excuse_for_loss, aborted=aborted)
+
+    def _named(self, partition: Partition, offset: int, value: str) -> tuple[Partition, int, str]:
+        """Unlike `_name_at`, this gives no name to a record that has none yet."""
+        return partition, offset, self._at.get((partition, offset, value), value)
 
     def _name_at(self, partition: Partition, offset: int, value: str) -> str:
         """A record that no client learned of belongs to a send without an offset. If none is left, it is a copy."""

@@ -69,6 +69,8 @@ class Progress:
     """The offset after the highest one that the group has reached."""
     got: dict[int, str | None] = field(default_factory=dict)
     """By offset: the value that was delivered."""
+    got_before_seek: set[tuple[int, str | None]] = field(default_factory=set)
+    """The offsets and values that a seek has taken out of `got`. They have been read, even if they never come again."""
     repeats: dict[int, str] = field(default_factory=dict)
     """By offset: why it was delivered again."""
     gaps: list[Gap] = field(default_factory=list)
@@ -203,6 +205,7 @@ class GroupDeliveries:
     def _seek(self, name: str, client: BrokerClient, view: ConsumedPartition) -> None:
         """An application that seeks back asks for these records anew, so getting them is no harm."""
         progress = self._progress_in(client, view.partition, view.position)
+        progress.got_before_seek.update(each for each in progress.got.items() if each[0] >= view.position)
         progress.got = {offset: value for offset, value in progress.got.items() if offset < view.position}
         progress.next = min(progress.next, view.position)
         self._jump(client, view, f"{name} was told to seek past them")
@@ -311,11 +314,12 @@ class GroupDeliveries:
         for group, partition, progress in self._present():
             # A member still delivers what it has fetched, even if the log has deleted that since.
             deleted = range(max(progress.next, self._fetched(group, partition)), self._start_of(partition))
-            values = set(progress.got.values())
+            read = {*progress.got.items(), *progress.got_before_seek}
+            values = {value for _, value in read}
             for record in acknowledged.get(partition, ()):
                 # A retry may have put a copy at another offset. Only a value that was sent once tells of that.
                 has_copy = record.value in values and sent[partition.topic, record.value or ""] == 1
-                was_read = record.offset in progress.got and progress.got[record.offset] == record.value
+                was_read = (record.offset, record.value) in read
                 is_owed = record.offset >= progress.first and not (was_read or has_copy)
                 if is_owed and (cause := self._why_never_read(record, progress, deleted)):
                     yield group, NEVER_READ, cause

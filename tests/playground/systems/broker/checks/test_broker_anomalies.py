@@ -24,6 +24,8 @@ from playground.checks.log_anomalies import (
     Send,
     find,
 )
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import load
 
 P = "orders-0"
 LOG = [(0, "a"), (1, "b"), (2, "c")]
@@ -157,6 +159,19 @@ def test_a_gap_without_records_is_not_an_anomaly() -> None:
 
 def test_a_transaction_that_failed_as_a_whole_is_not_torn() -> None:
     assert anomalies([send("x", -1, "fail", transaction=3), send("y", -1, "fail", transaction=3)], LOG) == []
+
+
+def test_a_record_that_is_stored_but_aborted_is_not_called_absent() -> None:
+    history = [send("a", 0, transaction=1), send("b", 1, transaction=1)]
+    found = find(history, {P: [(0, "a")]}, LogFacts(aborted={(P, 1, "b")}))
+    assert found.result(LOST_WRITE, "").detail.endswith("committed at offset 1 of orders-0, but was aborted later")
+    assert found.result(TORN_TRANSACTION, "").detail.endswith("b of the same transaction is aborted")
+
+
+@pytest.mark.slow
+def test_the_final_read_finds_the_records_that_an_operator_has_aborted() -> None:
+    checks = Run(load("broker-hanging-transaction")).play().result().checks
+    assert "but was aborted later" in next(check.detail for check in checks if check.name == LOST_WRITE)
 
 
 def test_a_finding_says_what_and_where() -> None:
