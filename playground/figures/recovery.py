@@ -8,7 +8,9 @@ from typing import NamedTuple
 from nodes.observation import Observation, Turn
 from playground.figures.meter import ServiceMeter
 from playground.session.plugin.inspection import Removed
+from playground.session.plugin.system import System
 from playground.session.session import Session
+from playground.session.timelines import state_of
 
 
 class Removal(NamedTuple):
@@ -18,6 +20,17 @@ class Removal(NamedTuple):
     setting: str
     since: int
     until: int | None = None
+
+
+def kinds_of_work(system: System) -> list[str]:
+    """The keys of `RecoveryWork.counts` for a service of this system."""
+    state = state_of(system)
+    kinds = []
+    if state.has_leaders:
+        kinds.append("elections")
+    if state.has_shards:
+        kinds.append("leader-changes")
+    return [*kinds, *system.inspection.recovery]
 
 
 class RecoveryWork:

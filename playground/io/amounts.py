@@ -109,14 +109,14 @@ def read_drift(text: str) -> int:
     return int(digits)
 
 
-def read_share(text: str) -> float:
-    """The probability of "20%": 0.2. Raises BadInput above 100%."""
+def read_share(text: str, most: int = 100) -> float:
+    """The probability of "20%": 0.2. Raises BadInput above `most` percent."""
     if not _SHARE.fullmatch(text.strip()):
         raise BadInput(f'"{brief(text)}" is not a share; write it like 20%')
-    share = Decimal(text.strip().removesuffix("%")) / 100
-    if share > 1:
-        raise BadInput(f"{brief(text)} is more than 100%")
-    return float(share)
+    percent = Decimal(text.strip().removesuffix("%"))
+    if percent > most:
+        raise BadInput(f"{brief(text)} is more than {most:,}%")
+    return float(percent / 100)
 
 
 def write_share(share: float) -> str:

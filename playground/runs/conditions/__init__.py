@@ -6,6 +6,7 @@
     subjects            checks the nodes and services that a question names
     impossible          finds the conditions whose outcome no state can change
     unknown_names       finds groups and topics that a script's cluster will never have
+    wrong_arguments     finds percentiles and kinds of recovery that no run can answer
     unit_mistakes       finds comparisons in the wrong unit, such as 0.99 for 99%
     asked_by_tests      the same questions as text in a Python test
 

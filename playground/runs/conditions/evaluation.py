@@ -98,9 +98,16 @@ def explain(condition: Condition, session: Session, bound: Bound | None = None) 
     """The current values of everything that the condition asks for: `role(n1) is follower, up(n2) is false`."""
     calls = dict.fromkeys(calls_in(condition))
     values = {call: look_up(call, session, bound) for call in calls}
-    told = ", ".join(f"{write_term(call)} is {with_unit(call, value)}" for call, value in values.items())
+    told = ", ".join(f"{write_term(call)} is {_explained(call, value)}" for call, value in values.items())
     told += "".join(_why_unhealthy(call, session) for call in calls if call.function == "health")
     return told + "".join(_misplaced_service(call, session) for call, value in values.items() if value is None)
+
+
+def _explained(call: Call, value: Value) -> str:
+    """`with_unit` gives a whole percentage without its sign, because programs read the result of `show` as it is."""
+    if isinstance(value, int) and UNITS.get(call.function) == "%":
+        return f"{value}%"
+    return with_unit(call, value)
 
 
 def _why_unhealthy(call: Call, session: Session) -> str:

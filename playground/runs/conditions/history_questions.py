@@ -6,7 +6,7 @@ The figures of the report come from the session's own meters, if it has them. Al
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
@@ -61,11 +61,15 @@ def _rate(inquiry: Subjects, service: str) -> int:
     return _run(inquiry).measurements[inquiry.service(service)].meter.rate(inquiry.world.now)
 
 
+def no_percentile(word: str) -> str:
+    return f'"{word}" is not a percentile; write p50, p99, p99.9 or p100'
+
+
 def _latency(inquiry: Subjects, service: str, which: str) -> float | None:
     """In milliseconds; None while no request has a latency."""
     percent = PERCENTILE.fullmatch(which)
     if percent is None:
-        raise BadInput(f'"{which}" is not a percentile; write p50, p99, p99.9 or p100')
+        raise BadInput(no_percentile(which))
     meter = _run(inquiry).measurements[inquiry.service(service)].meter
     found = meter.percentiles(inquiry.world.now, float(percent[1]))
     return found[0].value / MS if found else None
@@ -174,10 +178,14 @@ def _stale_reads(inquiry: Subjects, service: str = "") -> int | None:
     return sum(counts) if counts else None
 
 
+def no_such_work(service: str, work: str, counted: Iterable[str]) -> str:
+    return f'{service} counts no "{work}"; it counts {", ".join(counted) or "no work of recovery"}'
+
+
 def _recovery(inquiry: Subjects, service: str, work: str) -> int:
     counts = _run(inquiry).recovery[inquiry.service(service)].counts()
     if work not in counts:
-        raise BadInput(f'{service} counts no "{work}"; it counts {", ".join(counts) or "no work of recovery"}')
+        raise BadInput(no_such_work(service, work, counts))
     return counts[work]
 
 

@@ -1,7 +1,8 @@
 """Finds the parts of a condition whose outcome no state of the cluster can change.
 
 `role(n1) != Leader` is true for ever, since the role is called `leader`. Such a condition still parses, because files
-that contain one must keep opening, and because a node that it names may be added later.
+that contain one must keep opening, and because a node that it names may be added later. A file of
+steps is refused before its run if a condition has a value of the wrong kind.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ from playground.session.language.conditions import (
     Word,
 )
 from playground.session.language.names import IT, Names
-from playground.session.language.steps import Expect, ExpectFor, Step, WaitUntil
+from playground.session.language.steps import Expect, ExpectFor, Sometimes, Step, WaitUntil
 from playground.session.language.table import language, question_for
 from playground.session.language.write import write_term
 from playground.session.plugin.catalogue import BUILT_IN, OWN_CODE
@@ -54,6 +55,16 @@ def impossible(condition: Condition, session: Session, names: Collection[str] = 
     return "; ".join(dict.fromkeys(mistakes))
 
 
+def wrong_kinds(step: Step, names: Names) -> str:
+    """Why the step's condition needs a value of another kind than it has, as in `term(raft) < high`; empty if not.
+
+    Such a step fails in every run. Unlike `impossible`, this needs no running cluster, so it can refuse the step first.
+    """
+    if not isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):
+        return ""
+    return next(_Kinds(names.nodes).of_condition(step.condition), "")
+
+
 def asks_nothing(step: Step, names: Names) -> bool:
     """Whether the step's condition has neither a question nor two nodes to compare, as in `expect healthy`.
 
@@ -71,11 +82,11 @@ def asks_nothing(step: Step, names: Names) -> bool:
     return False
 
 
-class _Examination:
-    """Its methods yield a clause for each mistake."""
+class _Kinds:
+    """Finds values of the wrong kind, such as a word in a sum. Its methods yield a clause for each mistake."""
 
-    def __init__(self, session: Session, names: Collection[str]) -> None:
-        self._session, self._nodes = session, (*session.world.names, *names)
+    def __init__(self, nodes: Collection[str]) -> None:
+        self._nodes = tuple(nodes)
 
     def of_condition(self, condition: Condition) -> Iterator[str]:
         match condition:
@@ -86,28 +97,32 @@ class _Examination:
                 yield from self.of_condition(part)
             case ValueComparison():
                 yield from self._of_comparison(condition)
-            case Word(text) | Constant(str(text)):
-                yield f'"{brief(text)}" by itself is always true{self._as_question(text)}'
-            case Call("count"):
-                yield f'{write_term(condition)} by itself is true even for 0; write "{write_term(condition)} > 0"'
             case _:
-                yield from self._of_term(condition)
+                yield from self._of_lone_term(condition)
+
+    def _of_lone_term(self, term: Term) -> Iterator[str]:
+        return self._of_term(term)
 
     def _of_comparison(self, comparison: ValueComparison) -> Iterator[str]:
         sides = comparison.left, comparison.right
         for side in sides:
             yield from self._of_term(side)
-        if comparison.operator not in ("==", "!="):
-            for side in sides:
-                yield from self._needs(NUMBER, side, f'"{comparison.operator}" compares numbers')
+        if comparison.operator in ("==", "!="):
+            asked, other = sorted(sides, key=self._rank)
+            yield from self._of_equality(asked, other)
             return
-        asked, other = sorted(sides, key=self._rank)
-        if isinstance(asked, Word) and asked.text not in self._nodes:
-            yield f'"{brief(asked.text)}" is neither a question nor a node{self._as_question(asked.text)}'
-        elif isinstance(other, Word | Constant):
-            yield from self._of_value(asked, other)
-        elif (gives := self._gives(asked)).kind != "anything":
-            yield from self._needs(gives, other, f"{write_term(asked)} is {KINDS[gives.kind]}")
+        for side in sides:
+            yield from self._needs(NUMBER, side, f'"{comparison.operator}" compares numbers')
+
+    def _of_equality(self, asked: Term, other: Term) -> Iterator[str]:
+        gives = self._gives(asked)
+        if gives.kind == "anything" or self._is_choice(asked, other):
+            return
+        yield from self._needs(gives, other, f"{write_term(asked)} is {KINDS[gives.kind]}")
+
+    def _is_choice(self, asked: Term, other: Term) -> bool:
+        """Whether a word or a node is compared with a given one. Only the cluster knows which of those can occur."""
+        return isinstance(other, Word | Constant) and self._gives(asked).kind not in ("number", "truth")
 
     def _rank(self, term: Term) -> int:
         """The side with the lower rank decides what the other may be."""
@@ -137,11 +152,59 @@ class _Examination:
         if found not in (wanted.kind, "anything"):
             yield f"{rule}, but {write_term(term)} is {KINDS[found]}{_meant(wanted, term)}"
 
+    def _gives(self, term: Term) -> Gives:
+        match term:
+            case Call(function, arguments):
+                question = question_for(function, [each.text for each in arguments if isinstance(each, Word)])
+                if question is None:
+                    return NODE if function in language().roles else ANYTHING
+                return question.gives
+            case Word(text) | Constant(str(text)):
+                return NODE if text in self._nodes else Gives("word")
+            case Constant(bool()):
+                return TRUTH
+            case _:
+                return NUMBER
+
+    def _as_question(self, word: str) -> str:
+        """A suggestion, if the word is a question that lacks its arguments, or a node."""
+        if word in language().roles:
+            return f'; did you mean "{word}({self._service_with(word)})"?'
+        if word in self._nodes:
+            return f'; did you mean "up({word})"?'
+        return next((f"; write {each.form}" for each in language().questions if each.name == word), "")
+
+    def _service_with(self, role: str) -> str:
+        return "SERVICE"
+
+
+class _Examination(_Kinds):
+    """Also finds what only a running cluster shows, such as a role that none of its servers can have."""
+
+    def __init__(self, session: Session, names: Collection[str]) -> None:
+        super().__init__((*session.world.names, *names))
+        self._session = session
+
+    def _of_lone_term(self, term: Term) -> Iterator[str]:
+        match term:
+            case Word(text) | Constant(str(text)):
+                yield f'"{brief(text)}" by itself is always true{self._as_question(text)}'
+            case Call("count"):
+                yield f'{write_term(term)} by itself is true even for 0; write "{write_term(term)} > 0"'
+            case _:
+                yield from self._of_term(term)
+
+    def _of_equality(self, asked: Term, other: Term) -> Iterator[str]:
+        if isinstance(asked, Word) and asked.text not in self._nodes:
+            yield f'"{brief(asked.text)}" is neither a question nor a node{self._as_question(asked.text)}'
+        elif isinstance(other, Word | Constant) and self._is_choice(asked, other):
+            yield from self._of_value(asked, other)
+        else:
+            yield from super()._of_equality(asked, other)
+
     def _of_value(self, asked: Term, value: Word | Constant) -> Iterator[str]:
-        gives, text = self._gives(asked), _text(value)
-        if gives.kind in ("number", "truth"):
-            yield from self._needs(gives, value, f"{write_term(asked)} is {KINDS[gives.kind]}")
-            return
+        gives = self._gives(asked)
+        text = _text(value)
         known, is_complete = self._words(gives, asked)
         if text in known:
             return
@@ -176,29 +239,10 @@ class _Examination:
     def _was_written(self, text: str) -> bool:
         return any(f'"{text}"' in each.text for each in self._session.interventions)
 
-    def _gives(self, term: Term) -> Gives:
-        match term:
-            case Call(function, arguments):
-                question = question_for(function, [each.text for each in arguments if isinstance(each, Word)])
-                if question is None:
-                    return NODE if function in language().roles else ANYTHING
-                return question.gives
-            case Word(text) | Constant(str(text)):
-                return NODE if text in self._nodes else Gives("word")
-            case Constant(bool()):
-                return TRUTH
-            case _:
-                return NUMBER
-
-    def _as_question(self, word: str) -> str:
-        """A suggestion, if the word is a question that lacks its arguments, or a node."""
-        if word in language().roles:
-            services = self._session.spec.services
-            having = (each for each in services if word in self._session.system(each.name).inspection.roles)
-            return f'; did you mean "{word}({next(having, services[0]).name})"?'
-        if word in self._nodes:
-            return f'; did you mean "up({word})"?'
-        return next((f"; write {each.form}" for each in language().questions if each.name == word), "")
+    def _service_with(self, role: str) -> str:
+        services = self._session.spec.services
+        having = (each for each in services if role in self._session.system(each.name).inspection.roles)
+        return next(having, services[0]).name
 
 
 def _roles_of(system: System) -> tuple[str, ...]:

@@ -21,9 +21,7 @@ from playground.session.plugin.catalogue import all_forms
 from playground.session.spec import Spec
 
 UNITS = {
-    name: "ms" if figure.unit.is_time else "%"
-    for name, figure in BY_QUESTION.items()
-    if figure.unit not in (Unit.COUNT, Unit.OF_MEAN)
+    name: "ms" if figure.unit.is_time else "%" for name, figure in BY_QUESTION.items() if figure.unit is not Unit.COUNT
 }
 """By question: the unit of its answer."""
 
@@ -77,6 +75,8 @@ def _wrong_question(call: Call, other: Term | None, spec: Spec) -> str:
 def _unit(call: Call, other: Term) -> str:
     unit = UNITS.get(call.function)
     if unit is None or not isinstance(other, Constant) or isinstance(other.value, bool | str | None):
+        return ""
+    if BY_QUESTION[call.function].unit is Unit.OF_MEAN:  # Released scripts may compare it with any number.
         return ""
     if unit == "ms":
         return f"{write_term(call)} is a time; compare it with one such as 500ms" if _is_percent(other) else ""

@@ -21,9 +21,10 @@ from playground.io.ranges import NODES, STEPS, WHOLE
 from playground.io.tables import Table
 from playground.runs.commands.add_and_remove_nodes import adds_node
 from playground.runs.conditions.evaluation import asks_for_figures
-from playground.runs.conditions.impossible import asks_nothing
+from playground.runs.conditions.impossible import asks_nothing, wrong_kinds
 from playground.runs.conditions.unit_mistakes import misread
 from playground.runs.conditions.unknown_names import unknown_names, words_of_requests
+from playground.runs.conditions.wrong_arguments import wrong_arguments
 from playground.runs.scenarios.built_in import SCRIPT_SUFFIX as SCRIPT_SUFFIX
 from playground.runs.scenarios.compared_designs import Alternatives, first_design, read_alternatives, undecided
 from playground.runs.scenarios.single_fault import FAULT, with_fault, without_fault
@@ -148,6 +149,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     written = with_fault(tuple(read_steps(steps, spec, place)), spec, settings, where)
     lines = with_waits(tuple(with_time_to_follow(written, spec)), spec)
     _refuse_unknown_names(lines, spec, place)
+    refuse_unevaluable(lines, spec, place)
     settle = header.settle
     if has_real_start(spec, all_settings):
         lines = after_real_start(lines)
@@ -195,6 +197,15 @@ def _refuse_unknown_names(lines: Sequence[Line], spec: Spec, where: str) -> None
     for line in lines:
         if mistake := next(unknown_names(line.step, spec, given), ""):
             raise BadInput(f"{where}, line {line.number}: {mistake}")
+
+
+def refuse_unevaluable(lines: Sequence[Line], spec: Spec, where: str) -> None:
+    """Raise BadInput for the first condition that cannot be evaluated, since its step would fail in every run."""
+    names = names_of(spec)
+    for line in lines:
+        if mistake := wrong_kinds(line.step, names) or next(wrong_arguments(line.step, spec), ""):
+            raise BadInput(f"{where}, line {line.number}: {mistake}")
+        names = names_after(line.step, names, spec)
 
 
 def _lines_of(numbers: Collection[int], where: str) -> str:

@@ -50,6 +50,7 @@ from playground.runs.scenarios.chaos_script import (
     is_script,
     read_script,
     read_steps,
+    refuse_unevaluable,
     with_waits,
     without_comments,
 )
@@ -418,6 +419,8 @@ def read_scenario(source: str, name: str, where: str, edition: int | None = None
     _refuse_draws_of_unknown_nodes(root, spec, lines)
     chaos = _chaos_of(root, spec, lines) if root.has("chaos") else None
     expect = _expectations(root.table("expect"), checks_of(spec), _usual_settle(spec, switches))
+    if "steps" not in (*expect.fails, *expect.may_fail):  # With that check among them, a failed step is a pass.
+        refuse_unevaluable(lines, spec, where)
     compare = root.flag("compare", False)
     root.finish()
     return Scenario(

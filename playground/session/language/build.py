@@ -19,6 +19,7 @@ from playground.io.ranges import PERIOD, Range
 from playground.session.language import conditions, steps, values
 from playground.session.language.faults import BY_RULE, undoing
 from playground.session.language.faults.description import Description
+from playground.session.language.figures import BY_QUESTION, Unit
 from playground.session.language.keywords import RESERVED
 from playground.session.language.names import IT, Names, kinds_in, no_such
 from playground.session.language.namesakes import OWN_RULE, question_meant
@@ -28,6 +29,7 @@ from playground.session.language.steps import HOLDINGS
 from playground.session.language.table import asked_of_services, language, question_for
 from playground.session.language.words import GrammarError, Words
 from playground.session.plugin.catalogue import all_forms, service_called
+from playground.session.plugin.forms import NUMBER
 
 _ARGUMENT = re.compile(r"[A-Z]+(?: \| [A-Z]+)?")
 """The placeholders of arguments in a question's form: "NODE", "SERVICE | NODE"."""
@@ -38,6 +40,36 @@ QUEUE = 65_536
 
 LOAD = Range(0.01, 100)
 """The factors that `load` accepts."""
+
+MOST_PERCENT = 10**9
+"""In a condition. A fault's share is a probability, but a figure such as `imbalance` is usually above 100%."""
+
+
+def _is_percentage(child: object) -> bool:
+    return isinstance(child, Token) and child.type == "PERCENT"
+
+
+def _as_meant_beside(asked: conditions.Term, other: conditions.Term, is_equality: bool) -> conditions.Term:
+    """The `other` side of a comparison, where its meaning depends on what is `asked`."""
+    if not isinstance(asked, conditions.Call):
+        return other
+    figure = BY_QUESTION.get(asked.function)
+    if figure is not None and figure.unit is Unit.DURATION and other == conditions.Word("none"):
+        return conditions.Constant(0)  # As reports print it.
+    if is_equality and isinstance(other, conditions.Constant) and _is_above_all(other) and _may_give_text(asked):
+        return conditions.Constant(other.with_unit)  # `put x 150%` stores a text, and `value(x) == 150%` finds it.
+    return other
+
+
+def _is_above_all(amount: conditions.Constant) -> bool:
+    """Whether it is a percentage of more than 100."""
+    return amount.with_unit.endswith("%") and isinstance(amount.value, float) and amount.value > 100
+
+
+def _may_give_text(call: conditions.Call) -> bool:
+    words = [each.text for each in call.arguments if isinstance(each, conditions.Word)]
+    question = question_for(call.function, words)
+    return question is None or question.gives.kind != NUMBER.kind
 
 
 @v_args(inline=True)
@@ -53,6 +85,7 @@ class Builder(Words):
 
     def __default__(self, data: Token | str, children: list[Any], meta: Meta) -> Any:
         """Build a fault by its description, and delegate the rules of a system to that system's verbs."""
+        children = [self._share(each) if _is_percentage(each) else each for each in children]
         if data in BY_RULE:
             return self._fault(BY_RULE[data], children)
         verbs = self._verbs(owners()[str(data)])
@@ -186,7 +219,10 @@ class Builder(Words):
         if conditions.Word("null") in (left, right):
             advice = 'quote it to mean the text, or ask for a missing value as in "not value(x)"'
             raise GrammarError(operator, f"null is a reserved word and cannot be compared; {advice}")
-        return conditions.ValueComparison(str(operator), left, right)
+        is_equality = operator in ("==", "!=")
+        meant_left = _as_meant_beside(right, left, is_equality)
+        meant_right = _as_meant_beside(left, right, is_equality)
+        return conditions.ValueComparison(str(operator), meant_left, meant_right)
 
     def sum(self, left: conditions.Term, sign: Token, right: conditions.Term) -> conditions.Term:
         return conditions.Sum(left, 1 if sign == "+" else -1, right)
@@ -258,7 +294,8 @@ class Builder(Words):
     def size_in_bytes(self, size: int) -> conditions.Term:
         return conditions.Constant(size, write_size(size))
 
-    def percentage(self, share: float) -> conditions.Term:
+    def percentage(self, token: Token) -> conditions.Term:
+        share = self._share(token, MOST_PERCENT)
         return conditions.Constant(round(share * 100, 9), write_share(share))
 
     def cause(self, *words: Token) -> conditions.Term:

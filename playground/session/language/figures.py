@@ -258,7 +258,7 @@ DECLARED = (
         _question(
             "imbalance([SERVICE])",
             "the copies or replicas on the fullest node, or the jobs of the busiest worker, in percent of the mean",
-            "imbalance(ring) < 130",
+            "imbalance(ring) < 130%",
         ),
         can_fall=True,
         is_detail=True,

@@ -69,7 +69,7 @@ LONGEST_GUESS = 200
 DEEPEST = 50
 """The maximum nesting of parentheses and of prefixes such as `not`."""
 
-_WITH_COMMA = re.compile(r"(?<![\w.,])\d{1,3},\d{3}(?:us|ms|s|min|h|%|[kMG]?B)")
+_WITH_COMMA = re.compile(r"(?<![\w.,])\d{1,3},\d{3}(?:us|ms|s|min|h|%|[kMG]?B|(?![\w.,]))")
 
 MANY = 5
 """From this number of alternatives on, an error message does not list them."""

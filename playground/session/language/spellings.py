@@ -201,6 +201,7 @@ _CONDITIONS = (
     Spelling(r"&&?", " and "),
     Spelling(r"\|\|", " or "),
     Spelling(r"!(?!=)|\b(NOT|Not)\b", " not "),
+    Spelling(r"(?<=\d) records?\b", ""),  # As reports print a lag.
 )
 
 _CLUSTER = r"(?:the )?(?:cluster|everything|all(?: systems| services)?)"

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import math
 from collections.abc import Iterable, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from lark import Token, Transformer, v_args
@@ -110,8 +111,9 @@ class Words(Transformer[Token, Any]):
     def MESSAGE(self, token: Token) -> int:
         return int(_amount(read_whole, token.update(value=token[1:])))
 
-    def PERCENT(self, token: Token) -> float:
-        return float(_amount(read_share, token))
+    def _share(self, token: Token, most: int = 100) -> float:
+        """0.2 for `20%`. This is no callback of the terminal, because the `most` percent depend on its rule."""
+        return float(_amount(partial(read_share, most=most), token))
 
     def RATE(self, token: Token) -> int:
         return int(_amount(read_size, token))

@@ -58,7 +58,7 @@ def test_a_condition_gets_the_figure_and_tells_it_with_its_unit(figure):
         assert look_up(call, run.session) is value is None
         return
     assert look_up(call, run.session) == (value / MS if figure.unit.is_time else value)
-    unit = {Unit.COUNT: "", Unit.OF_MEAN: "", Unit.PERCENT: "%", Unit.SHARE: "%"}.get(figure.unit, " m?s")
+    unit = {Unit.COUNT: "", Unit.OF_MEAN: "%", Unit.PERCENT: "%", Unit.SHARE: "%"}.get(figure.unit, " m?s")
     assert re.search(rf" is [\d.,]+{unit}$", explain(call, run.session))
 
 
