@@ -41,11 +41,16 @@ def _has_ended_by_move(shortage: Shortage, moves: Iterable[Move]) -> bool:
     return any(move.kind.is_data and move.gained and shortage.since <= move.until <= shortage.until for move in moves)
 
 
+def _one_of(names: Sequence[str]) -> str:
+    """`n1, n2 or n3`."""
+    return f"{', '.join(names[:-1])} or {names[-1]}" if len(names) > 1 else "".join(names)
+
+
 def _shortage(shortage: Shortage, figures: ServiceFigures) -> str:
     item, copy = ("key", "copy") if shortage.kind is Held.COPIES else ("partition", "replica")
     subject = counted(shortage.count, item)
     nodes = shortage.nodes
-    where = " or ".join(nodes) if len(nodes) <= FEW else f"some of {len(nodes):,} nodes"
+    where = _one_of(nodes) if len(nodes) <= FEW else f"some of {len(nodes):,} nodes"
     lack = f"{'lacks its' if shortage.count == 1 else 'lack their'} {copy} on {where}"
     if not shortage.is_open:
         return f"{subject} {lack} for {lasting(shortage.length)}."

@@ -122,7 +122,8 @@ def _in_few_lines(lines: Sequence[str], width: int) -> list[str]:
     return found
 
 
-def wrapped(sentence: str, width: int) -> list[str]:
-    """With a hanging indent. A time stays on one line with its unit."""
+def wrapped(sentence: str, width: int, hang: int = len(INDENT)) -> list[str]:
+    """With a hanging indent of `hang` columns. A time stays on one line with its unit."""
     glued = re.sub(r"(?<=\d) (?=m?s\b)", GLUE, sentence)
-    return [line.replace(GLUE, " ") for line in wrap(glued, width, subsequent_indent="  ", break_on_hyphens=False)]
+    lines = wrap(glued, width, subsequent_indent=" " * hang, break_on_hyphens=False)
+    return [line.replace(GLUE, " ") for line in lines]

@@ -20,6 +20,7 @@ from playground.io.wording import listed
 from playground.runs.chaos.drawing import AT_THE_BUDGET
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import IDLE_CORE, LIVENESS, STEPS, RunResult
+from playground.session.events.explanation import AT_START_UP
 from playground.session.language import write_duration
 from playground.session.recording import Intervention
 from playground.status.backlog import NEVER_READ, READ_TWICE
@@ -194,7 +195,7 @@ def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
     if first is None or not (drawing or detail.startswith(str(first))):
         return [f"{label}: {sentence}", *drawing]
     if first.at is not None:
-        label = f"{label} at {seconds(first.at)}"
+        label = f"{label} {AT_START_UP}" if first.at < 0 else f"{label} at {seconds(first.at)}"
     if drawing and not detail.startswith(str(first)):
         proof = (sentence, *drawing) if verbose or not check.is_expected_failure else ()
         return [f"{label}: {first.sentence}", *proof]

@@ -37,6 +37,7 @@ from playground.runs.reports.sentences import (
 )
 from playground.runs.steps.line import Claim
 from playground.runs.steps.show import ReportBlock, WalkBlock
+from playground.session.events.lines import TIME_WIDTH
 from playground.session.events.notation import Notations
 
 if TYPE_CHECKING:
@@ -81,7 +82,7 @@ def print_report(
     notations = Notations()
     _print_checks(result, verbose, console, notations)
     for line in story:
-        _print_line(line, console)
+        _print_event(line, _is_wrapped(result), console)
         _print_notation(notations.new_in([line]), console)
     if result.outcome != "pass":
         _print_headline(result, console)
@@ -170,11 +171,25 @@ def width_of_tables(console: Console | None = None) -> int:
     return (min(console.width, WIDEST) if console.is_terminal else PLAIN) - 2
 
 
-def _print_sentence(sentence: str, result: RunResult, console: Console) -> None:
+def _is_wrapped(result: RunResult) -> bool:
     """Beside a table, which is wrapped in a file too, one long line would stick out."""
-    is_wrapped = result.overview is not None and not result.overview.is_sparse
-    for line in wrapped(sentence, width_of_tables(console)) if is_wrapped else [sentence]:
+    return result.overview is not None and not result.overview.is_sparse
+
+
+def _print_sentence(sentence: str, result: RunResult, console: Console) -> None:
+    for line in wrapped(sentence, width_of_tables(console)) if _is_wrapped(result) else [sentence]:
         _print_line(line, console)
+
+
+def _print_event(line: str, is_wrapped: bool, console: Console) -> None:
+    """A line of what led to a failure. The rest of a long event stands below its sentence, so the times stand out."""
+    if not is_wrapped:
+        _print_line(line, console)
+        return
+    has_time = line[TIME_WIDTH : TIME_WIDTH + 2].isspace()
+    hang = TIME_WIDTH + HANG if has_time else HANG
+    for part in wrapped(line, width_of_tables(console), hang):
+        _print_line(part, console)
 
 
 def _print_line(line: str | Text, console: Console, indent: int = 2) -> None:
@@ -204,12 +219,20 @@ def _print_checks(result: RunResult, verbose: bool, console: Console, notations:
     if expected and result.because:
         _print_sentence(f"The reason: {visible(result.because)}", result, console)
     for check in expected:
-        _print_check(check, are_several, verbose, console, notations, with_expectation=result.outcome != "pass")
+        _print_check(
+            check,
+            are_several,
+            verbose,
+            console,
+            notations,
+            _is_wrapped(result),
+            with_expectation=result.outcome != "pass",
+        )
     for check in result.checks:
         if check.name == STEPS and check.verdict == "fail" and result.failed_steps:
             _print_failed_steps(result.failed_steps, verbose, console)
         elif check.verdict != "pass":
-            _print_check(check, are_several, verbose, console, notations)
+            _print_check(check, are_several, verbose, console, notations, _is_wrapped(result))
 
 
 def _print_shown_checks(result: RunResult, console: Console) -> None:
@@ -242,6 +265,7 @@ def _print_check(
     verbose: bool,
     console: Console,
     notations: Notations,
+    is_wrapped: bool,
     with_expectation: bool = True,
 ) -> None:
     """Print one check. Among several services it names its own, unless its id begins with that name.
@@ -252,9 +276,19 @@ def _print_check(
     first, *others = check_lines(check, verbose, with_expectation)
     is_named = not are_several or not check.service or check.name.startswith(f"{check.service}:")
     where = "" if is_named else f" (in the {check.service} service)"
-    _print_line(Text.assemble((f"{mark} {check.name}", colour), f"{where}: {first}"), console)
-    for line in others:
-        _print_line(line, console, 4 if line else 0)
+    label = f"{mark} {check.name}"
+    heading = f"{label}{where}: {first}"
+    opening, *rest = wrapped(heading, width_of_tables(console)) if is_wrapped else [heading]
+    text = Text(opening)
+    text.stylize(colour, 0, len(label))
+    _print_line(text, console)
+    for line in rest:
+        _print_line(line, console)
+    has_drawing = "\n" in check.own_detail  # A proof is drawn in columns, below the first sentence.
+    for place, line in enumerate(others):
+        is_prose = is_wrapped and (place == 0 or not has_drawing)
+        for part in wrapped(line, width_of_tables(console) - 2) if is_prose else [line]:
+            _print_line(part, console, 4 if part else 0)
     if check.holds is False:
         _print_notation(notations.new_in([first, *others]), console)
 

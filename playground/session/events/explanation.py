@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Sequence
 
+from msgspec.structs import replace
+
 from playground.checks.verdict import Finding
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import merged
@@ -14,6 +16,8 @@ LAST = 20
 
 EVIDENCE = 5
 """The most events that support a finding."""
+
+AT_START_UP = "at start-up"
 
 ROUTINE = (Sort.COMMIT, Sort.CLIENT, Sort.LOST)
 """Events that happen all the time, and seldom explain a failure."""
@@ -45,9 +49,14 @@ def explanation(
         re.compile(rf"(?<![\w-]){re.escape(each)}(?!\w)") for each in dict.fromkeys(NAME.findall(finding.sentence))
     ]
     if not finding.lasting:
-        return _chosen(before, names, limit)
+        return _with_start_up(_chosen(before, names, limit))
     after = [each for each in told if each.at > at and each.sort not in ROUTINE]
-    return *_chosen(before, names, limit // 2), *_chosen(after, names, limit - limit // 2)
+    return _with_start_up([*_chosen(before, names, limit // 2), *_chosen(after, names, limit - limit // 2)])
+
+
+def _with_start_up(lines: Iterable[Happening]) -> list[Happening]:
+    """A cluster with a head start boots before time 0. No step and no strip of a report has such a time."""
+    return [replace(line, when=AT_START_UP) if line.at < 0 else line for line in lines]
 
 
 def _of_story(lines: Iterable[Happening], at: int) -> Sequence[Happening]:

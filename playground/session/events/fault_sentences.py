@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from algorithms.machine import Rule, Words
 from algorithms.wording import value_names
@@ -93,25 +93,34 @@ def _as_clause(words: Words, node: str) -> str:
 # ---------------------------------------------------------------- links
 
 
-def links_words(alike: Sequence[LinkFault]) -> Words:
-    """One sentence for the same fault of several links."""
+def links_words(alike: Sequence[LinkFault], everyone: Collection[str] = ()) -> Words:
+    """One sentence for the same fault of several links. `everyone` are all nodes, if they are too many to list."""
     fault = alike[0]
     words = _described(fault.fault if isinstance(fault, faults.OfKind) else fault)
-    values = words.values | {"links": _whole(", and also ".join(_ways(ways_of(alike))))}
+    values = words.values | {"links": _whole(", and also ".join(_ways(ways_of(alike), everyone)))}
     if isinstance(fault, faults.OfKind):
         return says(words.rule.sentence.removesuffix(".") + ", for {kind} messages only.", kind=fault.kind, **values)
     return Words(words.rule, values)
 
 
-def _ways(ways: list[Way]) -> Iterator[str]:
+def _ways(ways: list[Way], everyone: Collection[str]) -> Iterator[str]:
     """All links within a group come as one, which names each node once."""
     group = (*ways[0].sources, *ways[0].targets)
     pairs = [Way((name,), group[place:], True) for place, name in enumerate(group[:-1], 1)]
     if len(group) > 2 and ways[: len(pairs)] == pairs:
-        yield f"between any two of {listed(group)}"
+        yield "between any two nodes" if {*group} == {*everyone} else f"between any two of {listed(group)}"
         ways = ways[len(pairs) :]
+    hubs: set[str] = set()
     for sources, targets, both_ways in ways:
-        if not both_ways:
+        if both_ways:  # A link between two hubs is listed only with the first.
+            hubs.update(sources)
+        ends = {*hubs, *targets} if both_ways else {*sources, *targets}
+        if ends == {*everyone} and len(targets) > len(sources):
+            start = f"between {sources[0]} and" if both_ways else f"from {listed(sources)} to"
+            yield f"{start} all other nodes"
+        elif ends == {*everyone} and not both_ways and len(sources) > len(targets):
+            yield f"to {listed(targets)} from all other nodes"
+        elif not both_ways:
             yield f"from {listed(sources)} to {listed(targets)}"
         elif len(targets) == 1:
             yield f"between {sources[0]} and {targets[0]}"

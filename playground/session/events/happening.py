@@ -59,6 +59,10 @@ class Happening(msgspec.Struct, frozen=True):
     """The kind of the service, which knows whether the event is routine."""
     words: Words | None = None
     """The sentence for people; None for a plain text."""
+    brief_source: str = ""
+    """The `source` for people, if it is a command that names every node: with `*` in their place."""
+    when: str = ""
+    """What stands in place of its time, if a number would only puzzle the reader."""
 
     @property
     def loud(self) -> bool:

@@ -12,6 +12,9 @@ from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import merged
 from playground.session.events.sentences import in_all, repeats, sentence
 
+TIME_WIDTH = 11
+"""The columns of an event's time. Two spaces and its sentence follow."""
+
 
 class Event(Record, frozen=True, omit_defaults=True):
     """An event for programs. `at` is virtual time in microseconds, `why` the paper's section or the command.
@@ -62,9 +65,10 @@ def _with_author(texts: Iterator[str]) -> Iterator[str]:
 
 def _text(line: Happening, named: bool, rules: bool) -> str:
     service = f"{line.service}: " if named and line.service else ""
-    reasons = ", ".join(filter(None, (line.source, line.rule if rules else "")))
+    reasons = ", ".join(filter(None, (line.brief_source or line.source, line.rule if rules else "")))
     why = f"  [{visible(reasons)}]" if reasons else ""
     numbers = "".join(f"  #{each}" for each in line.messages) if rules else ""
     mark = "✗ " if line.sort is Sort.WRONG else ""
     said = visible_sentence(in_all(sentence(line)))
-    return f"{line.at / 1e6:>11.6f}  {mark}{service}{said}{repeats(line)}{why}{numbers}"
+    when = line.when or f"{line.at / 1e6:.6f}"
+    return f"{when:>{TIME_WIDTH}}  {mark}{service}{said}{repeats(line)}{why}{numbers}"

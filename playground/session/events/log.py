@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, MutableSequence
+from collections.abc import Iterable, MutableSequence, Sequence
 from typing import TYPE_CHECKING, assert_never
 
 from msgspec.structs import replace
@@ -143,6 +143,10 @@ class EventLog:
         else:
             self.say(at, *fault_line(fault), self.cause, words=fault_words(fault))
 
+    def _everyone(self) -> Sequence[str]:
+        """The names of all nodes, if a sentence should not list them all."""
+        return ()
+
     def _link_fault(self, at: int, fault: LinkFault) -> None:
         """What is done to several links at one instant shares a line."""
         line, words = self._links_line, link_words(fault)
@@ -151,7 +155,7 @@ class EventLog:
             place = next((n for n, each in enumerate(reversed(self.lines), 1) if each is line), 0)
             if place:
                 text = f"{directions(self._links)} {words}"
-                self._links_line = replace(line, text=text, words=links_words(self._links))
+                self._links_line = replace(line, text=text, words=links_words(self._links, self._everyone()))
                 self.lines[-place] = self._links_line
                 return
         self.say(at, *fault_line(fault), self.cause, words=fault_words(fault))

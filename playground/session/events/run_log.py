@@ -21,6 +21,9 @@ if TYPE_CHECKING:
     from playground.session.recording import Intervention
     from playground.session.spec import ServiceSpec
 
+MOST_LISTED = 8
+"""In a cluster of more nodes, a fault of the links to all of them does not name each."""
+
 
 class RunLog(EventLog):
     """Keeps all lines. Set `commands` to the session's list of interventions, which grows while the session runs."""
@@ -50,7 +53,14 @@ class RunLog(EventLog):
                 self._ends(seen)
 
     def add(self, line: Happening) -> None:
+        if line.source and line.source == self.cause and (everyone := " ".join(self._everyone())):
+            line = replace(line, brief_source=f"{line.source} ".replace(f" {everyone} ", " * ").rstrip())
         super().add(replace(line, messages=(self._message,)) if self._message else line)
+
+    def _everyone(self) -> Sequence[str]:
+        """`*` in a command includes the clients, of which most may have no part in the run."""
+        names = self.world.names if self.world is not None else ()
+        return names if len(names) > MOST_LISTED else ()
 
     def _notice(self, seen: Observation) -> None:
         """A fault is logged with the command that causes it. A request to a client has a line of its own."""

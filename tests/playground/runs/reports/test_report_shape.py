@@ -52,7 +52,9 @@ def test_lost_records_are_counted_in_plain_words(story) -> None:
 def test_a_comparison_shows_its_table_and_its_expected_failure(story) -> None:
     result = story("one-cut-five-reactions")
     assert next(line for line in lines(result) if "p99" in line).count("ms/") == 5
-    check, violation, cause, notation, *_ = dropwhile(lambda line: "fresh-reads" not in line, lines(result))
+    text = "\n".join(dropwhile(lambda line: "fresh-reads" not in line, lines(result)))
+    parts = re.split(r"\n(?=    (?:violation at|cause:|notation:) )", text)
+    check, violation, cause, notation, *_ = (re.sub(r"\n +", " ", part) for part in parts)
     assert cause.endswith("The read counted answers from n4 and n5, standing in for the key's replicas")
     assert any(line.startswith("  The reason: the Dynamo") for line in lines(result))
     assert check.startswith("  ! fresh-reads (in the ring service): this check fails.")
