@@ -96,6 +96,8 @@ class Period(Record, frozen=True):
     """If it stands for a series of outages with late answers between them: how many those were."""
     slow_shards: int = 0
     """How many further shards kept its client waiting."""
+    has_all_asked: bool = False
+    """Whether it has only some shards, but clients asked for no other, so that nothing was served."""
 
 
 class GroupFigures(Record, frozen=True):

@@ -30,6 +30,7 @@ CLAUSES = {
     Reason.STILL_IN_SYNC: "{missing}, and the in-sync replicas have not shrunk yet",
     Reason.OVERLOAD: "{missing}",
     Reason.RETRY_OVERLOAD: "{missing}, and kept so by retries: requests queue for longer than clients wait",
+    Reason.FULL_QUEUES: "{missing}, so jobs queue for longer than the balancer waits",
     Reason.CLIENT_CUT_OFF: "{missing}",
     Reason.LEADER_OUT_OF_REACH: "{missing}, where the requests must go",
     Reason.CLIENT_TIMEOUT: "clients still wait for the old leader {awaited}",

@@ -46,6 +46,8 @@ class Reason(StrEnum):
     """A leader waits for a follower that only the controller can reach."""
     OVERLOAD = "overload"
     RETRY_OVERLOAD = "retry-overload"
+    FULL_QUEUES = "full-queues"
+    """A job waits in a worker's queue for longer than its balancer waits for it."""
     CLIENT_CUT_OFF = "client-cut-off"
     LEADER_OUT_OF_REACH = "leader-out-of-reach"
     CLIENT_TIMEOUT = "client-timeout"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from functools import cached_property
 from typing import Any, ClassVar, NamedTuple, Protocol
 
@@ -297,6 +297,27 @@ class ServiceState:
     def retry_time(self) -> int | None:
         """After how long a client sends an unanswered request again (us); None if it never does."""
         return getattr(self.timeline.spec.client, self.client_timeout.removeprefix("client."), None)
+
+    def retried_requests(self) -> int:
+        """How many open requests their clients have sent more than once.
+
+        The settings cannot tell: a client whose deadline is shorter than its `retry_time` never retries.
+        """
+        return sum(tries > 1 for client in self.servers.clients for tries in self._tries_at(client))
+
+    def _tries_at(self, client: str) -> Iterable[int]:
+        machine = self.world.nodes[client].machines.get(self.service)
+        return () if machine is None else self.tries_of(getattr(machine, "client", machine))
+
+    @classmethod
+    def tries_of(cls, client: Any) -> Iterable[int]:
+        """For each open request of a client's machine: how often it has been sent. By default, as its view says."""
+        outstanding = getattr(client.view(), "outstanding", ())
+        return [getattr(request, "tries", 1) for request in outstanding] if isinstance(outstanding, tuple) else ()
+
+    def why_overloaded(self) -> Cause | None:
+        """If the servers queue work themselves, after the node's processor: why requests cannot avoid a long queue."""
+        return None
 
     @cached_property
     def client_timeout(self) -> str:

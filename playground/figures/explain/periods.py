@@ -12,7 +12,7 @@ from playground.figures.measure.intervals import NEARLY_ALL, Interval, Part, by_
 from playground.figures.measure.summary import OutageLog, kind_of, named
 from playground.figures.measure.witness import Witness
 from playground.figures.record import CausePhase, Period
-from playground.status.causes import Reason
+from playground.status.causes import OVERLOADED, Missing, Reason
 from playground.status.patience import LONG, PAUSE, SILENCE
 
 MOST_PERIODS = 20
@@ -37,6 +37,7 @@ def periods_in(log: OutageLog, since: int, until: int) -> list[Period]:
 def _periods(
     intervals: Sequence[Interval], log: OutageLog, since: int, until: int, clients: Collection[str]
 ) -> Iterator[Period]:
+    intervals = [each for each in intervals if not each.is_presumed]  # A sentence names only what was seen.
     late: set[Interval] = set()
     for series in series_in(intervals, log, range(since, until), clients):
         late.update(series)
@@ -60,8 +61,32 @@ def _periods(
     for (only, is_earlier, lasts, _), own in alike.items():
         groups = [own] if is_earlier else [part for group in _simultaneous(own) for part in _by_length(group)]
         for group in groups:
-            begun = _begun_before(common_phases([phases[each] for each in group]), until)
+            begun = _begun_before(_with_steady_overloads(common_phases([phases[each] for each in group])), until)
             yield replace(_period_of(group), only=only, lasts=lasts, is_earlier=is_earlier, phases=begun)
+
+
+def _with_steady_overloads(phases: Sequence[CausePhase]) -> list[CausePhase]:
+    """Joins the brief phases of one overload, and names the nodes that were overloaded throughout.
+
+    A queue near the threshold crosses it at every look. Each crossing would begin a phase that is too brief to be told,
+    and the overload would seem to end with the longest of them.
+    """
+    found: list[CausePhase] = []
+    for phase in phases:
+        if found and (steady := _overloaded_in_both(found[-1], phase)):
+            found[-1] = CausePhase(replace(phase.cause, missing=steady), found[-1].since, phase.until)
+        else:
+            found.append(phase)
+    return found
+
+
+def _overloaded_in_both(earlier: CausePhase, later: CausePhase) -> tuple[Missing, ...]:
+    """Empty unless the two phases are parts of one overload, and one of them is brief."""
+    if earlier.cause.reason is not later.cause.reason or earlier.until != later.since:
+        return ()
+    if min(earlier.length, later.length) >= SILENCE:
+        return ()
+    return tuple(each for each in earlier.cause.missing if each.state == OVERLOADED and each in later.cause.missing)
 
 
 def _begun_before(phases: Sequence[CausePhase], until: int) -> tuple[CausePhase, ...]:
@@ -75,14 +100,17 @@ def _begun_before(phases: Sequence[CausePhase], until: int) -> tuple[CausePhase,
 
 def _period_of(group: Sequence[Interval]) -> Period:
     shard_count = max(each.shard_count for each in group)
+    shards = named(sorted({each.shard for each in group}), shard_count)
+    witnessed = max((each.witnessed for each in group), key=len)
     return Period(
         since=min(each.since for each in group),
         until=max(each.until for each in group),
         shortest=min(each.length for each in group),
         longest=max(each.length for each in group),
-        shards=named(sorted({each.shard for each in group}), shard_count),
+        shards=shards,
         shard_count=shard_count,
         is_open=any(each.is_open for each in group),
+        has_all_asked=bool(witnessed) and {*witnessed} <= {*shards},
     )
 
 

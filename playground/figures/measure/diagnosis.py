@@ -146,6 +146,8 @@ def queue_time(node: Node) -> int:
 
 def _overloaded_shards(state: ServiceState, running: Sequence[str]) -> dict[str, Cause]:
     """The shards whose requests cannot avoid a queue that alone makes them slow."""
+    if cause := state.why_overloaded():
+        return {WHOLE: cause}
     queues = {name: queue_time(state.world.node(name)) for name in running}
     busy = [name for name in running if queues[name] >= state.timeline.patience]
     if not busy:
@@ -156,13 +158,17 @@ def _overloaded_shards(state: ServiceState, running: Sequence[str]) -> dict[str,
         awaited = {WHOLE: busy}
     else:
         awaited = {WHOLE: [name for name in busy if state.has_leaders and name == state.leader]}
-    return {shard: _overload(state, names, queues) for shard, names in awaited.items() if names}
+    retry_time = state.retry_time if state.retry_time is not None and state.retried_requests() else None
+    return {shard: _overload(state, names, queues, retry_time) for shard, names in awaited.items() if names}
 
 
-def _overload(state: ServiceState, names: Sequence[str], queues: Mapping[str, int]) -> Cause:
-    """Once a queue is longer than the clients wait, each request in it comes again, and the queue feeds itself."""
+def _overload(state: ServiceState, names: Sequence[str], queues: Mapping[str, int], retry_time: int | None) -> Cause:
+    """Once a queue is longer than the clients wait, each request in it comes again, and the queue feeds itself.
+
+    `retry_time` is that wait, or None if no client has sent an open request again.
+    """
     missing = tuple(Missing(name, OVERLOADED) for name in names)
-    if state.retry_time is None or max(queues[name] for name in names) < state.retry_time:
+    if retry_time is None or max(queues[name] for name in names) < retry_time:
         return Cause(Reason.OVERLOAD, missing)
     return Cause(Reason.RETRY_OVERLOAD, missing, timeout=state.timeline.timeout(state.client_timeout))
 

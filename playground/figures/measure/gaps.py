@@ -38,6 +38,8 @@ class Gap:
     follows_change: bool
     drained_at: int
     """When the last of its own requests has ended. Later ones may queue behind those."""
+    witnessed: tuple[str, ...] = ()
+    """As in `Interval`."""
     is_among_late: bool = False
     lateness: int = 0
     """Of the requests between its end and `drained_at`: how many more were late than prompt."""
@@ -71,14 +73,18 @@ class Gaps:
         others = [part for part, since in waits.items() if not witness.was_down(part, time.stop, since)]
         others = [part for part in others if not any(witness.was_out_of_reach(part, each, time) for each in clients)]
         waited = [part for part in others if time.stop - waits[part] >= self._patience]
+        witnessed: tuple[str, ...] = ()
         if is_certain or not witness.is_sharded:
             parts = everything
         elif len(others) < min(SEVERAL, len(waits)):
             parts = []
         elif any(part in others and part not in waited for part in served):  # It has answered as soon as it was asked.
             parts = waited
+        elif asked >= MANY:
+            parts = everything
+            witnessed = self._witnessed(time, waits)
         else:
-            parts = everything if asked >= MANY else others
+            parts = others
         was_slow = self._late_at is not None and time.start - self._late_at < SILENCE
         return Gap(
             time=time,
@@ -88,8 +94,16 @@ class Gaps:
             is_certain=is_certain,
             follows_change=witness.have_changed(time),
             drained_at=time.stop,
+            witnessed=witnessed,
             is_among_late=was_slow or witness.were_overloaded(time),
         )
+
+    def _witnessed(self, time: range, asked: Collection[Part]) -> tuple[str, ...]:
+        """The shards that were asked in this time, or that the servers could not serve; none if that may be all."""
+        shards = {shard for shard, _ in asked}
+        for _, diagnosis in self._witness.diagnoses.between(time.start, time.stop):
+            shards.update(diagnosis.down_for_writes, diagnosis.down_for_reads)
+        return () if WHOLE in shards else tuple(sorted(shards))
 
     def _shortest(self, time: range, asked: int, clients: Collection[str]) -> int:
         very_long = VERY_LONG * self._patience
@@ -133,7 +147,8 @@ class Gaps:
 
     def outages_in(self, gap: Gap, is_open: bool) -> Iterator[Interval]:
         if len(gap.time) >= max(gap.shortest, self._least_by_answers(gap) * self._patience):
-            yield from (Interval(*part, gap.time.start, gap.time.stop, is_open) for part in gap.parts)
+            for part in gap.parts:
+                yield Interval(*part, gap.time.start, gap.time.stop, is_open, witnessed=gap.witnessed)
 
     def _least_by_answers(self, gap: Gap) -> int:
         """In units of the patience."""

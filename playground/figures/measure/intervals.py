@@ -31,6 +31,13 @@ class Interval(Record, frozen=True):
     """Whether its end has not been seen. It has then lasted at least that long."""
     shard_count: int = 0
     """How many shards the service had; 0 if it is not sharded."""
+    witnessed: tuple[str, ...] = ()
+    """If all shards count as down only because nothing was served: those that were asked, or seen to be down."""
+
+    @property
+    def is_presumed(self) -> bool:
+        """Whether neither a request nor the servers have shown that this shard was down."""
+        return bool(self.witnessed) and self.shard not in self.witnessed
 
     @property
     def part(self) -> Part:

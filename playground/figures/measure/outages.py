@@ -178,10 +178,13 @@ class Outages:
             if each.since >= current.until:
                 yield current
                 current = each
-            elif each.since - current.since < self._patience and each.length >= current.length:
+                continue
+            witnessed = max(current, each, key=_evidence).witnessed
+            if each.since - current.since < self._patience and each.length >= current.length:
                 current = each  # A shard's outage begins with its own first request, unless that comes much later.
             elif each.until > current.until:
                 current = replace(current, until=each.until, is_open=each.is_open)
+            current = replace(current, witnessed=witnessed)
         yield current
 
     def _unmet(self, down: Sequence[Interval], met: Sequence[Interval]) -> tuple[list[Interval], list[Interval]]:
@@ -252,6 +255,11 @@ def _wholly_covered(own: Interval, service: Sequence[Interval]) -> int:
     """How much of a client's outage lies in times in which all shards were down."""
     alike = within((each for each in service if each.is_read == own.is_read), own.since, own.until)
     return sum(extent.until - extent.since for extent in extents(alike, kinds=1) if extent.is_whole)
+
+
+def _evidence(interval: Interval) -> tuple[bool, int]:
+    """Of two intervals that become one, the one that was seen decides. Otherwise a seen outage would go untold."""
+    return not interval.is_presumed, len(interval.witnessed)
 
 
 def _order(interval: Interval) -> tuple[int, bool, str]:

@@ -63,6 +63,8 @@ def of_period(
     what = _subject(period, noun)
     with_start = window is None or not -PATIENCE < period.since - window.start < NOTICEABLE
     remark = "" if period.is_asked else ", though no client asks"
+    if period.has_all_asked and not period.client:
+        remark = ", and clients ask for no other"
     if period.slow_shards:
         remark = f", and are slow on {period.slow_shards:,} more"
     window = window or range(period.since, period.until)

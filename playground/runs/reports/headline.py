@@ -189,6 +189,10 @@ def _what_is_down(figures: ServiceFigures) -> Iterator[tuple[str, bool]]:
     total = max(each.shard_count for each in periods)
     is_part = all(each.shards for each in periods) and count < total
     place = f"{count:,} of {figures.title}'s {counted(total, figures.shard_noun)}" if is_part else figures.title
+    if is_part and any(each.has_all_asked and not each.only for each in periods):
+        # A count would suggest that the others are served.
+        yield f"every {figures.shard_noun} that clients ask for in {figures.title}", False
+        return
     kinds = {each.only for each in periods if is_part or not each.shards} or {each.only for each in periods}
     if kinds == {"reads"}:
         yield f"reads from {place}", True

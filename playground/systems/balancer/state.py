@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from functools import cached_property
 from typing import TYPE_CHECKING
 
@@ -10,6 +10,7 @@ from algorithms.balancer.balancer import Balancer
 from algorithms.balancer.view import BalancerView, WorkerView
 from algorithms.balancer.worker import Worker
 from algorithms.machine import counted
+from playground.status.causes import OVERLOADED, Cause, Missing, Reason
 from playground.status.state import ServiceState
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
@@ -21,6 +22,12 @@ if TYPE_CHECKING:
 
 OVERLOAD = 5
 """The workers are overloaded if they have this many jobs each, on average."""
+
+
+def _most_workers(waits: Mapping[str, int], least: int) -> tuple[Missing, ...]:
+    """The workers at which a job waits at least this long (us); none unless they are more than half of all."""
+    busy = tuple(Missing(name, OVERLOADED) for name, wait in waits.items() if wait >= least)
+    return busy if 2 * len(busy) > len(waits) else ()
 
 
 class BalancerState(ServiceState):
@@ -51,6 +58,29 @@ class BalancerState(ServiceState):
         queues = self.queues(self.servers.reached(name, self.balancers[name].pool))
         busy = [each for each, jobs in queues.items() if jobs >= OVERLOAD]
         return f"Requests pile up at {listed(busy)}." if busy and sum(queues.values()) >= OVERLOAD * len(queues) else ""
+
+    def why_overloaded(self) -> Cause | None:
+        """Most workers in the pools have so many jobs that a new one times out, or at least is slow."""
+        pooled = {name for balancer in self.balancers.values() for name in balancer.pool}
+        queues = self.queues(name for name in self.servers.names if name in pooled and self.servers.runs(name))
+        # The first job of a queue is in progress, and one long job is no overload.
+        waits = {name: (jobs - 1) * self._work_time(name) for name, jobs in queues.items()}
+        if late := _most_workers(waits, self.settings.try_timeout):
+            return Cause(Reason.FULL_QUEUES, late, timeout=self.timeline.timeout("try_timeout"))
+        slow = _most_workers(waits, self.timeline.patience)
+        return Cause(Reason.OVERLOAD, slow) if slow else None
+
+    def _work_time(self, worker: str) -> int:
+        """The mean time of a job (us)."""
+        factor = self.settings.slowdown if worker in self.settings.slow_workers else 1
+        return int(factor * self.settings.work_time)
+
+    @classmethod
+    def inputs(cls, machine: object) -> object:
+        """What `why_overloaded` reads."""
+        if isinstance(machine, Worker):
+            return len(machine.queue)
+        return tuple(machine.pool) if isinstance(machine, Balancer) else None
 
     @property
     def status(self) -> Status:

@@ -6,9 +6,9 @@ ever accepted is one proposed.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from functools import cached_property
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from algorithms.ballots import Ballot, Quorums
 from algorithms.machine import Ok
@@ -36,6 +36,10 @@ PATIENCE = 700_000
 
 class SynodState(ServiceState):
     """Any proposer may get a value chosen, so nobody leads."""
+
+    @classmethod
+    def tries_of(cls, client: Any) -> Iterable[int]:
+        return [request.tries for request in getattr(client.view(), "waiting", ())]
 
     @cached_property
     def views(self) -> dict[str, SynodView]:

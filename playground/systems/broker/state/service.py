@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 from algorithms.broker.client.machine import BrokerClient
@@ -71,6 +71,12 @@ class BrokerState(PartitionState):
     @property
     def client_timeout(self) -> str:
         return "client.request_timeout"
+
+    @classmethod
+    def tries_of(cls, client: Any) -> Iterable[int]:
+        if not isinstance(client, BrokerClient):
+            return ()
+        return [batch.tries for batch in client.producer.accumulator.unfinished if not batch.is_done]
 
     # ------------------------------------------------------------ health
 
