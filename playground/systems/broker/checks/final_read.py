@@ -138,7 +138,8 @@ class LastReader:
                     continue
                 for batch in transaction.batches:
                     for offset, record in zip(batch.offsets(), batch.records, strict=True):
-                        yield name, offset, record.value or ""
+                        if isinstance(record.value, str):
+                            yield name, offset, record.value
 
     def _excuse_for_loss(self, name: str, offset: int, value: str) -> Excuse | None:
         losses, replica = self._replication.power_losses, self._replicas.get(name)
