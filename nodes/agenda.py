@@ -213,18 +213,22 @@ class Agenda:
 
     def take_arrivals(self, wanted: Callable[[Arrival], bool]) -> list[Arrival]:
         """Remove the packets under way that are `wanted`, and return them in the order of arrival."""
+        return [packet for _, packet in self.take_planned(wanted)]
+
+    def take_planned(self, wanted: Callable[[Arrival], bool]) -> list[tuple[int, Arrival]]:
+        """Like `take_arrivals`, with the time at which each packet was to arrive."""
         taken = sorted([entry for entry in self.heap if type(entry[2]) is Arrival and wanted(entry[2])], key=_order)
         if taken:
             tickets = {ticket for _, ticket, _ in taken}
             # In place, because the world's main loop holds this list.
             self.heap[:] = [entry for entry in self.heap if entry[1] not in tickets]
             heapify(self.heap)
-        return [item for _, _, item in taken if isinstance(item, Arrival)]
+        return [(at, item) for at, _, item in taken if isinstance(item, Arrival)]
 
-    def hurry_syncs(self, node: str, latest: int) -> None:
-        """Let the syncs under way on this node's disk end by the instant `latest`."""
+    def hurry(self, kind: type[Synced | Ready], node: str, latest: int) -> None:
+        """Let this node's items of one kind come by the instant `latest`."""
         for place, (at, ticket, item) in enumerate(self.heap):
-            if type(item) is Synced and item.node == node:
+            if isinstance(item, kind) and item.node == node:
                 self.heap[place] = min(at, latest), ticket, item
         heapify(self.heap)
 

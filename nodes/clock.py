@@ -24,6 +24,16 @@ class Clock:
         self.wrong = False
         """Whether a fault has touched it. Otherwise it shows true time, and the world does not ask it."""
 
+    @property
+    def rate(self) -> float:
+        """How fast it runs; 1 without drift."""
+        return (MILLION + self.ppm) / MILLION
+
+    @property
+    def changed_at(self) -> int:
+        """The true time since which it has run at this rate without a jump."""
+        return self._true
+
     def read(self, now: int) -> int:
         """What the monotonic clock shows at true time `now`."""
         elapsed = now - self._true
@@ -46,10 +56,6 @@ class Clock:
                 self.drift(now, ppm)
             case _:
                 assert_never(fault)
-
-    def mend(self, now: int) -> None:
-        """Let the clock run at the true rate again. It keeps its offset, because a jump would be another fault."""
-        self.drift(now, 0)
 
     def skew(self, now: int, offset: int, monotonic: bool = False) -> None:
         """Set the wall clock to `offset` ahead of true time; with `monotonic`, both clocks."""

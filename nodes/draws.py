@@ -84,7 +84,7 @@ class Draws:
         """As `Link.carry`. A named message still needs an open link, but waits for no other, and none waits for it."""
         name = type_name(self._contents[packet.service](packet.message) or packet.message)
         occasion, named = self._next(packet.service, packet.source, packet.target, name)
-        carried = BY_CHANCE if "drop" in named else link.carry(packet.service, leaves, packet.message)
+        carried = BY_CHANCE if "drop" in named else link.carry(packet.service, leaves, packet.message, packet.number)
         if carried == BY_CHANCE:
             self._note("drop", occasion)
         if isinstance(carried, str) or not carried:

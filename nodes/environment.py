@@ -43,6 +43,7 @@ from nodes.network import Link, Network
 from nodes.node import CLIENT_WENT_DOWN, LOST_POWER, Fence, Node, Timer
 from nodes.observation import Audience, Crashed, Lost, Observation, Observer, Watch
 from nodes.random_streams import BatchedStream, RandomStream
+from nodes.remnants import is_cut_short
 
 if TYPE_CHECKING:
     from nodes.tcp.transport import Transport
@@ -86,6 +87,8 @@ class Environment:
         self.draws: Draws | None = None
         """Overrules the random choices. Set it before the first boot."""
         self.wiring: Wiring | None = None
+        self.ends_remnants = True
+        """Whether work that is under way gets its speed back when a fault is lifted (`nodes/remnants.py`)."""
         self._audience = Audience()
 
     # ------------------------------------------------------------ observers
@@ -204,8 +207,11 @@ class Environment:
 
     def put_on_link(self, link: Link, leaves: int, packets: Sequence[Arrival]) -> None:
         """Send packets over a link that may have faults. All share the fate of the first."""
-        draws, first = self.draws, packets[0]
-        carried = draws.carry(link, leaves, first) if draws else link.carry(first.service, leaves, first.message)
+        first = packets[0]
+        if self.draws is None:
+            carried = link.carry(first.service, leaves, first.message, first.number)
+        else:
+            carried = self.draws.carry(link, leaves, first)
         for packet in packets:
             if isinstance(carried, str):
                 self.lose_on_link(packet, carried)
@@ -277,6 +283,13 @@ class Environment:
         else:
             self._set_timer(node, fault.service, SetTimer(fault.timer, 0, 0))
 
+    def advance_timer(self, node: Node, service: str, name: str, due: int) -> None:
+        """Let a timer that is set run out earlier, at the true time `due`."""
+        set_at = node.timers[service, name].set_at
+        timer = Timer(TimerDue(node.name, service, name), set_at, due, due, due)
+        node.timers[service, name] = timer
+        self.agenda.push(due, timer.item)
+
     def _timer_rng(self, node: Node, service: str, name: str) -> RandomStream:
         """The random stream of a timer, which it shares with all timers whose names have the same first word."""
         key = (service, name.partition(" ")[0])
@@ -341,8 +354,9 @@ class Environment:
         disk, was_full, latency = node.disk, node.disk.full, node.disk.latency
         assert not (node.up and type(fault) is WipeDisk), f"{node.name} is up; its disk cannot be wiped."
         disk.disturb(fault, RandomStream(self.seed, "corrupt", node.name, node.life))
-        if disk.latency < latency and self.transport is not None:  # Runs without TCP keep their digests.
-            self.agenda.hurry_syncs(node.name, self.now + disk.latency)
+        is_quicker = disk.latency < latency and self.transport is not None  # Runs without TCP keep their digests.
+        if is_quicker or (self.ends_remnants and is_cut_short(latency, disk.latency)):
+            self.agenda.hurry(Synced, node.name, self.now + disk.latency)
         if was_full and not disk.full:
             for service in [service for service, effects in node.waiting.items() if effects]:
                 self._sync(node, service)

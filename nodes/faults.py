@@ -9,7 +9,7 @@ A new fault joins the union of its group, at the end of this file. `SlowDisk` an
 | --- | --- | --- |
 | `DiskFault` | `Disk.disturb`; `Disk.attempt` decides what becomes of a write | `Disk.mend` |
 | `LinkFault` | `Link.disturb`, which sets a slot, and `Link._carry`, which reads it | `Link.mend` |
-| `ClockFault` | `Clock.disturb` | `Clock.mend` |
+| `ClockFault` | `World._mistime` and `Clock.disturb` | `World._calm` |
 | `LifeFault` | `World._strike`; end a life with `_crash`, which tells the observers | `World._calm` |
 
 A fault of links also joins the union in `OfKind`, and must count in `Link.disordered`, or packets take the fast path
@@ -17,6 +17,8 @@ past it. So that `why` can name it, add it to `DELAYING` if it delays packets. I
 `_carry` returns to `LOSING` in `losses.py`. Users read it, and it is part of digests. A loss that does not depend on
 the traffic also counts in `Link.undelivered` and `Link.is_lossy`. One that does, like that of `Limit`, has a known
 flaw: the screen takes the link for working. A check that expects progress must excuse it, as `no-stalled-reader` does.
+
+If a fault makes work take longer, `remnants.py` must plan that work again when the fault is lifted.
 
 A lasting fault of a disk or a clock may deserve a word in the inspector (`tui/capture/tree.py`). Random faults do not
 use a new kind: that would change the runs of the released profiles, so only a new profile may draw it.
@@ -135,7 +137,8 @@ class Skew(Record, frozen=True):
 class Drift(Record, frozen=True):
     """Let the node's clock run fast by `ppm` parts per million, or slow if that is negative.
 
-    Timers that are set keep their length. `ppm` must be above -1,000,000.
+    Timers that are set keep their length, unless a slow clock has stretched them by much.
+    `ppm` must be above -1,000,000.
     """
 
     node: str
@@ -328,7 +331,7 @@ class OfKind(Record, frozen=True):
 class Heal(Record, frozen=True):
     """Restore all links to their initial state. Nodes, disks and clocks stay as they are.
 
-    Packets that are already on a slow or limited link still take their time, and later packets wait behind them.
+    The queue of a limited link drains at once. `remnants.py` says what becomes of packets on a slow link.
     """
 
 

@@ -8,15 +8,16 @@ two histories can be compared. A message whose type says `has_own_channel` does 
 from __future__ import annotations
 
 import math
+from collections import deque
 from itertools import permutations
-from typing import assert_never
+from typing import NamedTuple, assert_never
 
 import msgspec
 
 from algorithms.machine import Record
 from algorithms.units import LONG_AGO, SECOND
 from algorithms.zoning import Zoning, zone_in
-from nodes.agenda import is_of_kind
+from nodes.agenda import Arrival, is_of_kind
 from nodes.faults import (
     Constant,
     Cut,
@@ -44,6 +45,18 @@ NO_TIME = Constant(0)
 RETRANSMISSIONS = (200_000, 400_000, 800_000, 1_600_000)
 """How long TCP waits before each further try to send a packet, microseconds. Linux begins with 200 ms as well."""
 
+LONG_TAIL = 5
+"""An exponential latency exceeds this many times its mean for fewer than one packet in a hundred."""
+
+
+class Queued(NamedTuple):
+    """A packet in the queue of a limited link: when it joins the queue, and when its first and last bytes leave."""
+
+    number: int
+    enters: int
+    starts: int
+    leaves: int
+
 
 class Lane(BatchedStream):
     """The packets of one service on one link. The lane itself is the stream of their latencies."""
@@ -69,9 +82,9 @@ class Link:
     """
 
     __slots__ = (
-        "_floor", "_lanes", "_mean", "_seed", "_span", "cut", "duplicate", "extra", "has_lost", "held", "is_disturbed",
-        "kinds", "latency", "limit", "loss", "met_at", "parted", "plain", "queue", "reorder", "sent_until", "source",
-        "target", "tcp", "usual", "window",
+        "_floor", "_lanes", "_mean", "_seed", "_span", "backlog", "cut", "duplicate", "extra", "has_lost", "held",
+        "is_disturbed", "kinds", "latency", "limit", "loss", "met_at", "parted", "plain", "queue", "reorder",
+        "sent_until", "source", "target", "tcp", "usual", "window",
     )  # fmt: skip
 
     def __init__(self, source: str, target: str, usual: Latency, seed: int | str, tcp: bool = False) -> None:
@@ -99,13 +112,43 @@ class Link:
     def empty(self) -> None:
         """Note that no packet is under way any more, so that the next one need not wait for any."""
         self.sent_until = LONG_AGO
-        for lane in self._lanes.values():
-            lane.last_due = LONG_AGO
+        self.backlog: deque[Queued] | None = None
+        """The packets in the queue of a limit, and perhaps some that have just left it."""
+        self.forget_order()
         for link in self.kinds.values():
             link.empty()
 
+    def forget_order(self) -> None:
+        """Let the next packet of each lane arrive as if no other were under way."""
+        for lane in self._lanes.values():
+            lane.last_due = LONG_AGO
+        for link in self.kinds.values():
+            link.forget_order()
+
+    def is_in_order(self, packet: Arrival, arrives: int) -> bool:
+        """Whether later packets of its lane wait for this packet, which is planned for the instant `arrives`."""
+        if getattr(packet.message, "has_own_channel", False):
+            return False
+        return arrives <= self._lane_of(packet).last_due
+
+    def line_up(self, packet: Arrival, arrives: int) -> int:
+        """Put a packet at the end of its lane. Returns when it arrives there: at `arrives`, or later."""
+        lane = self._lane_of(packet)
+        lane.last_due = max(lane.last_due, arrives)
+        return lane.last_due
+
+    def _lane_of(self, packet: Arrival) -> Lane:
+        link = self._link_of_kind(packet.message) or self
+        return link._lanes.get(packet.service) or link._lane(packet.service)
+
+    def _link_of_kind(self, message: Record) -> Link | None:
+        for kind, link in self.kinds.items():
+            if is_of_kind(message, kind):
+                return link
+        return None
+
     def set_limit(self, bytes_per_second: int, queue: int) -> None:
-        """Limit the bandwidth; 0 is no limit. Packets under way take no room in the new queue."""
+        """Limit the bandwidth; 0 is no limit. `remnants.replan_link` then moves the waiting packets to the queue."""
         self.limit, self.queue, self.sent_until = bytes_per_second, queue, LONG_AGO
 
     def disturb(self, fault: LinkFault) -> None:
@@ -207,6 +250,26 @@ class Link:
         """How long a packet takes on average, without the time in a queue (us)."""
         return self._floor + self._span // 2 + self._mean + self.extra
 
+    @property
+    def longest_delay(self) -> int:
+        """About the longest that any packet takes, without the time in a queue (us)."""
+        longest = self._floor + self._span + LONG_TAIL * self._mean + self.extra
+        if self.reorder:
+            longest += self.window
+        for link in self.kinds.values():
+            longest += link.longest_delay
+        return longest
+
+    def shortest_delay(self, message: Record) -> int:
+        """The least time that a packet with this message takes (us)."""
+        shortest = self._floor + self.extra
+        of_kind = self._link_of_kind(message)
+        if of_kind is None:
+            return shortest
+        if of_kind.latency != NO_TIME:
+            shortest = self.extra  # The kind's latency replaces the link's.
+        return shortest + of_kind.shortest_delay(message)
+
     def lets_through(self, service: str, at: int) -> bool:
         """Draw whether a packet without a message arrives, such as an acknowledgement."""
         if not self.undelivered:
@@ -236,26 +299,31 @@ class Link:
         """Let the streams of services that have not used the link yet come from another seed."""
         self._seed = seed
 
-    def carry(self, service: str, at: int, message: Record) -> tuple[int, ...] | str:
-        """The times at which a packet that leaves at `at` arrives, none if it is held, or the reason why it is lost."""
-        for kind, link in self.kinds.items():
-            if is_of_kind(message, kind):
-                return self._carry_with(link, service, at, message)
-        return self._carry(service, at, message)
+    def carry(self, service: str, at: int, message: Record, number: int = 0) -> tuple[int, ...] | str:
+        """The times at which a packet that leaves at `at` arrives, none if it is held, or the reason why it is lost.
 
-    def _carry_with(self, link: Link, service: str, at: int, message: Record) -> tuple[int, ...] | str:
+        `number` is `Arrival.number`, by which the packet is found again if the bandwidth changes while it waits.
+        """
+        of_kind = self._link_of_kind(message)
+        if of_kind is not None:
+            return self._carry_with(of_kind, service, at, message, number)
+        return self._carry(service, at, message, number)
+
+    def _carry_with(self, link: Link, service: str, at: int, message: Record, number: int) -> tuple[int, ...] | str:
         """The packet crosses this link, and then the `link` of its kind."""
-        carried = self._carry(service, at, message, at_once=link.latency != NO_TIME)
+        carried = self._carry(service, at, message, number, at_once=link.latency != NO_TIME)
         if isinstance(carried, str):
             return carried
-        further = [link.carry(service, due, message) for due in carried]
+        further = [link.carry(service, due, message, number) for due in carried]
         lost = [each for each in further if isinstance(each, str)]
         arrives = tuple(due for each in further if not isinstance(each, str) for due in each)
         if self.tcp and arrives:
             self._lanes[service].last_due = max(self._lanes[service].last_due, arrives[0])
         return lost[0] if lost and not arrives else arrives
 
-    def _carry(self, service: str, at: int, message: Record, at_once: bool = False) -> tuple[int, ...] | str:
+    def _carry(
+        self, service: str, at: int, message: Record, number: int, at_once: bool = False
+    ) -> tuple[int, ...] | str:
         """`at_once` leaves out the latency, because messages of this kind have one of their own."""
         self.met_at = at
         lane = self._lanes.get(service) or self._lane(service)
@@ -271,7 +339,7 @@ class Link:
             takes += retransmitting
         if self.limit and not self.held and getattr(message, "has_own_channel", False):
             return (at + takes + self.extra,)
-        leaves = self._leaves(at, message) if self.limit else at
+        leaves = self._leaves(at, message, number) if self.limit else at
         if leaves is None:
             return QUEUE_FULL
         if self.held:
@@ -297,7 +365,7 @@ class Link:
             return self._floor - int(math.log(1.0 - rng.random()) * self._mean)
         return self._floor + rng.below(self._span) if self._span else self._floor
 
-    def _leaves(self, at: int, message: Record) -> int | None:
+    def _leaves(self, at: int, message: Record, number: int) -> int | None:
         """When the last byte has left a link with a limit; None if the queue has no room for the message.
 
         With an empty queue any message passes. Otherwise one that is larger than the queue would be lost every time.
@@ -307,8 +375,17 @@ class Link:
         size = len(later_fields().left_out(msgspec.msgpack.encode(message))) + getattr(message, "payload", 0)
         if start > at and not self.tcp and (start - at) * self.limit // SECOND + size > self.queue:
             return None
-        self.sent_until = start + size * SECOND // self.limit
+        self.enqueue(Queued(number, at, start, start + size * SECOND // self.limit))
         return self.sent_until
+
+    def enqueue(self, packet: Queued) -> None:
+        """Put a packet at the end of the limit's queue, and forget those that have left."""
+        if self.backlog is None:
+            self.backlog = deque()
+        while self.backlog and self.backlog[0].leaves < packet.enters:
+            self.backlog.popleft()
+        self.backlog.append(packet)
+        self.sent_until = packet.leaves
 
     def _due(self, lane: Lane, due: int) -> int:
         due += self.extra

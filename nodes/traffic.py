@@ -27,6 +27,8 @@ from nodes.faults import (
     Release,
 )
 from nodes.losses import DROPPED, WAS_CUT, WAS_PARTITIONED
+from nodes.network import Link
+from nodes.remnants import LinkBefore, replan_link
 
 
 class Traffic(Environment):
@@ -64,7 +66,9 @@ class Traffic(Environment):
         kind = fault.kind if isinstance(fault, OfKind) else ""
         concerned = partial(is_between, fault.source, fault.target, kind=kind)
         link = self.network.link(fault.source, fault.target)
+        before = LinkBefore.of(link)
         link.disturb(fault)
+        self._replan(link, before)
         met: list[Arrival] = []
         match fault.fault if isinstance(fault, OfKind) else fault:
             case Cut():
@@ -80,8 +84,15 @@ class Traffic(Environment):
             link.kinds.get(kind, link).met_at = self.now
 
     def _heal(self) -> None:
+        disturbed = [(link, LinkBefore.of(link)) for link in self.network.links() if link.is_disturbed]
         self.network.heal()
+        for link, before in disturbed:
+            self._replan(link, before)
         self._release_packets(lambda packet: True)
+
+    def _replan(self, link: Link, before: LinkBefore) -> None:
+        if self.ends_remnants:
+            replan_link(self, link, before)
 
     def _lose_packets(self, concerned: Callable[[Arrival], bool], reason: str) -> list[Arrival]:
         lost = self._take_held(concerned) + self.agenda.take_arrivals(concerned)

@@ -33,6 +33,7 @@ from nodes.faults import (
     Calm,
     ClockFault,
     DiskFault,
+    Drift,
     Fault,
     Kill,
     Latency,
@@ -45,6 +46,7 @@ from nodes.faults import (
     Resume,
     ServiceFault,
     ShutDown,
+    Skew,
     SlowNode,
     StartService,
     StopService,
@@ -57,6 +59,7 @@ from nodes.node import KILLED, LOST_POWER, SHUT_DOWN, Factory, Node, Timer
 from nodes.observation import Booted, Crashed, Injected, Turn
 from nodes.points import is_reached, is_synced
 from nodes.random_streams import RandomStream
+from nodes.remnants import is_cut_short, shorten_timer, shorten_turn
 from nodes.traffic import Traffic
 
 LAST_ITEMS = 12
@@ -429,8 +432,8 @@ class World(Traffic):
         self._heal()
         for node in self.nodes.values():
             self._damage(node, MendDisk(node.name))
-            node.service_time = node.usual_service_time
-            node.clock.mend(self.now)
+            self._mistime(node, SlowNode(node.name, None))
+            self._mistime(node, Drift(node.name, 0))  # A clock keeps its offset, because a jump would be another fault.
             if node.paused:
                 self._resume(node)
             if not node.up:
@@ -575,9 +578,25 @@ class World(Traffic):
 
     def _mistime(self, node: Node, fault: ClockFault) -> None:
         if isinstance(fault, SlowNode):
-            node.service_time = node.usual_service_time if fault.service_time is None else fault.service_time
+            self._change_speed(node, fault)
         else:
-            node.clock.disturb(self.now, fault)
+            self._change_clock(node, fault)
+
+    def _change_speed(self, node: Node, fault: SlowNode) -> None:
+        turn_before = node.service_time
+        node.service_time = node.usual_service_time if fault.service_time is None else fault.service_time
+        if self.ends_remnants and is_cut_short(turn_before, node.service_time):
+            shorten_turn(self, node)
+
+    def _change_clock(self, node: Node, fault: Skew | Drift) -> None:
+        rate_before = node.clock.rate
+        since = node.clock.changed_at
+        node.clock.disturb(self.now, fault)
+        if not self.ends_remnants or rate_before >= min(node.clock.rate, 1):
+            return
+        for (service, name), timer in list(node.timers.items()):
+            if timer.set_at > since:  # An earlier timer was not stretched, and must not fire too soon.
+                shorten_timer(self, node, service, name, rate_before / node.clock.rate)
 
 
 def _handing_over(node: Node) -> list[str]:

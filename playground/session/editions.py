@@ -1,4 +1,4 @@
-"""The editions of the wire protocols that gateways serve, of the runtime for programs, of zones and of production.
+"""The editions of the wire protocols, of the runtime for programs, of zones, of faults and of production.
 
 The bytes that a gateway writes are part of a run's digest, and the requests that real clients sent depend on them. So a
 stored run names its edition, and is replayed with the same answers. A released edition never changes, except by a bug
@@ -10,7 +10,10 @@ into a `Note` or the report, not on the wire.
 
 from __future__ import annotations
 
-from typing import NamedTuple, Protocol, runtime_checkable
+from typing import TYPE_CHECKING, NamedTuple, Protocol, runtime_checkable
+
+if TYPE_CHECKING:
+    from playground.io.release import Release
 
 FIRST = 1
 """The edition of every release up to 0.2.0, and so of each file that has gateways and names no edition."""
@@ -28,6 +31,9 @@ EARLIER_RUNTIMES = {"0.6.0": {"runtime_edition": FIRST}}
 
 LATEST_ZONES = 2
 """The rules by which nodes get a service's own zones or racks. Releases up to 0.6.0 had the first."""
+
+LATEST_FAULTS = 2
+"""What a fault leaves behind when it is lifted. In the first, work that is under way keeps its slow speed."""
 
 PRODUCTION_EDITION = "production_edition"
 """The key of the setting that chooses a row of `PRODUCTION`."""
@@ -91,6 +97,13 @@ _OF_1_1 = _OF_1_0._replace(
 PRODUCTION = {1: _OF_0_8, 2: _OF_0_9, 3: _OF_1_0, 4: _OF_1_1}
 LATEST_PRODUCTION = max(PRODUCTION)
 """What `use production` gives."""
+
+
+def fault_edition_of(release: Release | None) -> int:
+    """The edition of a run that names none. `release` has stored it; None if a person wrote it."""
+    if release is not None and release.is_before("1.2.0"):
+        return FIRST
+    return LATEST_FAULTS
 
 
 @runtime_checkable

@@ -8,14 +8,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Save
-from playground.session.workload import LOAD, Load, Workload
+from nodes.remnants import shorten_timer
+from playground.session.workload import LOAD, NEXT, Load, Workload
 
 if TYPE_CHECKING:
     from nodes.world import World
     from playground.session.spec import Spec
-
-TRICKLE = 0.01
-"""The load at which a service is idle most of the time. It is not 0, since some consumers poll with their workload."""
 
 
 def busy_clients(spec: Spec) -> list[tuple[str, str]]:
@@ -31,11 +29,22 @@ def busy_clients(spec: Spec) -> list[tuple[str, str]]:
 
 
 def set_load(world: World, spec: Spec, factor: float) -> None:
-    """Scale every workload. A pause that has begun keeps its length."""
+    """Scale every workload. A pause that has begun keeps its length, unless a low load has stretched it by much."""
+    before = load_of(world, spec)
+    was_stretched = world.ends_remnants and before < min(factor, 1)
     for client, service in busy_clients(spec):
         world.node(client).disk.durable.do(service, Save(LOAD, Load(factor)))
         if isinstance(machine := world.machine(client, service), Workload):
             machine.load = factor
+            if was_stretched and world.now >= machine.spec.start:
+                _shorten_pauses(world, client, service, before / factor)
+
+
+def _shorten_pauses(world: World, client: str, service: str, factor: float) -> None:
+    node = world.node(client)
+    for owner, name in list(node.timers):
+        if owner == service and name.startswith(NEXT):
+            shorten_timer(world, node, service, name, factor)
 
 
 def load_of(world: World, spec: Spec) -> float:

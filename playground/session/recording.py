@@ -180,6 +180,7 @@ def read(content: bytes, where: str, size: int | None = None) -> StoredRun:
         has_gateways = bool(found["spec"].get("gateways"))
         found["spec"]["services"] = [_decoded(each, where, has_gateways, origin.release) for each in outline.services]
         found["spec"] |= {"workload": None, "workloads": ()}
+        found["spec"].setdefault("fault_edition", editions.fault_edition_of(origin.release))
         recording = _with_workloads(msgspec.convert({"plant": ""} | found, Recording), outline, where)
     except (msgspec.ValidationError, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise BadInput(f"{where} is not a recording of the playground: {error}") from None
@@ -326,6 +327,7 @@ def cluster_table(spec: Spec) -> dict[str, Any]:
         **({} if spec.zone_aware else {"zone_aware": False}),
         **({"client_zones": list(spec.client_zones)} if spec.client_zones else {}),
         **({} if spec.zone_edition == editions.LATEST_ZONES else {"zone_edition": spec.zone_edition}),
+        **({} if spec.fault_edition == editions.LATEST_FAULTS else {"fault_edition": spec.fault_edition}),
         **({"quiet": True} if spec.quiet else {}),
         **({"draws": [write_draw(each, services) for each in spec.draws]} if spec.draws else {}),
         "preset": {each.node: _preset(each) for each in spec.presets},

@@ -153,6 +153,8 @@ class Spec(Record, frozen=True):
     """Chooses the `rules`."""
     start_time: int = 0
     """How long a process takes from a restart until it runs, microseconds."""
+    fault_edition: int = editions.LATEST_FAULTS
+    """In the first, packets, syncs, turns and timers that are under way stay slow after their fault is lifted."""
 
     @property
     def rules(self) -> editions.ProductionRules:

@@ -76,6 +76,7 @@ def read_spec(table: Table) -> Spec:
         head_start=younger.duration("head_start", 0),
         production_edition=read_production_edition(younger),
         start_time=younger.duration("start_time", 0),
+        fault_edition=_fault_edition(younger),
     )
     if clients and clients[0] in spec.gateways:
         raise table.wrong("gateways", f"{clients[0]} cannot be a gateway: the first client carries out the commands")
@@ -107,6 +108,11 @@ def _with_zones(spec: Spec, table: Table, network: Table) -> Spec:
     if not is_aware and not zones:
         raise table.wrong("zone_aware", '"zone_aware" applies to the zones of the setting "zones", as in zones=3')
     return msgspec.structs.replace(spec, client_zones=read_client_zones(table, spec))
+
+
+def _fault_edition(table: Table) -> int:
+    usual = editions.fault_edition_of(writer_of(table.source))
+    return table.whole("fault_edition", usual, Range(editions.FIRST, editions.LATEST_FAULTS))
 
 
 def _edition(table: Table) -> int:

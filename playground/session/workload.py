@@ -43,6 +43,10 @@ NEXT = "workload"
 """The timer of an open loop; closed loop number 3 uses `workload 3`. Also the cell that counts the node's lives."""
 LOAD = "workload load"
 """The cell with the `Load`."""
+TRICKLE = 0.01
+"""The load at which a usual workload is idle most of the time."""
+SHORTEST_THINK = 1_000
+"""Below a `TRICKLE`, a closed loop without pauses is scaled as if it had this one (us), or it would never slow down."""
 
 
 RANGES: Ranges = {
@@ -225,6 +229,8 @@ class Workload(WallClock):
     def _gap(self) -> int:
         """The average time between two operations, microseconds."""
         usual = SECOND // self.spec.rate if self.spec.kind == "open" else self.spec.think
+        if self.load < TRICKLE:
+            usual = usual or SHORTEST_THINK
         return usual and max(1, round(usual / self.load))
 
     @property

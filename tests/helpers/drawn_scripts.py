@@ -50,3 +50,41 @@ def with_idle_fault(script, seed):
     chance = Random(f"idle {seed}")
     fault = f"at {chance.randrange(1_000)}ms {chance.choice(IDLE)}"
     return script.replace("\nat ", f"\n{fault}\nat ", 1)
+
+
+SLOWING = (
+    *["limit {a} -> * {bandwidth}"] * 3, "limit * -- * {bandwidth}", "limit {a} -- {b} {bandwidth} queue 500kB",
+    "limit {client} -> * {bandwidth}", *["slow {a} -- * {time}"] * 2, "slow * -> {a} {time}", "slow * -- * {time}",
+    "delay {a} -> * exponential {time}", "reorder {a} -- * 50% within {time}", "disk {a} {b} slow {time}",
+    "slow-node {a} {time}", "drift {a} -500000ppm", "load 8", "load 0.01", "kill {a}", "partition {a} {b} | rest",
+)  # fmt: skip
+"""Faults that pile work up, and two that do not."""
+CLUSTERS = ("ring", "raft", "broker", "paxos", "keeper", "balancer", "primary_backup", "ring raft broker")
+HEAVY_LOADS = (
+    ("workload.rate=10",),
+    ("workload.rate=150",),
+    ("workload.kind=closed", "workload.concurrency=3", "workload.think=5ms"),
+)
+
+
+def slowing_script(seed):
+    """One system, or three side by side, under faults that slow it down, and often under a heavy load."""
+    chance = Random(f"slowing {seed}")
+    services = CLUSTERS[seed % len(CLUSTERS)].split()
+    lines = [f"seed {seed}", f"set services={services}".replace("'", '"')]
+    lines += [f"set {setting}" for setting in chance.choice(HEAVY_LOADS)]
+    at = 500
+    for _ in range(chance.randint(1, 3)):
+        a, b = chance.sample(("n1", "n2", "n3", "n4", "n5"), 2)
+        fault = chance.choice(SLOWING).format(
+            a=a,
+            b=b,
+            client=chance.choice(("app1", "app2")),
+            bandwidth=chance.choice(("100B/s", "1kB/s", "5kB/s")),
+            time=chance.choice(("300ms", "1900ms", "4s", "40s")),
+        )
+        if chance.random() < 0.6:
+            fault += f" for {chance.choice((500, 1_000, 2_000))}ms"
+        lines.append(f"at {at}ms {fault}")
+        at += chance.choice((300, 700))
+    return "\n".join((*lines, "wait 1s\n"))

@@ -34,12 +34,13 @@ from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.conditions.evaluation import calls_in
 from playground.runs.playing.account import account_of
 from playground.runs.playing.background import in_background
+from playground.runs.playing.easing import ease_after_early_end
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.real_clients import client_warnings
 from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS, RunResult, expected
 from playground.runs.playing.scoreboard import Tally, scoreboard
 from playground.runs.playing.settling import wait_until_settled, with_core
-from playground.runs.playing.shortcuts import SETTLING_LOAD, Steadiness
+from playground.runs.playing.shortcuts import Steadiness
 from playground.runs.playing.weaknesses import DesignFinding, design_findings, with_weaknesses
 from playground.runs.scenarios.scenario import SETTLE, Scenario
 from playground.runs.steps.claims import failed_steps
@@ -53,9 +54,7 @@ from playground.session.language import parse
 from playground.session.language.steps import Expect, ExpectFor, Show, readers_of_input
 from playground.session.language.table import FIGURES
 from playground.session.language.validity import checks_of
-from playground.session.language.values import SetLoad
 from playground.session.language.wire import is_wire_line
-from playground.session.load import busy_clients
 from playground.session.plugin.catalogue import HOSTS
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import Section
@@ -247,8 +246,8 @@ class Run(CheckedSession):
         if self.scenario.spec.script_rules and self.scenario.chaos is None:  # Random faults would get the blame.
             self._shortfalls = tuple(self._script.shortfalls.at_last_step())
         self.session.do("calm", "the settle phase")
-        if self.has_ended_early and busy_clients(self.scenario.spec):  # Its table counts no request from here on.
-            self.session.do(SetLoad(SETTLING_LOAD), "the settle phase")
+        if self.has_ended_early:
+            ease_after_early_end(self.session)
         allowed = self.scenario.expect.settle
         liveness = yield from wait_until_settled(self.session, allowed, self.look, _has_overtime(self.scenario))
         self._liveness = with_core(liveness, self._script.schedule, self.histories)

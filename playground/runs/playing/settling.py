@@ -8,12 +8,12 @@ from algorithms.units import SECOND
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult, Finding
 from playground.runs.chaos.drawing import CORE_TIMEOUTS
+from playground.runs.playing import easing
 from playground.runs.playing.result import IDLE_CORE, LIVENESS
 from playground.runs.steps.loops_and_triggers import Watchful
 from playground.session.language import write_duration
-from playground.session.language.values import SetLoad
-from playground.session.load import TRICKLE, load_of
-from playground.session.plugin.checking import Settling, WithOvertime
+from playground.session.own_code import is_hosted
+from playground.session.plugin.checking import NeverIdle, Settling, WithOvertime
 from playground.session.session import Session
 
 GRID = 5_000
@@ -22,6 +22,7 @@ BACKLOG_GRID = 250_000
 """Virtual time between two measurements of the data that has yet to move, microseconds."""
 LONGEST_EXTENSION = 300 * SECOND
 """The most time that a service gains by moving data and in overtime."""
+TOO_LONG = "its backlog or its timeouts need longer than this check waits, which expect.settle can raise"
 RECOVERS = "the cluster makes progress again once all faults have ended"
 
 
@@ -33,7 +34,10 @@ class Deadline:
 
     def __init__(self, at: int, longest_pause: int) -> None:
         self.at = at
-        self._latest, self._longest_pause = at + LONGEST_EXTENSION, longest_pause
+        self.is_cut_short = False
+        """Whether the service had a reason to take longer than `LONGEST_EXTENSION` allows."""
+        self._latest = at + LONGEST_EXTENSION
+        self._longest_pause = longest_pause
         self._lowest: dict[Hashable, int] = {}
 
     def observe(self, backlog: Mapping[Hashable, int], now: int) -> None:
@@ -45,6 +49,8 @@ class Deadline:
 
     def put_off(self, until: int) -> None:
         self.at = min(max(self.at, until), self._latest)
+        if until > self._latest:
+            self.is_cut_short = True
 
 
 def wait_until_settled(
@@ -56,7 +62,7 @@ def wait_until_settled(
     After that, one that moves data may go on until it pauses for half of `allowed`, or for `LONGEST_EXTENSION` at most.
 
     With `has_overtime`, a service that is late by then gets the time that its own settings ask for, with hardly any
-    load. So it depends neither on the repair time of another service, nor on another that eases the load for all. This
+    load. So it depends neither on the repair time of another service, nor on another for which the load is eased. This
     comes last because the end of the phase is part of a digest.
     """
     world = session.world
@@ -94,6 +100,12 @@ class _SettlePhase:
         self.deadlines[name] = Deadline(self._world.now + self._allowed + self._repair, self._allowed // 2)
         self._waiting[name] = self._checking[name].settling(self._session, name)
         self._in_overtime.discard(name)
+        settling = self._waiting[name]
+        if isinstance(settling, NeverIdle) and self._has_workload(name) and settling.is_never_idle():
+            easing.ease(self._session)
+
+    def _has_workload(self, name: str) -> bool:
+        return self._session.spec.work(name) is not None
 
     def look(self) -> None:
         """Let each service go on with its healing, and note those that have settled."""
@@ -122,19 +134,28 @@ class _SettlePhase:
             if name not in self._helped and self._checking[name].last_resort(self._session, name):
                 self._helped.add(name)
                 self._wait_for(name)
-            elif self._has_overtime and name not in self._in_overtime:
-                self._begin_overtime(name)
+            elif self._has_overtime:
+                self._grant_overtime(name)
         return self._late()
 
-    def _begin_overtime(self, name: str) -> None:
-        settling, spec = self._waiting[name], self._session.spec
-        if not isinstance(settling, WithOvertime):
+    def _grant_overtime(self, name: str) -> None:
+        """Ease the load, and put the deadline off. That happens a second time only if the load was still noticeable."""
+        settling = self._waiting[name]
+        service = next(each for each in self._session.spec.services if each.name == name)
+        has_own_time = isinstance(settling, WithOvertime)
+        # Without a workload there is nothing to ease, and users' servers must recover under their load.
+        if not has_own_time and (is_hosted(self._session.spec) or not self._has_workload(name)):
             return
-        self._in_overtime.add(name)
-        if spec.work(name) is not None and load_of(self._world, spec) > TRICKLE:
-            self._session.do(SetLoad(TRICKLE), "the settle phase")
-        service = next(each for each in spec.services if each.name == name)
-        self.deadlines[name].put_off(self._world.now + settling.begin_overtime(service))
+        if name not in self._in_overtime:
+            self._in_overtime.add(name)
+            if self._has_workload(name):
+                easing.ease(self._session)
+        elif easing.is_noticeable(self._session, name):
+            easing.ease_further(self._session)
+        else:
+            return
+        overtime = settling.begin_overtime(service) if isinstance(settling, WithOvertime) else self._allowed
+        self.deadlines[name].put_off(self._world.now + overtime)
 
     def _late(self) -> list[str]:
         return [name for name, deadline in self.deadlines.items() if self._world.now >= deadline.at]
@@ -147,10 +168,16 @@ class _SettlePhase:
         now = self._world.now
         late = {name: self._waiting[name].why_not() for name in overdue}
         sentence = f"{write_duration(now - self._began)} after everything healed {_joined(late, len(self._checking))}"
-        excuses = [self._checking[name].excuse(self._world, name) for name in overdue]
+        excuses = [self._excuse(name) for name in overdue]
         if all(excuses):
             return CheckResult(LIVENESS, "unknown", f"{excuses[0]}; {sentence}", rule=LIVENESS)
         return CheckResult(LIVENESS, "fail", sentence, (Finding(sentence, now),), rule=LIVENESS, promise=RECOVERS)
+
+    def _excuse(self, name: str) -> str:
+        excuse = self._checking[name].excuse(self._world, name)
+        if not excuse and self.deadlines[name].is_cut_short:
+            return TOO_LONG
+        return excuse
 
 
 def with_core(liveness: CheckResult, faults: Watchful, histories: Mapping[str, Sequence[Operation]]) -> CheckResult:

@@ -23,8 +23,6 @@ FEWEST_REQUESTS = 50
 """So many must be served promptly in a row. Fewer might all miss the lost server."""
 GRID = SECOND // 2
 """The time between two looks at the outcome."""
-SETTLING_LOAD = 0.1
-"""The factor on the load after an early end. The ring may wait 20 s for its hints then."""
 
 
 def needs_invariants(scenario: Scenario) -> bool:

@@ -38,7 +38,7 @@ _ARGUMENT = re.compile(r"[A-Z]+(?: \| [A-Z]+)?")
 QUEUE = 65_536
 """The default queue of a link with limited bandwidth, in bytes."""
 
-LOAD = Range(0.01, 100)
+LOAD = Range(0.0001, 100)
 """The factors that `load` accepts."""
 
 MOST_PERCENT = 10**9

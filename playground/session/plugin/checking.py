@@ -76,6 +76,14 @@ class WithOvertime(Protocol):
         """The usual time is up, and the workloads are eased. Returns how long the settings can make it wait (us)."""
 
 
+@runtime_checkable
+class NeverIdle(Protocol):
+    """A `Settling` that can tell at once that its service will not come to rest under the present load."""
+
+    def is_never_idle(self) -> bool:
+        """Whether the workloads must be eased from the start of the settle phase, and not only in overtime."""
+
+
 class NoWatcher:
     """Watches nothing."""
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from functools import cached_property
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from algorithms.balancer.balancer import Balancer
 from algorithms.balancer.view import BalancerView, WorkerView
@@ -18,6 +18,7 @@ from playground.systems.balancer.report import views
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
+    from playground.session.spec import ServiceSpec
 
 
 OVERLOAD = 5
@@ -129,6 +130,22 @@ class Settling:
         workers = views(self._world, self._service, WorkerView)
         self._busy = [name for name in self._busy if name not in workers or workers[name].queue]
         return None if self.why_not() else "every worker was in rotation and had emptied its queue"
+
+    def begin_overtime(self, spec: ServiceSpec) -> int:
+        """The workers do every job that they have, also one that nobody waits for any more.
+
+        A request that a balancer still waits for may be tried again, and all those tries may go to one worker.
+        """
+        settings: Any = spec.settings
+        workers = views(self._world, self._service, WorkerView).values()
+        balancers = views(self._world, self._service, BalancerView).values()
+        longest_queue = max((worker.queue for worker in workers), default=0)
+        retries = settings.retries * sum(balancer.pending for balancer in balancers)
+        longest_job = settings.work_time * 3 // 2
+        if settings.slow_workers:
+            longest_job *= settings.slowdown
+        timeouts = settings.retries * settings.try_timeout + 2 * settings.probe_interval
+        return int((longest_queue + retries + 1) * longest_job + timeouts)
 
     def why_not(self) -> str:
         if self._busy:

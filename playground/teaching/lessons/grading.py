@@ -16,6 +16,7 @@ from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.escaping import brief, visible
 from playground.io.input_file import MB, read_text
 from playground.io.release import VERSION, this_release
+from playground.session.editions import fault_edition_of
 from playground.session.language import parse_step
 from playground.session.language.requests import request_of
 from playground.session.language.steps import readers_of_input, requests
@@ -159,12 +160,20 @@ def _grade_record(lesson: Lesson, text: str, path: str, fixed: Lesson | None) ->
 
 
 def _editions(lesson: Lesson, text: str, where: str) -> list[Lesson]:
-    """The texts of the lesson under which a record may have been made, the oldest first."""
+    """The texts and clusters of the lesson under which a record may have been made, the oldest first."""
     try:
         claimed = read_attempt(text, where)
     except (msgspec.DecodeError, RecursionError):  # `verify` says what is wrong with it.
         return [lesson]
-    edition, latest = claimed.edition, continued(lesson, claimed.edition)
+    candidates: list[Lesson] = []
+    for fault_edition in dict.fromkeys(map(fault_edition_of, claimed.releases or [this_release()])):
+        candidates += (each.with_fault_edition(fault_edition) for each in _texts(lesson, claimed))
+    return candidates
+
+
+def _texts(lesson: Lesson, claimed: Attempt) -> list[Lesson]:
+    edition = claimed.edition
+    latest = continued(lesson, edition)
     is_ours = lesson.is_trusted or lesson.accepts(edition)
     former = released(lesson.name, edition) if is_ours and edition != lesson.edition else None
     if former is None:

@@ -69,6 +69,12 @@ def test_a_goal_that_has_become_harder_takes_no_points_away(graded):
     assert result.report().endswith("6 of 9 points; the record replays")
 
 
+@pytest.mark.slow
+def test_a_record_replays_with_the_faults_of_its_release(graded):
+    result = graded(json.loads((RELEASED / "131a1471" / "long-delay-record.json").read_bytes()))
+    assert (result.verified, result.diverges) == (True, "")
+
+
 def test_a_forged_record_of_a_released_edition_is_still_found_out(graded):
     result = graded(PREVOTE | {"marks": PREVOTE["marks"] | {"4": {"answer": "1", "right": True}}})
     assert (result.verified, result.points, result.claimed) == (False, 6, 7)

@@ -15,8 +15,7 @@ from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.broker.transactions.transaction import ONGOING, Transaction
 from algorithms.units import SECOND
 from nodes.world import World
-from playground.session.language.values import SetLoad
-from playground.session.load import TRICKLE, load_of
+from playground.session.load import load_of
 from playground.systems.broker import lookup
 from playground.systems.broker.checks.groups import without_owner
 from playground.systems.broker.faults.variations import PROCESSORS
@@ -181,7 +180,6 @@ class BrokerSettling:
         self._session, self._service = session, service
         self._looked_at = -LOOK
         self._unrest = ""
-        self._has_eased = False
         self._is_in_overtime = False
 
     def look(self) -> str | None:
@@ -190,7 +188,6 @@ class BrokerSettling:
             return None
         self._looked_at = world.now
         self._restart_shut_down()
-        self._ease_load()
         self._unrest = self._session.state(self._service).unsettled or self._work()
         if self._unrest:
             return None
@@ -207,17 +204,10 @@ class BrokerSettling:
         slowest = max((_client_wait(client, settings) for client in clients), default=0)
         return _broker_wait(settings) + 2 * slowest + repair_time(world, service)
 
-    def _ease_load(self) -> None:
-        """Let the producers almost stop if they run faster than usual, or if consumers are deployed to follow them.
-
-        Some record would otherwise be under way at every look, and the service would never count as calm.
-        """
+    def is_never_idle(self) -> bool:
+        """If producers run faster than usual, or deployed consumers follow them, some record is always under way."""
         session = self._session
-        if self._has_eased or session.spec.work(self._service) is None:
-            return
-        self._has_eased = True
-        if load_of(session.world, session.spec) > 1 or _has_deployed_consumers(session.world, self._service):
-            session.do(SetLoad(TRICKLE), "the settle phase")
+        return load_of(session.world, session.spec) > 1 or _has_deployed_consumers(session.world, self._service)
 
     def _restart_shut_down(self) -> None:
         """Restart brokers after `shut down`: their nodes are up, but the brokers have stopped."""

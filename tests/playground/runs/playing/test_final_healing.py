@@ -5,7 +5,7 @@ from helpers.scripted import broken, script_run
 
 from algorithms.ring import handoff, range_transfer
 from playground.io.errors import BadInput
-from playground.runs.playing import settling
+from playground.runs.playing import easing, settling
 from playground.runs.playing.run import played
 from playground.runs.playing.settling import LONGEST_EXTENSION, Deadline
 from playground.systems.broker.system import SYSTEM as BROKER
@@ -39,7 +39,7 @@ def test_a_slow_join_is_awaited():
 
 
 @pytest.mark.slow
-def test_a_join_that_outlasts_the_bound_fails(monkeypatch):
+def test_a_join_that_outlasts_the_bound_does_not_pass(monkeypatch):
     monkeypatch.setattr(settling, "LONGEST_EXTENSION", SECOND // 2)
     result = script_run(SLOW_JOIN).play().result()
     assert "liveness" in broken(result)
@@ -115,7 +115,8 @@ def test_hints_of_healthy_writes_fail_no_ring_whatever_runs_beside_it(services):
 
 @pytest.mark.slow
 def test_only_the_hints_from_before_the_overtime_must_be_delivered(monkeypatch):
-    monkeypatch.setattr(settling, "TRICKLE", 1)
+    monkeypatch.setattr(easing, "_set_load", lambda session, factor: None)
+    monkeypatch.setattr(easing, "is_noticeable", lambda session, service: False)
     assert broken(script_run(f'set services=["ring"]; {ENDLESS_HINTS}').play().result()) == []
 
 
