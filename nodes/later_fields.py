@@ -4,11 +4,15 @@ Otherwise each new setting or field of a message would change every stored run t
 time that the message takes on a link with a limit.
 `first_fields.json` lists the fields with which each kind of record was first released. A kind that it does not list,
 such as a plug-in's, goes into a digest whole.
+
+The figure `bytes` counted whole messages up to release 1.1.0, so it leaves out only newer fields.
+`counted_fields.json` lists the kinds of records that had gained fields by then, and never changes.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from functools import cache
 from itertools import groupby
 from pathlib import Path
@@ -21,16 +25,22 @@ from msgspec.structs import FieldInfo, fields
 from algorithms.machine import RECORD_KINDS, Record
 
 TABLE = Path(__file__).with_name("first_fields.json")
+COUNTED_TABLE = Path(__file__).with_name("counted_fields.json")
 PACKAGES = ("algorithms.", "nodes.", "playground.")
 
 ALWAYS_LEFT_OUT = {("KeeperSettings", "system_znodes"), ("KeeperSettings", "acl_checked_first")}
 """The digests of release 0.2.0 lack these fields whatever their values."""
 
+FieldTable = dict[str, list[list[str]]]
+"""By tag: the keys of each kind of record that has this tag."""
+
 
 class LaterFields:
     """The later fields of the kinds of records that it was shown. It works on their encoding as MessagePack."""
 
-    def __init__(self) -> None:
+    def __init__(self, table: Callable[[], FieldTable] | None = None) -> None:
+        self._table = table
+        """Gives the fields that do not count as later ones; by default, each record's first."""
         self._kinds: dict[tuple[Any, ...], tuple[type[Record], tuple[str, ...]]] = {}
         """By a record's tag and all its keys: its kind, and the keys that it was first released with."""
         self._tags = b""
@@ -41,7 +51,8 @@ class LaterFields:
         """Compare a kind of record with the table."""
         tag, keys = kind.__struct_config__.tag, kind.__struct_encode_fields__
         # Records of several systems may have the same name.
-        released = [each for each in _first_fields().get(str(tag), ()) if set(each) <= set(keys)]
+        table = self._table() if self._table else _first_fields()
+        released = [each for each in table.get(str(tag), ()) if set(each) <= set(keys)]
         first = max(released, key=len, default=keys)
         if len(first) == len(keys) or kind.__struct_config__.omit_defaults or not kind.__module__.startswith(PACKAGES):
             return
@@ -54,6 +65,15 @@ class LaterFields:
             for length, alike in groupby(tags, key=lambda each: each[:1])
         )
         self._tags = re.escape(encode("type")) + b"(?:%b)" % b"|".join(groups)
+
+    def learn_new_kinds(self) -> None:
+        """Learn the records that were defined since the last call. Systems are imported only when they are needed."""
+        while self.kinds_seen < len(RECORD_KINDS):
+            place = self.kinds_seen
+            if not hasattr(RECORD_KINDS[place], "__struct_fields__"):
+                break  # Another thread is defining it at this moment.
+            self.learn(RECORD_KINDS[place])
+            self.kinds_seen = place + 1
 
     def occur_in(self, encoded: bytes | bytearray) -> bool:
         """Whether some record in here may have a later field. Most runs have none, and this is all that they pay."""
@@ -94,21 +114,38 @@ def _default(field: FieldInfo) -> Any:
     return field.default_factory() if field.default is msgspec.NODEFAULT else field.default
 
 
-_KNOWN = LaterFields()
-
-
-def later_fields() -> LaterFields:
-    """The later fields of all records that are defined by now. Systems are imported only when they are needed."""
-    while _KNOWN.kinds_seen < len(RECORD_KINDS):
-        place = _KNOWN.kinds_seen
-        if not hasattr(RECORD_KINDS[place], "__struct_fields__"):
-            break  # Another thread is defining it at this moment.
-        _KNOWN.learn(RECORD_KINDS[place])
-        _KNOWN.kinds_seen = place + 1
-    return _KNOWN
+@cache
+def _first_fields() -> FieldTable:
+    return _read_table(TABLE)
 
 
 @cache
-def _first_fields() -> dict[str, list[list[str]]]:
-    found = msgspec.json.decode(TABLE.read_bytes(), type=dict[str, list[str]])
-    return {tag: [each.split() for each in kinds] for tag, kinds in found.items()}
+def _counted_fields() -> FieldTable:
+    table = dict(_first_fields())
+    for tag, kinds in _read_table(COUNTED_TABLE).items():
+        table[tag] = [*table.get(tag, ()), *kinds]
+    return table
+
+
+def _read_table(path: Path) -> FieldTable:
+    table: FieldTable = {}
+    for tag, kinds in msgspec.json.decode(path.read_bytes(), type=dict[str, list[str]]).items():
+        table[tag] = [keys.split() for keys in kinds]
+    return table
+
+
+_KNOWN = LaterFields()
+_UNCOUNTED = LaterFields(_counted_fields)
+
+
+def later_fields() -> LaterFields:
+    """The later fields of all records that are defined by now."""
+    if _KNOWN.kinds_seen < len(RECORD_KINDS):
+        _KNOWN.learn_new_kinds()
+    return _KNOWN
+
+
+def counted_size(message: Record) -> int:
+    """The size of a message for the figure `bytes`, to which no new field adds while it has its default."""
+    _UNCOUNTED.learn_new_kinds()
+    return len(_UNCOUNTED.left_out(encode(message))) + int(getattr(message, "payload", 0))

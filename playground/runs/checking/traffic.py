@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any, get_args
 
-import msgspec
-
 from algorithms.machine import Record, Send
+from nodes.later_fields import counted_size
 from nodes.losses import LossCause
 from nodes.observation import Lost, Observation, Turn
 from playground.session.plugin.registry import system_of
@@ -26,7 +25,6 @@ class Traffic:
         """By service and type: the number of messages and their bytes."""
         self.lost = dict.fromkeys(get_args(LossCause), 0)
         """Packets by the cause of their loss."""
-        self._encode = msgspec.msgpack.Encoder().encode
         self._last: Record | None = None
         self._size = 0
 
@@ -42,7 +40,8 @@ class Traffic:
     def _count(self, service: str, message: Record) -> None:
         """One message to several nodes is measured once."""
         if message is not self._last:
-            self._last, self._size = message, len(self._encode(message)) + getattr(message, "payload", 0)
+            self._last = message
+            self._size = counted_size(message)
         name = self._systems[service].message_name(message)
         count = self.sent[service].setdefault(name, [0, 0])
         count[0] += 1
