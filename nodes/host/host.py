@@ -59,6 +59,9 @@ class Host:
         self._look: Callable[[], None] = lambda: None
         self._stride = FOREVER
         self._next_look = FOREVER
+        self.is_closed = False
+        self.closed_error: Callable[[], Exception] = trio.ClosedResourceError
+        """Makes the error for a task that begins to wait after the host's block, when nobody would wake it."""
 
     # ------------------------------------------------------------ for tasks
 
@@ -69,6 +72,7 @@ class Host:
 
     async def sleep(self, duration: int) -> None:
         """Wait for `duration` microseconds. Tasks that wake at one instant run one by one, in the order of calls."""
+        await self._refuse_if_closed()
         key = self._room.new_key()
         self.world.wake_at(self.world.now + duration, key)
         self._sleepers += 1
@@ -92,8 +96,15 @@ class Host:
     async def answer(self, request_id: int) -> Record:
         """Wait for the answer to an earlier request. Each answer can be taken once."""
         if request_id not in self.world.outcomes:
+            await self._refuse_if_closed()
             await self._room.wait(request_id, f"for the answer to request {request_id}")
         return self.world.outcomes.pop(request_id)
+
+    async def _refuse_if_closed(self) -> None:
+        """This is no checkpoint while the host is open, because one would change the order of tasks."""
+        if self.is_closed:
+            await trio.lowlevel.checkpoint_if_cancelled()
+            raise self.closed_error()
 
     def inject(self, fault: Fault) -> None:
         """Carry out a fault now."""
@@ -101,6 +112,7 @@ class Host:
 
     async def spawn(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
         """Start a task that belongs to the present life of `node`. The end of that life cancels it."""
+        await self._refuse_if_closed()
         host = self.world.node(node)
         assert host.up, f"{node} is down; nothing can be started on it."
         self._follow_lives()
@@ -289,6 +301,7 @@ async def open_host(world: World, patience: int = PATIENCE) -> AsyncIterator[Hos
         error = _only(group)
         raise error from error.__cause__
     finally:
+        host.is_closed = True
         world.remove_observer(host.observe)
         clock.attach(None)
 

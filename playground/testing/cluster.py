@@ -61,6 +61,8 @@ Ts = TypeVarTuple("Ts")
 _NODE: ContextVar[str] = ContextVar("node")
 """The node on which the calling task was spawned."""
 
+BLOCK_HAS_ENDED = "the cluster's block has ended"
+
 
 class NoClient(BadInput, AttributeError):
     """Raised for an attribute such as `cluster.broker` that this cluster cannot offer, so that `hasattr` says no."""
@@ -119,6 +121,7 @@ class Cluster(TypedFaults):
         try:
             with self._seeded_tasks():
                 async with open_host(self.world) as self.host:
+                    self.host.closed_error = partial(BadInput, f"{BLOCK_HAS_ENDED}; await the cluster inside it")
                     if self._checked is not None:
                         self.host.look_every(LOOK, self._checked.look)
                     with next(sockets, nullcontext()):
@@ -186,7 +189,7 @@ class Cluster(TypedFaults):
     def events(self, service: str | Sequence[str] = (), kind: EventKind | Sequence[EventKind] = ()) -> EventStream:
         """What happens from this call on, in these services and of these kinds; by default, everything."""
         if self._is_closed:
-            raise BadInput("the cluster's block has ended; call `events` inside it, before what you want to see")
+            raise BadInput(f"{BLOCK_HAS_ENDED}; call `events` inside it, before what you want to see")
         if self._event_source is None:
             # A fixture may call this before the cluster has its host.
             self._event_source = EventSource(self.session, lambda readers: self.host.wake_onlookers(readers))
@@ -334,6 +337,8 @@ class Cluster(TypedFaults):
 
     async def install(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
         """Start a task on `node` at every boot, like a server."""
+        if self.host.is_closed:
+            raise self.host.closed_error()
         self.host.spawn_at_boot(node, self._on(node, partial(task, *args)))
         await trio.lowlevel.checkpoint()
 

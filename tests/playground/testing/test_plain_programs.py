@@ -191,3 +191,26 @@ def test_a_scenario_is_loaded_from_a_path(tmp_path):
     path = tmp_path / "mine.chaos"
     path.write_text("at 1s kill n1\n", encoding="utf-8")
     assert load_scenario(path) == load_scenario(str(path))
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        lambda cluster: cluster.raft.get("x"),
+        lambda cluster: cluster.sleep(1),
+        lambda cluster: cluster.do("put x 1"),
+        lambda cluster: cluster.do("wait 1s"),
+        lambda cluster: cluster.until(lambda: False),
+        lambda cluster: cluster.spawn("n1", trio.sleep_forever),
+        lambda cluster: cluster.install("n1", trio.sleep_forever),
+    ],
+    ids=["request", "sleep", "command", "script", "until", "spawn", "install"],
+)
+def test_awaiting_a_cluster_after_its_block_is_refused(use):
+    async def main():
+        async with open_cluster(Spec(nodes=("n1",))) as cluster:
+            pass
+        with trio.fail_after(5), pytest.raises(BadInput, match="the cluster's block has ended"):
+            await use(cluster)
+
+    run_simulated(main)
