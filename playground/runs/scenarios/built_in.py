@@ -16,6 +16,8 @@ LABS = Path(__file__).parents[2] / "extras" / "labs"
 """It has a folder for each built-in lab, whose tests are scenarios too."""
 SUFFIX = ".toml"
 SCRIPT_SUFFIX = ".chaos"
+QUESTION_MARKS = ("?", "？", "؟", "\N{GREEK QUESTION MARK}")
+"""Those of Latin, Chinese or Japanese, Arabic and Greek script."""
 HANDOUT, RULES = "README.md", "rules.py"
 """Files in the folder of a lab."""
 
@@ -55,7 +57,7 @@ def source_of(name: str) -> str:
 def question_of(script: str) -> tuple[str, str]:
     """The question in a script's first line, and the comment right below it. Both are empty if it asks none."""
     comments = [line.lstrip("#").strip() for line in takewhile(lambda line: line.startswith("#"), script.split("\n"))]
-    if not comments or not comments[0].endswith("?"):
+    if not comments or not comments[0].endswith(QUESTION_MARKS):
         return "", ""
     return comments[0], " ".join(comments[1:])
 

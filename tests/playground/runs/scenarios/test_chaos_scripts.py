@@ -210,3 +210,8 @@ def test_shrinking_keeps_the_lines_that_an_expectation_needs_to_fail(capsys):
     found = script("wait 400ms\nkill n1\nlet a = n2\nkill a\nwait 1ms\nexpect up(a)")
     assert shrink_run(found, "", 600, None) == 0
     assert steps(script(capsys.readouterr().out, "small.toml")) == [each for each in steps(found) if each != "kill n1"]
+
+
+@pytest.mark.parametrize("question", ["Is data lost?", "领导者宕机会丢数据吗？", "هل تضيع البيانات؟"])
+def test_a_question_in_the_first_line_is_the_title_in_any_script(question):
+    assert script(f"# {question}\nwait 100ms").title == question
