@@ -24,9 +24,9 @@ THIRD = 3
 LATEST = 4
 """What real clients get."""
 
-LATEST_RUNTIME = 2
-"""What programs get. Releases up to 0.5.0 had the first."""
-EARLIER_RUNTIMES = {"0.6.0": {"runtime_edition": FIRST}}
+LATEST_RUNTIME = 3
+"""What programs get. Releases up to 0.5.0 had the first, and those up to 1.1.0 the second."""
+EARLIER_RUNTIMES = {"0.6.0": {"runtime_edition": FIRST}, "1.2.0": {"runtime_edition": SECOND}}
 """The `settings_before` of a system that runs programs."""
 
 LATEST_ZONES = 2

@@ -77,7 +77,7 @@ class MaelstromSettings(Record, frozen=True):
     declared: str = ""
     """Set by `--node`: the names of the rules and the types of request that the class or the lab has declared."""
     runtime_edition: int = editions.LATEST_RUNTIME
-    """The edition of the runtime for Python programs. A run that was saved before 0.6.0 keeps edition 1."""
+    """The edition of the runtime for Python programs. A saved run keeps that of its release."""
     waits_for_lock: bool = False
     """Whether a client goes on waiting for its `acquire` at the end of a run. Otherwise it gives up with a `release`,
     which may end a deadlock."""

@@ -80,7 +80,7 @@ class ServerSettings(PromiseSettings, frozen=True):
     write_gap: Microseconds = 200_000
     """The pause before each line that is typed, and between two runs of a writer."""
     runtime_edition: int = editions.LATEST_RUNTIME
-    """The edition of the runtime for Python programs. A run that was saved before 0.6.0 keeps edition 1."""
+    """The edition of the runtime for Python programs. A saved run keeps that of its release."""
 
     def line(self, node: str) -> StartLine:
         """The command line of this node; empty if it runs nothing."""

@@ -11,6 +11,8 @@ class Edition:
     """`start.main` sets it, so it is not yet known while the stand-ins are installed."""
 
     is_first = True
+    slows_busy_io = False
+    """From the third on, a thread that does I/O in a busy loop is held up for longer, so that virtual time passes."""
 
 
 EDITION = Edition()

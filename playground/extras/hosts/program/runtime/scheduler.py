@@ -92,6 +92,8 @@ class Scheduler:
         self.on_longer_timeout: Callable[[int], object] = bool
         self.on_spin: Callable[[], object] = never
         """Called by a thread for which time has to pass, because it never waits."""
+        self.on_idle: Callable[[], object] = never
+        """Called when no thread can continue, before time passes."""
         self.on_resume: Callable[[], object] | None = None
         """Called by each thread that starts or continues."""
         self.on_choice: Callable[[Strand], object] | None = None
@@ -215,9 +217,11 @@ class Scheduler:
             if me.found or (me.due is not None and me.due <= self.now):
                 self._is_busy = False
                 return
+            self.on_idle()
             self._rest(me.due)
             self._pause_at, self._pause = self._steps + FREE_STEPS, SHORTEST_PAUSE
         while not (able := self._able()):
+            self.on_idle()
             self._rest(self._next_due())
             self._pause_at, self._pause = self._steps + FREE_STEPS, SHORTEST_PAUSE
         self.current = chosen = able[0] if len(able) == 1 else able[int(self.rng.random() * len(able))]

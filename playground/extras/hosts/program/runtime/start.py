@@ -82,6 +82,7 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     """Run one life of a program, with its seed and the files on its node. This never returns."""
     launch, seed, saved = argument
     EDITION.is_first = launch.edition == 1
+    EDITION.slows_busy_io = launch.edition >= 3
     SCHEDULER.begin(line, seed)
     entropy.begin(seed, launch.node)
     names.HOSTS.begin(launch)

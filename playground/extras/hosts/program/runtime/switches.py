@@ -21,11 +21,17 @@ from playground.io.python_sources import is_own
 LONGEST_STALL = 2_000
 BETWEEN_STALLS = 10_000
 """Microseconds. Without this gap, a loop that prints many lines would be far slower than it really is."""
+LONG_SPIN = 300_000
+"""Microseconds. If the threads have not waited by themselves for so long, one of them is in a busy loop."""
+NAP = 0.05
+"""Seconds for which such a thread stalls. A short stall counts as a rest, after which the scheduler lets it spin at
+full speed again. A library that polls a hung connection then takes ten real seconds for each virtual one."""
 UNINTERRUPTED = ("traceback.py", "promises.py")
 """The checks need tracebacks in one piece, and a promise writes nothing outside a simulation."""
 
 _is_own = cache(is_own)
 _next_stall = _stalled = 0
+_spun_at_wait = 0
 _is_on = True
 
 
@@ -43,14 +49,30 @@ def at_io() -> None:
         _next_stall = SCHEDULER.now + BETWEEN_STALLS
         _stalled += 1
         try:
-            SCHEDULER.wait(never, SCHEDULER.rng.randint(1, LONGEST_STALL) / 1e6, is_noted=True)
+            _stall()
         finally:
             _stalled -= 1
+
+
+def _stall() -> None:
+    spun = SCHEDULER.spun
+    SCHEDULER.wait(never, SCHEDULER.rng.randint(1, LONGEST_STALL) / 1e6, is_noted=True)
+    have_others_rested = SCHEDULER.spun == spun  # Otherwise the busy loop is in another thread.
+    if EDITION.slows_busy_io and have_others_rested and spun - _spun_at_wait > LONG_SPIN:
+        SCHEDULER.wait(never, NAP, is_noted=True)
+
+
+def _note_idleness() -> None:
+    """A busy loop is over when all threads wait, and none of them only because it is stalled."""
+    global _spun_at_wait
+    if not _stalled:
+        _spun_at_wait = SCHEDULER.spun
 
 
 def begin(launch: Launch) -> None:
     global _is_on
     _is_on = launch.has_switches
+    SCHEDULER.on_idle = _note_idleness
 
 
 def is_stalled() -> bool:

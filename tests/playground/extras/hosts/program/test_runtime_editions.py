@@ -1,4 +1,4 @@
-"""What the second edition of the runtime does across nodes and restarts, and that stored runs keep the first."""
+"""What later editions of the runtime do across nodes and restarts, and that stored runs keep their own."""
 
 import os
 from pathlib import Path
@@ -25,7 +25,8 @@ def _unkind(monkeypatch):
 
 @pytest.mark.parametrize("system", ["program", "maelstrom"])
 @pytest.mark.parametrize(
-    ("writer", "edition"), [("a person", 2), ("playground 0.5.0+3f1c", 1), ("playground 0.6.0+1", 2)]
+    ("writer", "edition"),
+    [("a person", 3), ("playground 0.5.0+3f1c", 1), ("playground 0.6.0+1", 2), ("playground 1.1.0+1", 2)],
 )
 def test_a_saved_scenario_keeps_the_edition_of_its_release(system, writer, edition):
     text = f"title = 'T'\n# Written by {writer}.\n[cluster]\nservices = ['{system}']"
@@ -98,6 +99,29 @@ def test_threads_switch_at_io_and_the_log_names_the_lines(io):
     assert int(count) < 200
     assert {text.partition(":")[0] for text in notes} - {"a b"} == {"thread switch between lines 8 and 9 of server.py"}
     assert printed(RACE % ("threading.Lock()", io))[-1] == printed(racy, settings=FIRST)[-1] == "200"
+
+
+@pytest.mark.slow
+def test_a_busy_loop_with_io_lets_time_pass_cheaply_and_runs_at_full_speed_after_a_wait():
+    server = """
+    import socket, threading, time
+    threading.Thread(target=time.sleep, args=(99,), daemon=True).start()
+    near, far = socket.socketpair()
+    def rounds(seconds):
+        count, end = 0, time.monotonic() + seconds
+        while time.monotonic() < end:
+            near.send(b"x"), far.recv(1)
+            count += 1
+        return count
+    print(rounds(0.1))
+    rounds(0.4)
+    print(rounds(0.5))
+    time.sleep(0.1)
+    print(rounds(0.1))
+    """
+    early, late, after_a_wait = map(int, printed(server, steps="wait 2s"))
+    assert late < early / 10
+    assert after_a_wait > early / 2
 
 
 @pytest.mark.slow
