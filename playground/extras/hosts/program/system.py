@@ -184,5 +184,8 @@ SYSTEM = System(
     messaging=ProgramMessaging(),
     inspection=ProgramInspection(),
     checking=ProgramChecking(),
-    settings_before=editions.EARLIER_RUNTIMES,
+    settings_before={
+        **editions.EARLIER_RUNTIMES,
+        "1.2.0": {**editions.EARLIER_RUNTIMES["1.2.0"], "awaits_late_records": False},
+    },
 )

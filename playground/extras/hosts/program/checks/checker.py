@@ -62,7 +62,7 @@ from playground.session.language import write_duration
 INPUT_NAME = re.compile(r"record-[0-9]+")
 """A record of the `input` goes by this part of its value, or else by its whole value."""
 MOST_PATIENCES = 4
-"""The settle phase is this many times the patience at most, however steadily a backlog shrinks."""
+"""The settle phase lasts so many times the patience at most, and once more for each record left of the `input`."""
 MOST_PLACES = 3
 NO_PROOF = "but an error or a warning counts as work only if you name it with --processed PATTERN"
 
@@ -76,6 +76,15 @@ class Debt(NamedTuple):
     since: int
     which: str = ""
     leads: tuple[Lead, ...] = ()
+
+
+class InputRequest(NamedTuple):
+    """A request that produces a record of the `input`, and when it was made (us)."""
+
+    record: str
+    at: int
+    is_step: bool
+    """Whether a step has made it. A workload, unlike the steps, may go on for ever."""
 
 
 class PromiseChecker:
@@ -116,8 +125,12 @@ class PromiseChecker:
         self._claims_taken: dict[Activity, int] = {}
         self._caught_up_at = 0
         """When a record of the backlog was last processed."""
-        self._requests: dict[tuple[str, str, int], str] = {}
-        """The name of each record of the input that is under way."""
+        self._processed_at: dict[str, int] = {}
+        """By record: when it was last processed."""
+        self._senders: dict[str, int] = {}
+        """By node: when its program has last acknowledged a record."""
+        self._requests: dict[tuple[str, str, int], InputRequest] = {}
+        """The input that is under way, by node, service and number of the request."""
         self._names: dict[str, str] = {}
         """The name of each record of the input, by the ways in which a program may print its whole value."""
         self._complaints: dict[str, Report] = {}
@@ -147,11 +160,16 @@ class PromiseChecker:
     @property
     def longest_wait(self) -> int:
         """For the whole settle phase (us). Clients may announce their timeouts only during it."""
-        settings, debts = self._settings, (*self.unfinished(), *self.debts(self._world.now))
+        settings = self._settings
+        now = self._world.now
+        debts = (*self.unfinished(), *self.debts(now), *self.late_records(now))
         if not self._signs.latest and not debts and self._leaders.lost is None:
             return 0
         patience = settings.patience or max(ClientTimeouts.MOST_PATIENCE, settings.lasting)
-        return MOST_PATIENCES * patience + settings.run_time + settings.lasting
+        patiences = MOST_PATIENCES
+        if settings.input and settings.awaits_late_records:
+            patiences += len(self._requests) + len(self.records.waiting)
+        return patiences * patience + settings.run_time + settings.lasting
 
     def _view(self, node: str, field: str) -> str:
         return getattr(self._world.view(node, self._service), field, "") if node in self._world.nodes else ""
@@ -170,6 +188,7 @@ class PromiseChecker:
         match seen:
             case Injected(_, Kill(node) | PowerLoss(node)) | Crashed(_, node) | Booted(_, node):
                 self._end(node)
+                self._forget_requests(node)
             case Injected(_, StopService(node, self._service)):
                 self._end(node)
 
@@ -210,6 +229,10 @@ class PromiseChecker:
         self._leaders.end(node, self._world.now)
         self._tracebacks.pop(node, None)
 
+    def _forget_requests(self, node: str) -> None:
+        """A client that has gone down will never hear their answers."""
+        self._requests = {key: request for key, request in self._requests.items() if key[0] != node}
+
     def _take(self, statement: Statement, report: Report) -> None:
         kind, subject, holds, detail = statement
         node, at = report.node, report.at
@@ -243,10 +266,13 @@ class PromiseChecker:
             case "acknowledged":
                 self.records.send(subject, detail, (node, self._world.node(node).life))
                 self.records.acknowledge(subject, report)
+                self._senders[node] = at
             case "processed":
                 subject = self._names.get(subject, subject)
-                if next(iter(self.records.waiting), None) == subject or self._is_backlog(subject, at):
+                is_oldest = next(iter(self.records.waiting), None) == subject
+                if is_oldest or self._is_backlog(subject, at) or self._is_redone(subject):
                     self._caught_up_at = at
+                self._processed_at[subject] = at
                 self.records.process(subject, report)
             case "applied":
                 self._applied.take(subject, detail or "", report)
@@ -262,6 +288,15 @@ class PromiseChecker:
         report = self.records.waiting.get(record)
         return report is not None and (report.at <= self._faults.changed_at or now - report.at > self.patience // 2)
 
+    def _is_redone(self, record: str) -> bool:
+        """Whether this is the first repeat of the record since the last fault.
+
+        A slow consumer that has lost its uncommitted work must repeat all of it before it gets to a new record. Further
+        repeats are no progress, or a consumer that goes round in circles would be excused for ever.
+        """
+        before = self._processed_at.get(record)
+        return self._settings.awaits_late_records and before is not None and before <= self._faults.changed_at
+
     def observe_client(self, seen: Observation) -> None:
         """The requests of clients tell their timeouts, and which records of the input were accepted."""
         if type(seen) is not Turn or seen.service == self._service or seen.node not in self._clients:
@@ -272,12 +307,14 @@ class PromiseChecker:
                 if isinstance(value := getattr(each.command, "value", None), str):
                     name = found[0] if (found := INPUT_NAME.search(value)) else value
                     self._names |= dict.fromkeys((value, str(value.encode()), shortened(value)), name)
-                    self._requests[seen.node, seen.service, each.request_id] = name
+                    self._requests[seen.node, seen.service, each.request_id] = InputRequest(
+                        name, seen.at, type(each) is Asked
+                    )
                     self.records.send(name, getattr(each.command, "key", None), seen.node)
             elif type(each) is Answer:
                 request = self._requests.pop((seen.node, seen.service, each.request_id), None)
                 if request is not None and not isinstance(each.result, Failed | Unknown):
-                    self.records.acknowledge(request, Report(seen.node, seen.at))
+                    self.records.acknowledge(request.record, Report(seen.node, seen.at))
 
     def look(self, world: World) -> None:
         """A lack of progress counts at once, because the program may recover when a dead server returns."""
@@ -376,6 +413,25 @@ class PromiseChecker:
             if complaint := self._complaints.get(record):
                 leads.append(replace(complaint.lead, text=f"{complaint.lead.text}, {NO_PROOF}"))
             yield Debt(AT_LEAST_ONCE, sentence, (report.node,), report.at, leads=tuple(leads))
+
+    def late_records(self, healed_at: int) -> Iterator[str]:
+        """Says which records may yet be acknowledged after the faults, which have ended at `healed_at` (us).
+
+        Only such records show that a consumer has stopped for good while the servers were down. The input is finite, so
+        all of it counts. A program may send for ever, so only its first record does.
+        """
+        if not self._settings.awaits_late_records:
+            return
+        now = self._world.now
+        if now - healed_at <= self.patience:
+            for request in self._requests.values():
+                if request.is_step or request.at <= healed_at:
+                    yield f'"{brief(request.record)}" had yet to be acknowledged'
+        last_fault = self._faults.changed_at
+        if now - last_fault < self._settings.lasting:
+            for node, acknowledged_at in self._senders.items():
+                if acknowledged_at <= last_fault and not self._has_ended(node):
+                    yield f"{node} had acknowledged no record since the last fault"
 
     def awaited(self, owed_at: int, signs_since: int) -> Iterator[Debt]:
         """What the settle phase waits for: what was owed at the first instant, and signs from the second on."""

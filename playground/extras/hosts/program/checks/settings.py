@@ -75,6 +75,8 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     """The patterns that `playground test` has guessed. An error matches none of them, and a warning only `leader`."""
     harmless: tuple[str, ...] = ()
     """Names that do not make a line an error, such as the topic `failed-payments`."""
+    awaits_late_records: bool = True
+    """Whether a run also waits for records that are acknowledged after the last fault. Before 1.2.0 none did."""
 
     @property
     def raft_checks(self) -> tuple[str, ...]:

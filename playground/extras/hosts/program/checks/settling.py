@@ -24,8 +24,11 @@ class PromiseSettling:
     def _waiting(self, checker: PromiseChecker) -> Iterator[str]:
         """Yields at each look what is still missing."""
         world = self._world
+        healed_at = world.now
         while debt := next((debt for debt in checker.unfinished() if not checker.is_overdue(debt)), None):
             yield debt.sentence
+        while late := next(checker.late_records(healed_at), ""):
+            yield late
         since = world.now  # What is promised later is not waited for: it may never stop.
         yield from _until_paid(checker, since, since)
         if lasting := checker.lasting:

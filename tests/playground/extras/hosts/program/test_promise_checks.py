@@ -86,6 +86,12 @@ def test_a_slow_consumer_is_waited_for_while_its_backlog_shrinks():
     assert Stage(**RECORDS).play("a: sent x", "a: sent y", "a: sent z", 4, "b: done y", 4, "b: done x", 4) == {}
 
 
+def test_a_slow_consumer_may_repeat_its_work_once_after_a_fault():
+    before = "a: sent x", "a: sent y", "b: done x", faults.Pause("b"), faults.Resume("b")
+    assert Stage(**RECORDS).play(*before, 4, "b: done x", 4) == {}
+    assert [*Stage(**RECORDS).play(*before, 4, "b: done x", 4, "b: done x", 4)] == ["at-least-once"]
+
+
 def test_work_on_new_records_does_not_excuse_a_lost_one():
     flow = [step for number in range(7) for step in (f"a: sent r{number}", f"b: done r{number}", 1)]
     assert [*Stage(**RECORDS).play(1, "a: sent x", *flow)] == ["at-least-once"]
