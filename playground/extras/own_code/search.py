@@ -44,6 +44,8 @@ RETRIAL = 0.7
 """The share of the time for the runs that show whether the failure of a full simulation is gone."""
 THIN = "thin"
 """The kind of remark on a pass with few seeds."""
+GIVEN_UP = "given-up"
+"""The kind of remark on a seed whose run was broken off."""
 FEW_SEEDS, RARE = 20, 0.1
 """A pass on fewer seeds says how likely it is to have missed a bug that shows in this share of the runs."""
 OF_OUTAGES = {"no-crash", "progress", "liveness", "ends", "eventually"}
@@ -349,8 +351,16 @@ class Examination:
         if NO_CRASH in (*self.sweep.outcomes.known_checks, *self.experiment.scenario.expect.may_fail):
             doubts = (doubt for doubt in doubts if doubt.kind != NO_CRASH)  # That excuses the dry run's crash too.
         is_empty = not evidence.steps and not self.sweep.tried and not self._has_failed
-        remarks = (*self._thinness(evidence), *evidence.remarks)
+        remarks = (*self._given_up(), *self._thinness(evidence), *evidence.remarks)
         return replace(evidence, doubts=tuple(doubts) or (NO_RUN,) * is_empty, remarks=remarks)
+
+    def _given_up(self) -> Iterator[Remark]:
+        """The run that does not end may be the one that shows the bug. If none has ended, `_lack_of_time` says so."""
+        given_up = self.sweep.given_up
+        if given_up is None or not self.sweep.tried or self._has_failed:
+            return
+        fact = f"seed {given_up.seed} was given up after {span(given_up.seconds)}, when the time ended"
+        yield Remark(GIVEN_UP, fact, f"to finish it, use --seed {given_up.seed} --seeds 1 without a time limit")
 
     def _thinness(self, evidence: Evidence) -> Iterator[Remark]:
         """Why a lack of failures may mean little. A test in real time has its own words for that."""

@@ -7,6 +7,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass
 from math import inf
 from time import monotonic
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -29,7 +30,7 @@ from playground.extras.own_code.real_time import in_rounds
 from playground.extras.own_code.severity import Severity, distinct_causes, severity_of
 from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
 from playground.io.errors import BadInput, RunFailed
-from playground.io.processes import processes
+from playground.io.processes import Workers, processes
 from playground.io.run_limits import EndlessTurn
 from playground.io.wording import listed
 from playground.runs.chaos.profiles import PEERS
@@ -63,6 +64,13 @@ class Found:
     first: FailedRun
     smallest: FailedRun
     seeds_needed: int = 1
+
+
+class GivenUp(NamedTuple):
+    """The lowest seed whose run had not ended at the deadline, and for how many real seconds it was waited for."""
+
+    seed: int
+    seconds: float
 
 
 class SeedSweep:
@@ -100,6 +108,7 @@ class SeedSweep:
         """Whether that seed had failed by a loop that seemed endless. The loop then takes about the usual limit."""
         self.untold: SeedResult | None = None
         """A seed that has failed, and that there was no time to play again for the details."""
+        self.given_up: GivenUp | None = None
 
     @property
     def evidence(self) -> Evidence:
@@ -157,7 +166,22 @@ class SeedSweep:
                     yield result
         else:
             with processes(min(jobs, len(seeds))) as workers:
-                yield from Sweep([self._scenario], next(_ranges(seeds)), workers).in_order(end)
+                yield from self._in_order(next(_ranges(seeds)), workers, end)
+
+    def _in_order(self, seeds: range, workers: Workers, end: float) -> Iterator[SeedResult]:
+        """The results by their seeds. Notes which seed was `given_up` if the deadline passes."""
+        awaited = seeds.start
+        since = monotonic()
+        try:
+            for result in Sweep([self._scenario], seeds, workers).in_order(end):
+                yield result
+                if result.seed == awaited:  # At the deadline, the failures of later seeds come out of turn.
+                    awaited += 1
+                    since = monotonic()
+        except TimeIsUp:
+            if awaited in seeds:
+                self.given_up = GivenUp(awaited, monotonic() - since)
+            raise
 
     @property
     def _has_found_enough(self) -> bool:

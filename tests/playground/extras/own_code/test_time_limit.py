@@ -111,6 +111,15 @@ def test_a_failing_seed_is_told_however_far_it_got(tested, clock, step, words):
     assert words in report
 
 
+@pytest.mark.slow
+def test_a_pass_names_the_seed_that_was_given_up(tested, clock):
+    clock.jumps_in(seed_sweep.SeedSweep, "_examine", 200)
+    code, report, facts = tested("redis_worker.py")
+    assert (code, facts["seeds"] > 0) == (0, True)
+    assert f"Seed {facts['seeds'] + 1} was given up" in report
+    assert "given-up" in [remark["kind"] for remark in facts["tried"]["remarks"]]
+
+
 def test_only_failures_overtake_a_seed_that_does_not_end(clock):
     class Stalling(Workers):
         capacity = 4
