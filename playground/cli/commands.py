@@ -37,7 +37,8 @@ PROFILE = (
     "rounds (each fault interrupts the recovery from the last), "
     "recovery (restarts that remove redundancy), outages (longer than the timeouts), retries (aimed at clients), "
     "programs (aimed at your programs), blackouts (the same, with several servers down, races and varied settings), "
-    "deployments (the same, with SIGTERM), peers (for a cluster of programs), "
+    "deployments (the same, with SIGTERM), consumers (the same, with kills just after a commit), "
+    "peers (for a cluster of programs), "
     "uniform (one mix for all seeds) or swarm (each seed picks its own mix and settings). "
     "Options follow after a comma, as in swarm,fixed=nodes."
 )

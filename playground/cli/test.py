@@ -77,8 +77,9 @@ SECTIONS = {
 @click.option("--known", multiple=True, metavar="TEXT", help=KNOWN)
 @click.option(
     "--profile",
-    type=click.Choice(("deployments", "peers", "blackouts", "programs")),
-    help="The faults for plain programs: peers for a cluster of them, and else deployments. "
+    type=click.Choice(("deployments", "consumers", "peers", "blackouts", "programs")),
+    help="The faults for plain programs: peers for a cluster of them, consumers for those that read from Kafka, "
+    "and else deployments. "
     "blackouts sends no SIGTERM, and programs hits one server at most.",
 )
 @click.option(

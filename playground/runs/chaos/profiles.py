@@ -19,6 +19,7 @@ from playground.session.language.names import no_such
 
 UNIFORM, SWARM, PROGRAMS, BLACKOUTS = "uniform", "swarm", "programs", "blackouts"
 DEPLOYMENTS, PEERS = "deployments", "peers"
+CONSUMERS = "consumers"
 RECOVERY, OUTAGES, RETRIES, ROUNDS = "recovery", "outages", "retries", "rounds"
 
 CHOICES = (
@@ -159,6 +160,9 @@ class Profile(NamedTuple):
     """The share of seeds in which a program gets SIGTERM where it would be killed; for `peers`, of the kills."""
     outlasts_programs: bool = False
     """Whether faults also outlast the timeouts on which the programs' own code waits."""
+    commit_every: int = 0
+    """The multiples of this seed kill a consumer just after it has committed, in place of the other faults. They are
+    not drawn, so that even a test with few seeds has some."""
 
     @property
     def is_for_programs(self) -> bool:
@@ -216,6 +220,12 @@ _BLACKOUTS = _PROGRAMS._replace(
         Aim("kill", "in turn", 3),
         Aim("", "service", 4),
     ),
+)
+
+_DEPLOYMENTS = _BLACKOUTS._replace(
+    summary="Like `blackouts`, but programs are also shut down and started, and faults outlast their own timeouts.",
+    graceful_runs=0.25,
+    outlasts_programs=True,
 )
 
 PROFILES: dict[str, Profile] = {
@@ -282,10 +292,10 @@ PROFILES: dict[str, Profile] = {
     UNIFORM: Profile("Every run has all kinds of faults at random times, on the scenario's own cluster.", "uniform"),
     PROGRAMS: _PROGRAMS,
     BLACKOUTS: _BLACKOUTS,
-    DEPLOYMENTS: _BLACKOUTS._replace(
-        summary="Like `blackouts`, but programs are also shut down and started, and faults outlast their own timeouts.",
-        graceful_runs=0.25,
-        outlasts_programs=True,
+    DEPLOYMENTS: _DEPLOYMENTS,
+    CONSUMERS: _DEPLOYMENTS._replace(
+        summary="Like `deployments`, but every fifth seed kills a consumer just after it has committed its offsets.",
+        commit_every=5,
     ),
     PEERS: Profile(
         "Faults hit servers that are your programs, their leader most of all, and last until the others react.",

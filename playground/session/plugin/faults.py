@@ -103,6 +103,8 @@ class FaultModel:
     """Client nodes that stand for reliable infrastructure. The profiles that a sweep mixes in spare them."""
     fixed: tuple[str, ...] = ()
     """What those profiles do not draw, such as `nodes` or `network`."""
+    commit_requests: tuple[type[Record], ...] = ()
+    """The messages with which a consumer commits its position. The profile `consumers` kills it right then."""
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> ServiceFaults | None:
         """The service's own faults. `asked` are the requests in the scenario's steps."""

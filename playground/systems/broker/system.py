@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.machine import BrokerMachine
-from algorithms.broker.messages import MetadataQuorum, Request, Response
+from algorithms.broker.messages import EndTxnRequest, MetadataQuorum, OffsetCommitRequest, Request, Response
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL
 from algorithms.connections import Disconnected
@@ -266,6 +266,7 @@ class BrokerFaultModel(FaultModel):
     survives_full_power_loss = False  # Like Kafka, it relies on replication and not on syncs.
     workload_faults = (("drills", SEQUENCE_KINDS),)
     races = "playground.systems.broker.faults.races"
+    commit_requests = (OffsetCommitRequest, EndTxnRequest)
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> FaultsWithSequences:
         return FaultsWithSequences(faults_for(service, asked, clients))

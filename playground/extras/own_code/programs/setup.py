@@ -28,7 +28,7 @@ from playground.io.input_file import read_text
 from playground.io.notices import warn
 from playground.io.python_sources import own_sources
 from playground.io.tables import read_toml
-from playground.runs.chaos.profiles import DEPLOYMENTS, PEERS, PROFILES, PROGRAMS
+from playground.runs.chaos.profiles import CONSUMERS, DEPLOYMENTS, PEERS, PROFILES, PROGRAMS
 from playground.runs.playing.run import check_names
 from playground.runs.scenarios.built_in import is_built_in, source_of
 from playground.runs.scenarios.scenario import Scenario, load, read_scenario
@@ -135,6 +135,9 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     """For a request of the `client`."""
     functions: tuple[str, ...] = ("get", "put")
     """The functions that the `client` defines."""
+
+    has_consumers: bool = False
+    """Whether the dry run has seen a program fetch from a topic."""
 
     @property
     def is_cluster(self) -> bool:
@@ -386,7 +389,8 @@ def _usual_tables(setup: Setup) -> dict[str, Any]:
     last_step = setup.start - CREATING if setup.topics else 0
     if setup.input:
         last_step = window.start + _arrivals(setup)[-1]
-    chaos = {"profile": DEPLOYMENTS, "start": write_duration(window.start), "duration": write_duration(len(window))}
+    profile = CONSUMERS if setup.has_consumers else DEPLOYMENTS
+    chaos = {"profile": profile, "start": write_duration(window.start), "duration": write_duration(len(window))}
     return {
         "title": "Random faults",
         "steps": "\n".join((*steps, f"wait {write_duration(window.stop - last_step)}")),
