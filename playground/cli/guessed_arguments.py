@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ast
 import os
 import re
 from collections.abc import Iterator, Sequence
@@ -11,7 +10,6 @@ from typing import NamedTuple
 
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief
-from playground.io.input_file import read_text
 from playground.runs.scenarios.built_in import LABS, SCRIPT_SUFFIX, SUFFIX, is_built_in
 from playground.session.default_cluster import CLUSTERS
 from playground.session.language import parse_step
@@ -86,8 +84,6 @@ def _meaning_of_file(path: str) -> Meaning | None:
         return Meaning("a chaos script", f"playground run {file}", FOR_OTHER_THINGS)
     if suffix == SUFFIX:  # `test` takes one that it has saved.
         return Meaning("not a recording or a history, but TOML", f"playground run {file}", ("replay", "check"))
-    if suffix == ".py" and has_only_tests(path):
-        return Meaning("a file of tests", f"pytest {file}", ALL)
     if suffix == ".py":
         return Meaning("a Python program", f"playground test {file}", ("replay", "check", "learn", "lab"))
     if re.match(r'\s*[\[({].*(:type\s+:invoke|"type":\s*"invoke")', beginning):
@@ -105,28 +101,6 @@ def _beginning(path: str) -> str:
             return file.read(BEGINNING).decode(errors="replace")
     except OSError:
         return ""
-
-
-def has_only_tests(path: str) -> bool:
-    """Whether a Python file has tests for pytest, no server's class, and nothing to do when it runs as a program."""
-    if not (re.fullmatch(r"test_.*\.py|.*_test\.py", os.path.basename(path)) and os.path.isfile(path)):
-        return False
-    try:
-        module = ast.parse(read_text(path))
-    except (BadInput, SyntaxError, ValueError, RecursionError, MemoryError):
-        return False
-    has_test = False
-    for statement in module.body:
-        match statement:
-            case ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
-                has_test = has_test or name.startswith("test")
-            case ast.ClassDef(name=name) if name.startswith("Test"):
-                has_test = True
-            case ast.Import() | ast.ImportFrom() | ast.Assign() | ast.AnnAssign() | ast.Expr(value=ast.Constant()):
-                pass
-            case _:
-                return False
-    return has_test
 
 
 def on_step(words: Sequence[str]) -> str:

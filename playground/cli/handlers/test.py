@@ -14,7 +14,6 @@ from typing import Any
 from msgspec.structs import replace
 from rich.text import Text
 
-from playground.cli.guessed_arguments import has_only_tests
 from playground.cli.habits import STANDARD_OUTPUT
 from playground.debug.reports.cases import Suite, junit
 from playground.extras.own_code import report
@@ -69,8 +68,6 @@ def test_code(
     if not options.programs and not options.servers:
         raise BadInput('name the code to test, as in "playground test raft.py"')
     kind = kind_of(options)
-    if kind == "programs" and not options.servers and all(map(has_only_tests, options.programs)):
-        raise BadInput(f"tests are for pytest; try: pytest {as_command(options.programs)}")
     _refuse_useless_options(kind, options.programs, given)
     refuse_empty(options.known)
     prints_json = options.json == STANDARD_OUTPUT

@@ -12,6 +12,7 @@ from playground.extras.hosts.maelstrom.rules.declared import declared_in
 from playground.extras.hosts.maelstrom.specs import settings_of
 from playground.extras.hosts.program.checks import HEARTBEAT, IN_ORDER, ONE_HOLDER
 from playground.extras.hosts.program.checks.variables import CUT_SHORT
+from playground.extras.hosts.program.no_crash import NO_CRASH
 from playground.extras.hosts.variables.safety import OF_LOGS
 from playground.extras.own_code.preparation import Experiment
 from playground.io.wording import listed
@@ -96,7 +97,11 @@ def in_words(keys: list[str], evidence: Evidence) -> str:
     if OF_DATA.keys() & keys:
         return properties
     has_seen_data = any(part.times and part.kind in OF_DATA for part in evidence.seen)
-    return f"{properties}; {'the data was checked only in part' if has_seen_data else 'no data was checked'}"
+    if has_seen_data:
+        return f"{properties}; the data was checked only in part"
+    if keys == [NO_CRASH]:
+        return f"{properties}. Nothing else was checked"
+    return f"{properties}; no data was checked"
 
 
 def fault_lines(experiment: Experiment, evidence: Evidence, verbose: bool) -> list[str]:

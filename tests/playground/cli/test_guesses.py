@@ -12,17 +12,14 @@ from helpers.releases import playground
 from helpers.tiers import cases
 
 from playground.cli.contents import FIRST
-from playground.cli.guessed_arguments import has_only_tests
 from playground.cli.guesses import OTHER_TOOLS, example_of
 from playground.cli.main import app
 
 ROOT = Path(__file__).parents[3]
-TEST = "def test_it(cluster):\n    assert cluster\n"
 FILES = {
     "a.chaos": 'set services=["raft"]\nwait 400ms\n',
     "scripts/b.chaos": "wait 1s\n",
     "wrong.chaos": "kil n1\n",
-    "test_x.py": TEST,
     "plain.py": "print(1)\n",
     "history.edn": "{:process 0, :type :invoke, :f :read, :value nil}\n",
 }
@@ -64,7 +61,6 @@ def test_a_guess_does_what_was_meant(guess, meant):
     ("guess", "advice"),
     [
         *((f"{command} a.chaos", "playground run a.chaos") for command in ("", "test", "replay", "check", "learn")),
-        *((f"{command} test_x.py", "pytest test_x.py") for command in ("", "test", "run")),
         *((f"{command} history.edn", "playground check history.edn") for command in ("", "run", "replay")),
         *((f"{command} saved.json", "playground open saved.json") for command in ("", "play", "check")),
         *((f"{command} acks", "playground run acks") for command in ("", "test", "replay", "learn")),
@@ -112,12 +108,6 @@ def test_a_wrong_guess_gets_one_line_of_advice(guess, advice):
 )
 def test_advice_does_not_hide_a_real_mistake(line, mistake):
     assert mistake in typed(line).err
-
-
-@pytest.mark.parametrize("more", ["test_it(1)", "class Server:\n    pass", "if __name__:\n    test_it(1)"])
-def test_a_file_with_more_than_tests_is_still_a_program(more):
-    Path("test_y.py").write_text(TEST + more, encoding="utf-8")
-    assert not has_only_tests("test_y.py")
 
 
 @pytest.mark.parametrize("line", [line for line in OTHER_TOOLS.values() if "--help" not in line])

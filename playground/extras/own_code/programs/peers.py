@@ -130,7 +130,8 @@ def with_lasting_progress(plan: Plan, seen: ProgramObservations, has_properties:
 
 def more_to_check(setup: Setup) -> str:
     """The flags that state a property."""
-    return f"{'--variables, --client, --leader' if setup.is_cluster else '--processed, --progress'} or --never"
+    others = "--variables, --client, --leader" if setup.is_cluster else "--processed"
+    return f"--progress PATTERN for a line that must keep coming, {others} or --never"
 
 
 def _doubting_outsiders(plan: Plan, seen: ProgramObservations) -> Plan:

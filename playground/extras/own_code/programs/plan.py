@@ -7,6 +7,7 @@ elects a leader, only seeds 1, 7, 13 and so on wait for it, and the others get t
 
 from __future__ import annotations
 
+import os
 import re
 
 from msgspec.structs import replace
@@ -19,7 +20,7 @@ from playground.extras.hosts.program.no_crash import NO_CRASH
 from playground.extras.own_code.plan import Choice, Plan
 from playground.extras.own_code.programs.observations import ProgramObservations
 from playground.extras.own_code.programs.peers import more_to_check, with_lasting_progress
-from playground.extras.own_code.programs.setup import Setup
+from playground.extras.own_code.programs.setup import Setup, words_of
 from playground.extras.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
 from playground.extras.own_code.programs.variables import with_variables
 from playground.extras.own_code.programs.work import (
@@ -33,7 +34,7 @@ from playground.extras.own_code.programs.work import (
 )
 from playground.extras.own_code.programs.writes import doubting_idleness, without_writes
 from playground.io.errors import BadInput
-from playground.io.escaping import brief
+from playground.io.escaping import as_command, brief
 from playground.io.run_limits import TooManyMessages
 from playground.io.wording import listed
 from playground.runs.playing.run import LOOK
@@ -41,6 +42,8 @@ from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
 
 NO_PROPERTIES = ("ends", "patience", "variables")
+TEST_FILE = re.compile(r"test_.*\.py|.*_test\.py")
+"""The names of the files that pytest collects."""
 SWITCHED_ON_BY = {
     "always": ("never", "always"),
     "eventually": ("eventually",),
@@ -77,6 +80,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
         plan = plan.choosing(Choice("stand-in", reason, what, "", is_announced=True))
     if not seen.talk and (apart := pitfalls.separate_disks(seen.lives)):
         plan = plan.remarking(apart)
+    plan = plan.with_setup(has_consumers=bool(seen.consumers))
     if given.input:
         plan = checking_input(plan, seen)
     if is_queue:
@@ -89,6 +93,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
         plan = doubting_empty_reads(plan, seen)
         plan = doubting_starved_consumers(plan, seen)
     plan = with_variables(plan, seen)
+    plan = _advising_pytest(plan, seen)
     if given.client:
         plan = plan.choosing(CLIENT)
     is_stated = any(value for key, value in plan.setup.promises.items() if key not in NO_PROPERTIES)
@@ -107,8 +112,18 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     if seen.failure and not plan.setup.restart:
         fact = f"the code has failed in its dry run, which could not be repeated: {brief(seen.failure, 200)}"
         plan = plan.remarking(Remark(NO_CRASH, fact), forbids_a_pass=True)
-    unclaimed = ("ends",) if seen.has_crashed else ()  # A crash is an end, but not what "termination" tells a reader.
+    unclaimed = _unclaimed(seen, has_properties)
     return demanding_work(replace(plan, checks=_checks(plan.setup, seen), unclaimed=unclaimed))
+
+
+def _unclaimed(seen: ProgramObservations, has_properties: bool) -> tuple[str, ...]:
+    """The checks whose names would promise a reader more than they have shown."""
+    unclaimed = []
+    if seen.has_crashed:  # A crash is an end, but no "termination".
+        unclaimed.append("ends")
+    if not has_properties:  # Only their talk is watched, and workers that wait for a lock for ever keep talking too.
+        unclaimed.append("progress")
+    return tuple(unclaimed)
 
 
 def _checks(setup: Setup, seen: ProgramObservations) -> tuple[str, ...]:
@@ -118,6 +133,23 @@ def _checks(setup: Setup, seen: ProgramObservations) -> tuple[str, ...]:
         "at-least-once": seen.states(setup, "acknowledged", "input"),
     }
     return tuple(check for check in is_on if is_on[check])
+
+
+def _advising_pytest(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Name pytest if files that it would collect have done nothing when they were run. The verdict is then undecided.
+
+    Their names and their text prove nothing, since such a file may well call its own tests.
+    """
+    has_printed = any(line.by_program for line in seen.lines)
+    has_acted = any(life.addresses or life.has_tried or life.has_saved for _, life in seen.lives)
+    if has_printed or has_acted or seen.has_failed or not seen.ended:
+        return plan
+    scripts = [words_of(line)[0] for line in plan.setup.programs]
+    tests = [script for script in scripts if TEST_FILE.fullmatch(os.path.basename(script))]
+    if not tests:
+        return plan
+    fact = "running a file of tests does not call them"
+    return plan.remarking(Remark("pytest", fact, f"try: pytest {as_command(tests)}", ends_with_command=True))
 
 
 def _with_redirections(plan: Plan, seen: ProgramObservations) -> Plan:
