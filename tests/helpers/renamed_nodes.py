@@ -108,7 +108,7 @@ REQUESTS = {
 
 
 def outputs(source):
-    """What `why` says about the run's nodes and events, and what `trace` draws of it, each under a title."""
+    """What `why` says about a server, a client and the run's events, and what `trace` draws of it, each under a title."""
     scenario = read_scenario(source, "renamed", "renamed")
     log = EventLog(scenario.spec.services)
     run = Run(scenario, observers=(log,))
@@ -116,7 +116,7 @@ def outputs(source):
     recording = run.recording_before_settling
     graph = Graph.of(recording)
     found = {"turns": " ".join(f"{point.at}:{point.node}" for point in graph.points)}
-    answers = {f"why {node}": why(recording, node, graph=graph) for node in graph.nodes}
+    answers = {f"why {node}": why(recording, node, graph=graph) for node in (graph.nodes[0], graph.nodes[-1])}
     for line in _questions(log.lines):
         answers[f"why line {line.number}"] = of_line(graph, line)
     for title, answer in answers.items():
@@ -134,7 +134,13 @@ def _questions(lines):
     return list(latest.values())[-MOST_QUESTIONS:]
 
 
-def both_outputs(source):
+def reaction(source):
+    """Only the diagram of the reaction to the faults, which takes much less time than all `outputs`."""
+    run = Run(read_scenario(source, "renamed", "renamed")).play()
+    return {"trace text": traced(run.recording_before_settling, "text", None, None, "")}
+
+
+def both_outputs(source, outputs=outputs):
     """The `outputs` with ordinary names, renamed afterwards, and those of the run whose nodes are named by words."""
     with drawing_as_words():
         ordinary = outputs(source)

@@ -1,7 +1,10 @@
 """What `why` and `trace` say does not depend on the names of the nodes, even if they are words of our sentences."""
 
+import dataclasses
+
+import msgspec
 import pytest
-from helpers.renamed_nodes import both_outputs, drawn_scenario
+from helpers.renamed_nodes import both_outputs, drawn_scenario, reaction, scenario_with
 from helpers.scripted import script_run
 from helpers.tiers import cases
 
@@ -13,13 +16,17 @@ from nodes.observation import Turn
 from playground.debug.causes.absence import absences
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.latest_change import latest_change
+from playground.debug.causes.reliance import relied_on
 from playground.debug.causes.summary import decisive_notes
 from playground.debug.causes.why import of_line, why
+from playground.debug.sequence.exchanges import around
+from playground.debug.sequence.rows import Mark, Stretch
 from playground.debug.sequence.wording import action_words
 from playground.session.events.happening import Happening, Sort
 from playground.session.plugin.catalogue import BUILT_IN
 
 SEEDS = cases(slow=[1], long=range(2, 6))
+patches_the_simulator = pytest.mark.skipif(is_compiled(), reason="compiled code cannot be patched")
 
 
 def graph_after(script):
@@ -34,7 +41,7 @@ def story_of(answer):
     return " ".join(reason.said for reason in answer.story)
 
 
-@pytest.mark.skipif(is_compiled(), reason="compiled code cannot be patched")
+@patches_the_simulator
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("system", BUILT_IN)
 def test_renaming_the_nodes_changes_only_the_names(system, seed):
@@ -43,6 +50,38 @@ def test_renaming_the_nodes_changes_only_the_names(system, seed):
     assert list(named_by_words) == list(renamed_afterwards)
     for title, output in named_by_words.items():
         assert output.splitlines() == renamed_afterwards[title].splitlines(), title
+
+
+@patches_the_simulator
+@pytest.mark.slow
+def test_a_timeout_is_not_drawn_for_a_slow_link_to_a_node_whose_name_is_a_word_of_its_note():
+    source = scenario_with("raft", ["wait 600ms", "slow iq -> n7 20ms", "isolate leader", "wait 1s"])
+    renamed_afterwards, named_by_words = both_outputs(source, reaction)
+    assert "Slowed the link from in to no" in named_by_words["trace text"]
+    assert named_by_words == renamed_afterwards
+
+
+def test_a_heartbeat_is_drawn_only_with_a_note_that_is_about_the_node_that_answers_it():
+    graph = graph_after('set services=["raft"]; set nodes=["a","b","c"]; transfer b; wait 400ms')
+    answers = (point for point in reversed(graph.points) if point.received and point.received.sender.node == "a")
+    answered = next(point for point in answers if not point.notes and not point.received.sender.notes)
+
+    def drawn_with(note):
+        turn = msgspec.structs.replace(answered.turn, effects=(note,))
+        mark = Mark(dataclasses.replace(answered, turn=turn), note=note)
+        return around(Stretch(graph, answered.at, answered.at), [mark]).flights
+
+    rule = Rule("", "", "@ has a word with {peer}.")
+    assert answered.received in drawn_with(rule.note(peer="a"))
+    assert answered.received not in drawn_with(rule.note(peer="c"))
+
+
+@pytest.mark.slow
+def test_an_entry_for_a_node_is_named_with_its_table_even_if_the_node_is_a_word():
+    graph = graph_after('set services=["ring"]; set nodes=["b","c","d","the"]; kill the; wait 1500ms')
+    hinting = [point for point in graph.points if any(note.rule == ring_rules.STAND_IN.id for note in point.notes)]
+    fields = [str(field) for reliance in relied_on(graph, hinting[-1]) for field in reliance.fields]
+    assert "standing[the]" in fields
 
 
 @pytest.mark.slow
