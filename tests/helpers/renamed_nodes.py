@@ -108,7 +108,7 @@ REQUESTS = {
 
 
 def outputs(source):
-    """What `why` says about a server, a client and the run's events, and what `trace` draws of it, each under a title."""
+    """What `why` says about a server, a client and the run's events, and what `trace` draws, by title."""
     scenario = read_scenario(source, "renamed", "renamed")
     log = EventLog(scenario.spec.services)
     run = Run(scenario, observers=(log,))

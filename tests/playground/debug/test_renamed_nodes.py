@@ -1,6 +1,7 @@
 """What `why` and `trace` say does not depend on the names of the nodes, even if they are words of our sentences."""
 
 import dataclasses
+from types import SimpleNamespace
 
 import msgspec
 import pytest
@@ -20,10 +21,12 @@ from playground.debug.causes.reliance import relied_on
 from playground.debug.causes.summary import decisive_notes
 from playground.debug.causes.why import of_line, why
 from playground.debug.sequence.exchanges import around
+from playground.debug.sequence.reaction import _Decisions
 from playground.debug.sequence.rows import Mark, Stretch
 from playground.debug.sequence.wording import action_words
 from playground.session.events.happening import Happening, Sort
 from playground.session.plugin.catalogue import BUILT_IN
+from playground.session.plugin.followed import Step
 
 SEEDS = cases(slow=[1], long=range(2, 6))
 patches_the_simulator = pytest.mark.skipif(is_compiled(), reason="compiled code cannot be patched")
@@ -61,6 +64,7 @@ def test_a_timeout_is_not_drawn_for_a_slow_link_to_a_node_whose_name_is_a_word_o
     assert named_by_words == renamed_afterwards
 
 
+@pytest.mark.slow
 def test_a_heartbeat_is_drawn_only_with_a_note_that_is_about_the_node_that_answers_it():
     graph = graph_after('set services=["raft"]; set nodes=["a","b","c"]; transfer b; wait 400ms')
     answers = (point for point in reversed(graph.points) if point.received and point.received.sender.node == "a")
@@ -74,6 +78,23 @@ def test_a_heartbeat_is_drawn_only_with_a_note_that_is_about_the_node_that_answe
     rule = Rule("", "", "@ has a word with {peer}.")
     assert answered.received in drawn_with(rule.note(peer="a"))
     assert answered.received not in drawn_with(rule.note(peer="c"))
+
+
+@pytest.mark.slow
+def test_an_exchange_gets_its_opening_unless_a_step_is_about_the_same_node():
+    graph = graph_after('set services=["ring"]; set nodes=["b","c","d","the"]; at 300ms kill the for 1s; wait 3s')
+    rule = ring_rules.HINTS_DELIVERED.id
+    delivered = next(point for point in graph.points if any(note.rule == rule for note in point.notes))
+    handoff = delivered.received.sender.received.sender
+    stretch = Stretch(graph, handoff.at, delivered.at)
+
+    def has_opening(peer):
+        step = Step(handoff.at, f"The walk tells the handoff to {peer}.", nodes=(handoff.node, peer), rule=rule)
+        walk = SimpleNamespace(steps=[step], turns={0: handoff.turn})
+        return any(mark.point is handoff and "has kept" in mark.text for mark in _Decisions(stretch, walk).marks())
+
+    assert has_opening("d")
+    assert not has_opening("the")
 
 
 @pytest.mark.slow
