@@ -38,7 +38,7 @@ def mistake_in(text: str) -> str | None:
         ("disk n2 slo", 'column 9: "slo" does not fit here; did you mean "slow"?'),
         ("partition n1 |", "column 15: something is missing here: a name"),
         ("cut n1", 'column 1: a cut needs two ends, as in "cut n1 n2"'),
-        ("load 0", "column 6: the load is a factor from 0.01 to 100, not 0"),
+        ("load 0", "column 6: the load is a factor from 0.0001 to 100, not 0"),
         ("cut n1 ->", 'column 10: something is missing here: a name, "all", "any", "majority"'),
         ("lose n1 -> n2 120%", "column 15: 120% is more than 100%"),
         ("lose n1 -> n2 0.2", "column 15: 0.2 needs a unit: a percent sign; did you mean: lose n1 -> n2 20%"),
