@@ -197,6 +197,20 @@ class Disk:
             case _:
                 assert_never(fault)
 
+    def has(self, fault: DiskFault) -> bool:
+        """Whether the disk is already as this fault would leave it."""
+        match fault:
+            case SlowDisk(_, latency):
+                return latency == self.latency
+            case LyingDisk(_, lying):
+                return lying == self.lying
+            case FullDisk():
+                return self.full
+            case MendDisk():
+                is_damaged = self.lying or self.fails_next or self.full or self.unreadable or self.flipped
+                return not is_damaged and self.latency == self.usual_latency
+        return False
+
     def file(self, service: str) -> File:
         """The file of a service. It is created when it is first needed."""
         found = self.files.get(service)

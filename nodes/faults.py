@@ -3,7 +3,8 @@
 A fault names its nodes and links; selectors such as "the leader" are resolved before. Times are microseconds,
 probabilities are in [0, 1], and links are directed, from `source` to `target`.
 
-A new fault joins the union of its group, at the end of this file. `SlowDisk` and `Lose` are short examples.
+A new fault declares what it touches in `TOUCH`, and joins the union of its group at the end of this file. `SlowDisk`
+and `Lose` are short examples.
 
 | group | is carried out in | `Calm` ends it in |
 | --- | --- | --- |
@@ -13,10 +14,9 @@ A new fault joins the union of its group, at the end of this file. `SlowDisk` an
 | `LifeFault` | `World._strike`; end a life with `_crash`, which tells the observers | `World._calm` |
 
 A fault of links also joins the union in `OfKind`, and must count in `Link.disordered`, or packets take the fast path
-past it. So that `why` can name it, add it to `DELAYING` if it delays packets. If it loses them, add the reason that
-`_carry` returns to `LOSING` in `losses.py`. Users read it, and it is part of digests. A loss that does not depend on
-the traffic also counts in `Link.undelivered` and `Link.is_lossy`. One that does, like that of `Limit`, has a known
-flaw: the screen takes the link for working. A check that expects progress must excuse it, as `no-stalled-reader` does.
+past it. Readers of a link ask its properties, such as `loss_share` and `delays_packets`, so it counts in those too.
+A loss that depends on the traffic, like that of `Limit`, has a known flaw: the screen takes the link for working.
+A check that expects progress must excuse it, as `no-stalled-reader` does.
 
 If a fault makes work take longer, `remnants.py` must plan that work again when the fault is lifted.
 
@@ -26,9 +26,12 @@ use a new kind: that would change the runs of the released profiles, so only a n
 
 from __future__ import annotations
 
+from typing import ClassVar, get_args
+
 from msgspec import field
 
 from algorithms.machine import Record
+from nodes.touches import Harm, Target, Touch
 
 # ---------------------------------------------------------------- how long a packet takes
 
@@ -61,11 +64,15 @@ Latency = Constant | Uniform | Exponential
 class Kill(Record, frozen=True):
     """Kill the process. Everything that it wrote stays, synced or not, because the operating system has it."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.PROCESS, Harm.STOPS, lasts=True)
+
     node: str
 
 
 class PowerLoss(Record, frozen=True):
     """Cut the power. Of the writes that were not synced only a prefix survives, perhaps with a torn last record."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.PROCESS, Harm.STOPS, lasts=True)
 
     node: str
 
@@ -75,6 +82,8 @@ class ShutDown(Record, frozen=True):
 
     A `Kill` follows when they have, or after `World.grace` at the latest, as a service manager would send one.
     """
+
+    TOUCH: ClassVar[Touch] = Touch(Target.PROCESS, Harm.STOPS, lasts=True)
 
     node: str
 
@@ -86,11 +95,15 @@ GRACE = 5_000_000
 class Restart(Record, frozen=True):
     """Boot the node from its disk. If it is up, it is killed first."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.PROCESS, Harm.STOPS)
+
     node: str
 
 
 class Pause(Record, frozen=True):
     """Stop the process for a while (SIGSTOP, a long garbage collection). What arrives must wait."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.PROCESS, Harm.HOLDS, lasts=True)
 
     node: str
 
@@ -98,11 +111,15 @@ class Pause(Record, frozen=True):
 class Resume(Record, frozen=True):
     """Let a paused process continue."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.PROCESS)
+
     node: str
 
 
 class StopService(Record, frozen=True):
     """End the machine of one service, as `Kill` does with all. What it wrote stays on the disk."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.SERVICE, Harm.STOPS, lasts=True)
 
     node: str
     service: str
@@ -111,12 +128,16 @@ class StopService(Record, frozen=True):
 class StartService(Record, frozen=True):
     """Start the machine of a service again from the disk, on a node that is up."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.SERVICE)
+
     node: str
     service: str
 
 
 class SlowNode(Record, frozen=True):
     """Let each turn of the node take `service_time`. None restores the initial one."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.PROCESS, Harm.SLOWS, lasts=True)
 
     node: str
     service_time: int | None
@@ -128,6 +149,8 @@ class Skew(Record, frozen=True):
     With `monotonic` the monotonic clock jumps there too. It promises not to, but a restored virtual machine can break
     that promise. Timers that are set keep their length in any case.
     """
+
+    TOUCH: ClassVar[Touch] = Touch(Target.CLOCK, Harm.MISTIMES)
 
     node: str
     offset: int
@@ -141,6 +164,8 @@ class Drift(Record, frozen=True):
     `ppm` must be above -1,000,000.
     """
 
+    TOUCH: ClassVar[Touch] = Touch(Target.CLOCK, Harm.MISTIMES, lasts=True)
+
     node: str
     ppm: int
 
@@ -151,6 +176,8 @@ class Drift(Record, frozen=True):
 class SlowDisk(Record, frozen=True):
     """Let each sync take `latency`. None restores the initial one."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.DISK, Harm.SLOWS, lasts=True)
+
     node: str
     latency: int | None
 
@@ -158,11 +185,15 @@ class SlowDisk(Record, frozen=True):
 class FailDisk(Record, frozen=True):
     """Let the next write fail. The node then ends its own life, because it cannot trust its disk any more."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.DISK, Harm.DAMAGES)
+
     node: str
 
 
 class LyingDisk(Record, frozen=True):
     """Let syncs return without making anything durable, like a volatile cache."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.DISK, Harm.DAMAGES, lasts=True)
 
     node: str
     lying: bool = True
@@ -175,12 +206,16 @@ class CorruptDisk(Record, frozen=True):
     not start, as etcd and ZooKeeper do not. A machine that runs does not notice: it has its data in memory.
     """
 
+    TOUCH: ClassVar[Touch] = Touch(Target.DISK, Harm.DAMAGES)
+
     node: str
     place: str = ""
 
 
 class UnreadableDisk(Record, frozen=True):
     """Let every read fail. Services read when they start, so none starts; one that runs does not notice."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.DISK, Harm.DAMAGES, lasts=True)
 
     node: str
 
@@ -191,17 +226,23 @@ class FullDisk(Record, frozen=True):
     Whatever follows such a write waits with it, so nothing is acknowledged that the disk has not taken.
     """
 
+    TOUCH: ClassVar[Touch] = Touch(Target.DISK, Harm.HOLDS, lasts=True)
+
     node: str
 
 
 class MendDisk(Record, frozen=True):
     """End all faults of the disk. A flipped bit is restored."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.DISK)
+
     node: str
 
 
 class WipeDisk(Record, frozen=True):
     """Erase the disk. The node must be down."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.DISK, Harm.DAMAGES)
 
     node: str
 
@@ -215,11 +256,15 @@ class Partition(Record, frozen=True):
     It replaces an earlier partition. Nodes that are in no group, such as clients, can reach all others.
     """
 
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS, Harm.BLOCKS, lasts=True)
+
     groups: tuple[tuple[str, ...], ...]
 
 
 class Cut(Record, frozen=True):
     """Cut the link in this direction. Packets under way are lost."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS, Harm.BLOCKS, lasts=True)
 
     source: str
     target: str
@@ -228,17 +273,23 @@ class Cut(Record, frozen=True):
 class Mute(Record, frozen=True):
     """Cut every link from the node. It still hears the others."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS, Harm.BLOCKS, lasts=True)
+
     node: str
 
 
 class Deafen(Record, frozen=True):
     """Cut every link to the node. The others still hear it."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS, Harm.BLOCKS, lasts=True)
+
     node: str
 
 
 class Delay(Record, frozen=True):
     """Change the latency of the link. None restores the initial one."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS, Harm.SLOWS, lasts=True)
 
     source: str
     target: str
@@ -248,6 +299,8 @@ class Delay(Record, frozen=True):
 class Slow(Record, frozen=True):
     """Let every packet take `extra` longer. 0 ends that."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS, Harm.SLOWS, lasts=True)
+
     source: str
     target: str
     extra: int
@@ -255,6 +308,8 @@ class Slow(Record, frozen=True):
 
 class Lose(Record, frozen=True):
     """Lose packets with this probability."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS, Harm.LOSES, lasts=True, is_by_chance=True)
 
     source: str
     target: str
@@ -264,6 +319,8 @@ class Lose(Record, frozen=True):
 class Duplicate(Record, frozen=True):
     """Deliver packets twice with this probability."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS, Harm.DUPLICATES, lasts=True, is_by_chance=True)
+
     source: str
     target: str
     probability: float
@@ -271,6 +328,8 @@ class Duplicate(Record, frozen=True):
 
 class Reorder(Record, frozen=True):
     """Delay packets by up to `window` with this probability. Only these can be overtaken by later ones."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS, Harm.REORDERS, lasts=True, is_by_chance=True)
 
     source: str
     target: str
@@ -281,6 +340,8 @@ class Reorder(Record, frozen=True):
 class Limit(Record, frozen=True):
     """Limit the bandwidth of the link; 0 is no limit. A packet that does not fit into the queue is lost."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS, Harm.THROTTLES, lasts=True)
+
     source: str
     target: str
     bytes_per_second: int
@@ -290,6 +351,8 @@ class Limit(Record, frozen=True):
 class Hold(Record, frozen=True):
     """Keep all packets back, also those under way, until the link is released, healed or cut."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS, Harm.HOLDS, lasts=True)
+
     source: str
     target: str
 
@@ -297,12 +360,16 @@ class Hold(Record, frozen=True):
 class Release(Record, frozen=True):
     """End a `Hold`. What was held arrives now, in order."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS)
+
     source: str
     target: str
 
 
 class HealLink(Record, frozen=True):
     """Restore the link to its initial state in this direction. What was held arrives now."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS)
 
     source: str
     target: str
@@ -313,6 +380,8 @@ class OfKind(Record, frozen=True):
 
     `kind` is the name of the message's type. Such messages can be overtaken by others, but not by each other.
     """
+
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS)
 
     kind: str
     fault: Cut | Delay | Slow | Lose | Duplicate | Reorder | Limit | Hold | Release | HealLink
@@ -334,12 +403,16 @@ class Heal(Record, frozen=True):
     The queue of a limited link drains at once. `remnants.py` says what becomes of packets on a slow link.
     """
 
+    TOUCH: ClassVar[Touch] = Touch(Target.LINKS)
+
 
 class Calm(Record, frozen=True):
     """End the faults: links, disks and speeds get their initial state, clocks do not drift, and all nodes are up.
 
     A clock that is wrong stays wrong by as much. No `When` is waited for any more.
     """
+
+    TOUCH: ClassVar[Touch] = Touch(Target.CLUSTER)
 
 
 # ---------------------------------------------------------------- single messages and timers
@@ -348,11 +421,15 @@ class Calm(Record, frozen=True):
 class DeliverMessage(Record, frozen=True):
     """Let a message under way arrive now, also one that is held. `number` is `Arrival.number`."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.MESSAGE)
+
     number: int
 
 
 class HoldMessage(Record, frozen=True):
     """Keep a message under way back until it is delivered, or its link is released, healed or cut."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.MESSAGE, Harm.HOLDS)
 
     number: int
 
@@ -360,17 +437,23 @@ class HoldMessage(Record, frozen=True):
 class DropMessage(Record, frozen=True):
     """Lose a message under way."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.MESSAGE, Harm.LOSES)
+
     number: int
 
 
 class DoubleMessage(Record, frozen=True):
     """Let a message under way arrive twice, one right after the other. Of a held one, a copy arrives now."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.MESSAGE, Harm.DUPLICATES)
+
     number: int
 
 
 class DelayMessage(Record, frozen=True):
     """Let a message under way arrive `extra` later. Others do not wait for it."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.MESSAGE, Harm.SLOWS)
 
     number: int
     extra: int
@@ -379,6 +462,8 @@ class DelayMessage(Record, frozen=True):
 class FireTimer(Record, frozen=True):
     """Let a timer run out now, if it is set."""
 
+    TOUCH: ClassVar[Touch] = Touch(Target.TIMER, Harm.MISTIMES)
+
     node: str
     service: str
     timer: str
@@ -386,6 +471,8 @@ class FireTimer(Record, frozen=True):
 
 class PostponeTimer(Record, frozen=True):
     """Let a timer run out `extra` later, if it is set."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.TIMER, Harm.MISTIMES)
 
     node: str
     service: str
@@ -403,6 +490,8 @@ class When(Record, frozen=True):
     journal or the type of what is written there. Faults come right after the turn: writes are not synced yet, and
     messages that wait for the disk have not left. After "syncs" the write is durable, and those messages still wait.
     """
+
+    TOUCH: ClassVar[Touch] = Touch(Target.CLUSTER)
 
     node: str
     trigger: str = field(name="deed")
@@ -422,5 +511,14 @@ NetworkFault = LinkFault | Mute | Deafen | Partition | Heal
 
 Fault = LifeFault | ServiceFault | ClockFault | DiskFault | NetworkFault | MessageFault | TimerFault | When | Calm
 
-DELAYING = (Slow, Delay, Hold, Reorder, Limit, HoldMessage, DelayMessage)
+KINDS: tuple[type[Fault], ...] = get_args(Fault)
+
+
+def kinds_that(target: Target, *harms: Harm) -> tuple[type[Fault], ...]:
+    """The kinds of fault that do one of these harms to the target."""
+    return tuple(kind for kind in KINDS if kind.TOUCH.target is target and kind.TOUCH.harm in harms)
+
+
+_MAKE_LATE = (Harm.SLOWS, Harm.HOLDS, Harm.REORDERS, Harm.THROTTLES)
+DELAYING = (*kinds_that(Target.LINKS, *_MAKE_LATE), *kinds_that(Target.MESSAGE, *_MAKE_LATE))
 """The faults that can make a packet late."""

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from typing import Literal
 
-from nodes.faults import Cut, Deafen, DropMessage, Fault, Limit, Lose, Mute, Partition
+from nodes.faults import Cut, Fault, Limit, Partition, kinds_that
+from nodes.touches import Harm, Target
 
 # On the link. "Is" means that the packet could not leave, and "was" that it was under way when the fault began.
 IS_CUT = "the link is cut"
@@ -26,14 +27,15 @@ SERVICE_STOPPED = "the service was stopped"
 NO_TARGET = "the target does not exist"
 NO_CONNECTION = "the connection has ended"
 
+_CUTTING = tuple(kind for kind in kinds_that(Target.LINKS, Harm.BLOCKS) if kind is not Partition)
 LOSING: dict[str, tuple[type[Fault], ...]] = {
-    IS_CUT: (Cut, Mute, Deafen),
-    WAS_CUT: (Cut, Mute, Deafen),
+    IS_CUT: _CUTTING,
+    WAS_CUT: _CUTTING,
     IS_PARTITIONED: (Partition,),
     WAS_PARTITIONED: (Partition,),
-    BY_CHANCE: (Lose,),
-    DROPPED: (DropMessage,),
-    QUEUE_FULL: (Limit,),
+    BY_CHANCE: kinds_that(Target.LINKS, Harm.LOSES),
+    DROPPED: kinds_that(Target.MESSAGE, Harm.LOSES),
+    QUEUE_FULL: kinds_that(Target.LINKS, Harm.THROTTLES),
 }
 """By the reason for which a link loses a packet: the faults behind it."""
 SENT_AGAIN = {reason: f"{reason}, but TCP will try again" for reason in LOSING} | {

@@ -178,6 +178,32 @@ class Link:
                 assert_never(fault)
         self.update_plain()
 
+    def has(self, fault: LinkFault) -> bool:
+        """Whether the link is already as this fault would leave it."""
+        if isinstance(fault, OfKind):
+            of_kind = self.kinds.get(fault.kind) or Link(self.source, self.target, NO_TIME, 0)
+            return of_kind.has(fault.fault)
+        ends = self.source, self.target
+        latency = None if self.latency == self.usual else self.latency
+        in_effect: list[LinkFault] = [
+            Delay(*ends, latency),
+            Slow(*ends, self.extra),
+            Lose(*ends, self.loss),
+            Duplicate(*ends, self.duplicate),
+            Reorder(*ends, self.reorder, self.window),
+        ]
+        if self.cut:
+            in_effect.append(Cut(*ends))
+        if self.held:
+            in_effect.append(Hold(*ends))
+        elif not self.kinds:
+            in_effect.append(Release(*ends))
+        if not self.limit:  # In the first fault edition, even the same limit again empties the queue.
+            in_effect.append(Limit(*ends, 0))
+        if not (self.blocked or self.is_disturbed):
+            in_effect.append(HealLink(*ends))
+        return fault in in_effect
+
     def _hold(self, fault: Hold | Release) -> None:
         """A release ends the holds of single kinds, too."""
         self.held = isinstance(fault, Hold)
@@ -212,7 +238,22 @@ class Link:
     @property
     def disordered(self) -> bool:
         """Whether a fault is active, other than a cut, a partition or another latency."""
-        return bool(self.extra or self.loss or self.duplicate or self.reorder or self.limit or self.held or self.kinds)
+        return bool(self.is_slow or self.loss_share or self.duplicate or self.reorder or self.held or self.kinds)
+
+    @property
+    def loss_share(self) -> float:
+        """The share of its packets that chance takes."""
+        return self.loss
+
+    @property
+    def is_slow(self) -> bool:
+        """Whether a fault adds time to the latency of every packet."""
+        return bool(self.extra or self.limit)
+
+    @property
+    def delays_packets(self) -> bool:
+        """Whether a fault may make a packet late."""
+        return bool(self.is_slow or self.reorder or self.held or self.latency != self.usual)
 
     @property
     def undelivered(self) -> float:
@@ -220,7 +261,7 @@ class Link:
 
         It leaves out what depends on the traffic: `kinds`, a full queue, and that TCP sends again.
         """
-        return 1.0 if self.blocked or self.held else self.loss
+        return 1.0 if self.blocked or self.held else self.loss_share
 
     @property
     def blocked(self) -> bool:
@@ -230,12 +271,12 @@ class Link:
     @property
     def is_lossy(self) -> bool:
         """Whether any packet can get lost, whatever it carries."""
-        return self.blocked or self.loss > 0
+        return self.blocked or self.loss_share > 0
 
     @property
     def loses_packets(self) -> bool:
         """Whether it delivers nothing, or has a loss that has shown."""
-        return self.undelivered >= 1 or (self.loss > 0 and self.has_lost)
+        return self.undelivered >= 1 or (self.loss_share > 0 and self.has_lost)
 
     @property
     def has_touched_packets(self) -> bool:

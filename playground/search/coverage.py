@@ -52,10 +52,8 @@ def under_way(world: World) -> tuple[str, ...]:
         "disk": any(disk.full or disk.lying or disk.latency != disk.usual_latency for disk in (n.disk for n in nodes)),
         "clock": any(each.clock.ppm or each.clock.offset(world.now) for each in nodes),
         "cut": any(each.blocked for each in links),
-        "loss": any(each.loss for each in links),
-        "delay": any(
-            each.extra or each.reorder or each.limit or each.held or each.latency != each.usual for each in links
-        ),
+        "loss": any(each.loss_share for each in links),
+        "delay": any(each.delays_packets for each in links),
         "twice": any(each.duplicate for each in links),
     }
     return tuple(name for name, is_there in found.items() if is_there) or (CALM,)

@@ -11,8 +11,10 @@ from algorithms.machine import Cell
 from nodes import faults
 from nodes.losses import LOSING
 from nodes.network import Link
+from nodes.touches import Harm, Target
 from playground.debug.export.page import embed
 from playground.runs.advice.situation import Situation
+from playground.runs.commands.standing_faults import ENDED_BY
 from playground.runs.narration.captions.commands import caption
 from playground.runs.narration.console import carry_out
 from playground.runs.narration.story.actions import action_lines
@@ -26,6 +28,7 @@ from playground.session.spec import Spec
 from tui.frame.link_words import disorder
 
 SENTENCE = re.compile(r"([A-Z]|[nc]\d)[^][{}@]*\.")
+ON_LINKS = [each for each in DESCRIPTIONS if each.subject == "links"]
 
 
 def test_every_kind_of_fault_has_a_sample():
@@ -53,6 +56,28 @@ def test_a_fault_of_a_link_has_a_badge_and_is_named_for_the_packets_that_it_lose
     carried = [link.carry("s", 0, Cell("x" * 10_000, None)) for _ in range(50)]
     for reason in {each for each in carried if isinstance(each, str)}:
         assert type(fault) in LOSING[reason]
+
+
+def test_every_kind_of_fault_declares_what_it_touches():
+    groups = {Target.DISK: faults.DiskFault, Target.LINKS: faults.NetworkFault, Target.MESSAGE: faults.MessageFault}
+    for target, group in groups.items():
+        assert {kind for kind in faults.KINDS if kind.TOUCH.target is target} == set(get_args(group))
+    for kind in faults.KINDS:
+        assert kind.TOUCH.is_by_chance == ("probability" in kind.__struct_fields__)
+
+
+@pytest.mark.parametrize(
+    "described", ON_LINKS, ids=lambda each: each.name
+)
+def test_a_link_shows_its_readers_the_harm_that_its_fault_declares(described):
+    fault = described.samples[0]
+    link = Link(fault.source, fault.target, faults.Constant(1_000), 1)
+    assert link.has(fault) == (fault.TOUCH.harm is Harm.NONE)
+    link.disturb(fault)
+    assert link.blocked == (fault.TOUCH.harm is Harm.BLOCKS)
+    assert (link.loss_share > 0) == (fault.TOUCH.harm is Harm.LOSES)
+    assert link.delays_packets == isinstance(fault, faults.DELAYING)
+    assert (type(fault) in ENDED_BY) == (described.undo is not None)
 
 
 @pytest.mark.slow

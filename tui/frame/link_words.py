@@ -97,9 +97,9 @@ def broken_links(network: Network, topology: Topology) -> list[BrokenLink]:
 def _one_direction(link: Link) -> BrokenLink:
     if link.blocked:
         return BrokenLink(link.source, link.target, is_one_way=True, is_cut=True, state="cut", detail="")
-    if link.loss:
+    if link.loss_share:
         state = "lossy"
-    elif link.extra or link.limit:
+    elif link.is_slow:
         state = "slow"
     else:
         state = "faulty"

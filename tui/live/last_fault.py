@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from nodes import faults
+from nodes.touches import Harm, Target
 from playground.runs.commands.add_and_remove_nodes import adds_node
 from playground.runs.commands.standing_faults import Part, ended_parts, lasting_parts
 from playground.session.language import Ask, faults_of, parse
@@ -18,7 +19,11 @@ from tui.systems.questions import FaultKind, LastFault
 
 STOPS = {faults.Kill: "killed", faults.PowerLoss: "switched off", faults.ShutDown: "shut down", faults.Pause: "paused"}
 CUTS = (faults.Partition, faults.Cut)
-ON_LINKS = {faults.Cut: "cut", faults.Slow: "slowed", faults.Delay: "slowed", faults.Lose: "made lossy"}
+ON_LINKS: dict[type, str] = {
+    faults.Cut: "cut",
+    **dict.fromkeys(faults.kinds_that(Target.LINKS, Harm.SLOWS), "slowed"),
+    **dict.fromkeys(faults.kinds_that(Target.LINKS, Harm.LOSES), "made lossy"),
+}
 OF_CONSUMERS = {"consume": "joined", "consume stop": "left"}
 """By the verb of a request: what its client did."""
 

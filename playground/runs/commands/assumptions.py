@@ -11,14 +11,15 @@ from playground.figures.record import ServiceFigures
 from playground.runs.commands.circumstances import Played
 from playground.runs.commands.shortfalls import ASSUMED, UNTESTED, Shortfall
 from playground.session.language import write_duration
+from playground.session.language.faults import LOSSY
 from playground.session.plugin.assumptions import CUTS, Assumption, Circumstances
 from playground.session.plugin.production import Production
 from playground.session.production import parts_of
 from playground.session.variation import as_options
 from playground.status.words import lasting, listed
 
-LOSING = (*CUTS, "lose")
-COMPARED = ("kill", "pause", "shut down", "restart", "add consumer", "remove consumer", *LOSING)
+LOSING = (*CUTS, *LOSSY)
+COMPARED = ("kill", "pause", "shut down", "restart", "add consumer", "remove consumer", "lose", *CUTS)
 """The kinds of fault that `tests/bench/beside_real.py` has applied to the real systems."""
 MOST_NAMED = 3
 USUAL_SERVERS = ("n1", "n2", "n3", "n4", "n5")

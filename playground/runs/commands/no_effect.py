@@ -8,7 +8,6 @@ from itertools import chain, permutations
 from algorithms.machine import WallClock
 from nodes import faults
 from nodes.faults import Fault, LinkFault
-from nodes.network import NO_TIME, Link
 from nodes.node import Node
 from nodes.world import World
 from playground.session.session import Session
@@ -18,7 +17,7 @@ from playground.session.timelines import title_of
 def is_void(fault: Fault, world: World) -> bool:
     """Whether a fault that is about to strike changes nothing, as `resume all` does to a node that runs."""
     if isinstance(fault, LinkFault):
-        return not world.held and _link_has(world.network.link(fault.source, fault.target), fault)
+        return not world.held and world.network.link(fault.source, fault.target).has(fault)
     match fault:
         case faults.Mute(name) | faults.Deafen(name):
             ways = ((name, each) if type(fault) is faults.Mute else (each, name) for each in world.names)
@@ -35,43 +34,29 @@ def is_void(fault: Fault, world: World) -> bool:
 def _node_has(node: Node, fault: Fault) -> bool:
     if isinstance(fault, faults.ServiceFault):
         return not node.up or (fault.service in node.machines) == isinstance(fault, faults.StartService)
-    name, disk = node.name, node.disk
-    is_damaged = disk.lying or disk.fails_next or disk.full or disk.unreadable or disk.flipped
-    return fault in (
-        not node.up and node.starts_at is None and faults.Kill(name),
-        (not node.up or node.is_shutting_down) and faults.ShutDown(name),
-        (not node.up or node.paused) and faults.Pause(name),
-        not node.paused and faults.Resume(name),
-        faults.SlowNode(name, None if node.service_time == node.usual_service_time else node.service_time),
-        faults.Drift(name, node.clock.ppm),
-        faults.LyingDisk(name, disk.lying),
-        faults.SlowDisk(name, disk.latency),
-        disk.full and faults.FullDisk(name),
-        not is_damaged and disk.latency == disk.usual_latency and faults.MendDisk(name),
-    )
+    if isinstance(fault, faults.DiskFault):
+        return node.disk.has(fault)
+    match fault:
+        case faults.Kill():
+            return not node.up and node.starts_at is None
+        case faults.ShutDown():
+            return not node.up or node.is_shutting_down
+        case faults.Pause():
+            return not node.up or node.paused
+        case faults.Resume():
+            return not node.paused
+        case faults.SlowNode(_, service_time):
+            is_usual = node.service_time == node.usual_service_time
+            return service_time == (None if is_usual else node.service_time)
+        case faults.Drift(_, ppm):
+            return ppm == node.clock.ppm
+    return False
 
 
 def _is_calm(node: Node) -> bool:
     name = node.name
     repairs = faults.Resume(name), faults.MendDisk(name), faults.SlowNode(name, None), faults.Drift(name, 0)
     return node.up and len(node.machines) == len(node.factories) and all(_node_has(node, each) for each in repairs)
-
-
-def _link_has(link: Link, fault: LinkFault) -> bool:
-    ends = link.source, link.target
-    if isinstance(fault, faults.OfKind):
-        return _link_has(link.kinds.get(fault.kind) or Link(*ends, NO_TIME, 0), fault.fault)
-    return fault in (
-        link.cut and faults.Cut(*ends),
-        faults.Hold(*ends) if link.held else not link.kinds and faults.Release(*ends),
-        faults.Delay(*ends, None if link.latency == link.usual else link.latency),
-        faults.Slow(*ends, link.extra),
-        faults.Lose(*ends, link.loss),
-        faults.Duplicate(*ends, link.duplicate),
-        faults.Reorder(*ends, link.reorder, link.window),
-        not link.limit and faults.Limit(*ends, 0),  # Any other limit empties the queue.
-        not (link.blocked or link.is_disturbed) and faults.HealLink(*ends),
-    )
 
 
 def why_void(fault: Fault, session: Session) -> str:

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from nodes import faults
 from nodes.faults import Fault
+from nodes.touches import Harm, Target, Touch
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
 from playground.session.language import Command, faults_of, parse
@@ -18,21 +19,30 @@ from playground.session.language.faults import undoing
 from playground.session.language.values import Named, OnLinks, OnNodes, SetLoad
 from playground.session.session import Session
 
-DOWN = (faults.Kill, faults.PowerLoss, faults.ShutDown)
+DOWN = tuple(kind for kind in faults.kinds_that(Target.PROCESS, Harm.STOPS) if kind.TOUCH.lasts)
 """The faults that keep a node down until it is restarted."""
 _REBOOTS = (faults.Kill, faults.PowerLoss, faults.Restart)
 _HEALS = (faults.Heal, faults.HealLink)
-_ON_LINKS = (faults.Cut, faults.Delay, faults.Slow, faults.Lose, faults.Duplicate, faults.Reorder, faults.Limit)
-_ON_DISKS = (faults.SlowDisk, faults.LyingDisk, faults.UnreadableDisk, faults.FullDisk)
-ENDED_BY: dict[type, tuple[type, ...]] = {
-    **dict.fromkeys(DOWN, (faults.Restart,)),
-    **dict.fromkeys((faults.Partition, *_ON_LINKS), _HEALS),
-    **dict.fromkeys(_ON_DISKS, (faults.MendDisk,)),
-    **dict.fromkeys((faults.SlowNode, faults.Drift), ()),
-    faults.Hold: (faults.Release, *_HEALS),
-    faults.Pause: (faults.Resume, *_REBOOTS),
-    faults.StopService: (faults.StartService, *_REBOOTS),
-}
+
+
+def _repairs_of(touch: Touch) -> tuple[type, ...]:
+    match touch.target, touch.harm:
+        case Target.LINKS, Harm.HOLDS:
+            return faults.Release, *_HEALS
+        case Target.LINKS, _:
+            return _HEALS
+        case Target.DISK, _:
+            return (faults.MendDisk,)
+        case Target.PROCESS, Harm.STOPS:
+            return (faults.Restart,)
+        case Target.PROCESS, Harm.HOLDS:
+            return faults.Resume, *_REBOOTS
+        case Target.SERVICE, _:
+            return faults.StartService, *_REBOOTS
+    return ()
+
+
+ENDED_BY: dict[type, tuple[type, ...]] = {kind: _repairs_of(kind.TOUCH) for kind in faults.KINDS if kind.TOUCH.lasts}
 """The faults that last, and what ends them in the same place, besides `calm` and a newer fault of their own kind."""
 
 Place = tuple[str, ...]
@@ -56,8 +66,8 @@ def is_repair(fault: Fault) -> bool:
             return is_repair(fault.fault)
         case faults.StartService() | faults.Drift(ppm=0) | faults.Skew(offset=0):
             return True
-        case faults.Lose() | faults.Duplicate() | faults.Reorder():
-            return fault.probability == 0
+    if fault.TOUCH.is_by_chance:
+        return getattr(fault, "probability", None) == 0
     return fault_line(fault)[0] is Sort.HEALED
 
 

@@ -18,14 +18,13 @@ from nodes.faults import Constant, Exponential, Uniform
 from playground.io.errors import BadInput
 from playground.runs.chaos.fault_kinds import BY_VERB, ending
 from playground.session.language import Ask, Command, parse, write
+from playground.session.language.faults import CHANCES
 from playground.session.language.values import Calm, HealAll, OnLinks, OnPoint
 from playground.session.language.wire import is_wire_line
 from playground.session.recording import Intervention, Recording, cluster_table, spec_of, workload_table
 from playground.session.spec import Spec
 from playground.session.workload import WorkloadSpec
 
-CHANCES = ("lose", "duplicate", "reorder")
-"""The faults of links whose first argument is a probability."""
 STRUCTURE = ("nodes", "clients", "services", "kind", "quiet", "draws", "only")
 """Keys of a scenario's tables that are no settings: without them a run would not be smaller."""
 LARGE_COUNT = 10
@@ -328,7 +327,7 @@ def _without_chance(command: Any, certain: bool) -> Any:
             return fault and replace(command, fault=fault)
         case OnLinks(fault="delay", arguments=(Uniform() | Exponential() as latency,)):
             return replace(command, arguments=(Constant(typical(latency)),))
-        case OnLinks(fault="lose" | "duplicate", arguments=(share,)) if certain:
+        case OnLinks(fault=fault, arguments=(share,)) if certain and fault in CHANCES:
             return replace(command, arguments=(float(bool(share)),))
         case OnLinks(fault=fault) if fault in CHANCES:
             return None

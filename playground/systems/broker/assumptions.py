@@ -6,6 +6,7 @@ Kafka's defaults are from `ReplicationConfigs`, `ServerLogConfigs` and `GroupCoo
 from __future__ import annotations
 
 from algorithms.broker.commands import AlterTopic, CreateTopic
+from playground.session.language.faults import LOSSY
 from playground.session.plugin.assumptions import STARTS, Assumption, Circumstances, data_size
 from playground.session.plugin.faults import write_list
 from playground.status.stoppage import Lack
@@ -130,7 +131,7 @@ ASSUMPTIONS = (
 
 DIFFERENCES = (
     Assumption(
-        "kafka-loss", "Under heavy packet loss, real Kafka can stall twice as long", lambda run: run.of_kind("lose")
+        "kafka-loss", "Under heavy packet loss, real Kafka can stall twice as long", lambda run: run.of_kind(*LOSSY)
     ),
     Assumption(
         "kafka-rolling-restart",

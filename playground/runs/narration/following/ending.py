@@ -97,7 +97,7 @@ class Ending:
         if any(link.blocked for link in links):
             clauses.append("links are still cut")
         disturbed = [link for link in links if link.is_disturbed and not link.blocked]
-        if any(link.loss for link in disturbed):
+        if any(link.loss_share for link in disturbed):
             clauses.append("messages are still being lost")
         elif disturbed:
             clauses.append("links are still disturbed")

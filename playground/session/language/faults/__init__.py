@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from nodes import faults
 from nodes.faults import Fault
+from nodes.touches import Harm
 from playground.session.language.faults.description import Description, Wording
 from playground.session.language.faults.disks import DISKS
 from playground.session.language.faults.moments import MOMENTS
@@ -47,6 +48,11 @@ BY_RULE = {
 """The descriptions that have a grammar, by the alias that it gets in the parser."""
 _BY_NAME = {(each.subject, each.name): each for each in BY_RULE.values()}
 _WORDINGS = {type(each.samples[0]): each.wording for each in DESCRIPTIONS if each.wording}
+_ON_LINKS = {each.name: each.touch for each in DESCRIPTIONS if each.subject == "links" and each.touch}
+LOSSY = tuple(name for name, touch in _ON_LINKS.items() if touch.harm is Harm.LOSES)
+"""The commands that make links lose a share of their packets."""
+CHANCES = tuple(name for name, touch in _ON_LINKS.items() if touch.is_by_chance)
+"""The commands on links whose first argument is a probability."""
 
 
 def description_of(command: OnNodes | OnLinks | OnMessage) -> Description:

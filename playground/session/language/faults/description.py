@@ -8,6 +8,7 @@ from typing import Any, Literal, NamedTuple
 from nodes.faults import Fault
 from nodes.network import Link
 from nodes.node import Node
+from nodes.touches import Touch
 from playground.session.events.happening import Sort
 from playground.session.plugin.forms import Form
 
@@ -101,6 +102,11 @@ class Description(NamedTuple):
         """What its grammar applies it to; empty if it has none."""
         words = self.grammar.split()
         return next((each for each in _SUBJECTS if each in words), "")
+
+    @property
+    def touch(self) -> Touch | None:
+        """What its fault touches; None if another description has the samples of that fault."""
+        return self.samples[0].TOUCH if self.samples else None
 
     def written(self, subject: str, *arguments: Any) -> str:
         """The line for these nodes or links."""

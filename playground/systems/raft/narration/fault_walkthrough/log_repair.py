@@ -92,7 +92,7 @@ class RepairSteps:
     def _is_routine(self, leader: str, follower: str) -> bool:
         """Over lossy links, every follower misses an entry sooner or later. The first one stands for the others."""
         link = self._trail.world.network.links_from[leader].get(follower)
-        return link is not None and bool(link.loss) and not self._trail.is_first("repair after a loss")
+        return link is not None and link.loss_share > 0 and not self._trail.is_first("repair after a loss")
 
     def _tell_rejection(self, node: str, note: Note) -> None:
         told, term = values(note), self._servers.state(node).current_term
