@@ -45,7 +45,8 @@ def why_broken(acceptors: int, quorums: Quorums) -> str:
     for phase, size in ((1, quorums.phase_1), (2, quorums.phase_2)):
         if not 1 <= size <= acceptors:
             return f"a phase {phase} quorum of {size} is impossible with {acceptors} acceptors"
-    one, two = quorums.phase_1, quorums.phase_2
+    one = quorums.phase_1
+    two = quorums.phase_2
     if one + two > acceptors:
         return ""
     apart = f"quorums of {one} (phase 1) and {two} (phase 2) need not intersect among {acceptors} acceptors"

@@ -39,7 +39,8 @@ class Client(ABC):
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         """Take one turn. The first event of a life is `Started`."""
-        self._effects, self._now = [], now
+        self._effects = []
+        self._now = now
         if type(event) is Received:
             self._on_response(event.source, event.message)
         elif type(event) is TimerFired:

@@ -42,7 +42,8 @@ class Uptime:
     def read(self, clock: int) -> int:
         """The time since the first reading; `clock` is what the node's clock shows now."""
         if self._clock is not None and clock > self._clock:
-            passed, longest = clock - self._clock, self._longest
+            passed = clock - self._clock
+            longest = self._longest
             self._elapsed += passed if longest is None or passed < longest else longest
         self._clock = clock
         return self._elapsed

@@ -269,7 +269,8 @@ class Rule(_Citation):
         return Note("", cited.source, cited.id, Words(self, values))
 
 
-LONGEST_VALUE, SHORTENED_VALUE = 400, 40
+LONGEST_VALUE = 400
+SHORTENED_VALUE = 40
 
 
 @final

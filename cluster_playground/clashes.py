@@ -88,7 +88,8 @@ class _Preferring:
     """A finder that looks for some top-level modules in one folder first."""
 
     def __init__(self, names: Sequence[str], folder: str) -> None:
-        self._names, self._folder = names, folder
+        self._names = names
+        self._folder = folder
 
     def find_spec(self, name: str, path: object, target: object = None) -> ModuleSpec | None:
         return PathFinder.find_spec(name, [self._folder]) if name in self._names else None
@@ -130,9 +131,11 @@ def hidden_by(folder: str) -> list[str]:
 
 def joint_packages(folder: str) -> dict[str, ModuleType]:
     """For each plain folder with the name of a package of ours: a package with the user's modules, and then ours."""
-    found, hidden = {}, hidden_by(folder)
+    found = {}
+    hidden = hidden_by(folder)
     for name in _plain_folders_in(folder):
-        ours, found[name] = import_module(name), ModuleType(name)
+        ours = import_module(name)
+        found[name] = ModuleType(name)
         vars(found[name]).update({key: value for key, value in vars(ours).items() if f"{name}.{key}" not in hidden})
         found[name].__path__ = [os.path.join(folder, name), *ours.__path__]
     return found

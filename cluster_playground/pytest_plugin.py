@@ -131,10 +131,12 @@ def _simulated(item: pytest.Item) -> pytest.Mark | None:
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Each seed is a test of its own, so it has fresh fixtures and pytest-xdist can spread them."""
-    marker, option = metafunc.definition.get_closest_marker("chaos"), metafunc.config.option
+    marker = metafunc.definition.get_closest_marker("chaos")
+    option = metafunc.config.option
     if marker is None or not (_is_ours(metafunc) or {"seeds", "profile"} & {*marker.kwargs}):
         return
-    name, seeds = metafunc.definition.name, option.chaos_seeds or marker.kwargs.get("seeds", USUAL_SEEDS)
+    name = metafunc.definition.name
+    seeds = option.chaos_seeds or marker.kwargs.get("seeds", USUAL_SEEDS)
     if not _is_ours(metafunc):
         pytest.fail(f"{name} is marked chaos, so it needs the playground's fixture `cluster`", pytrace=False)
     seeds = range(1, seeds + 1) if type(seeds) is int else seeds

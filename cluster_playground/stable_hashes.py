@@ -26,7 +26,8 @@ def pin() -> None:
     """From now on, instances of newly defined classes are numbered in the order in which they are first hashed."""
     if sys.implementation.name != "cpython":
         return
-    by_address, earlier = object.__hash__, _all_classes()
+    by_address = object.__hash__
+    earlier = _all_classes()
     numbers: dict[int, tuple[int, object]] = {}
 
     def by_number(self: object) -> int:

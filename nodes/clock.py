@@ -60,11 +60,15 @@ class Clock:
     def skew(self, now: int, offset: int, monotonic: bool = False) -> None:
         """Set the wall clock to `offset` ahead of true time; with `monotonic`, both clocks."""
         if monotonic:
-            self._local, self._true = now + offset, now
-        self.wall_offset, self.wrong = now + offset - self.read(now), True
+            self._local = now + offset
+            self._true = now
+        self.wall_offset = now + offset - self.read(now)
+        self.wrong = True
 
     def drift(self, now: int, ppm: int) -> None:
         """Let the clock run fast by `ppm` parts per million from now on."""
         assert ppm > -MILLION, f"A clock with a drift of {ppm} ppm would stand still or run back."
-        self._local, self._true, self.ppm = self.read(now), now, ppm
+        self._local = self.read(now)
+        self._true = now
+        self.ppm = ppm
         self.wrong = self.wrong or ppm != 0

@@ -170,7 +170,8 @@ class Disk:
         self.lying = self.fails_next = self.full = self.unreadable = False
         self.flipped: list[Flipped] = []
         for service, file in self.files.items():
-            blocked, file.blocked = file.blocked, []
+            blocked = file.blocked
+            file.blocked = []
             for write in blocked:
                 self.write(service, write)
 
@@ -340,6 +341,8 @@ class Disk:
 
     def wipe(self) -> None:
         """Erase everything, which also makes room."""
-        self.durable, self.flipped, self.full = Image(), [], False
+        self.durable = Image()
+        self.flipped = []
+        self.full = False
         for file in self.files.values():
             file.unsynced.clear()

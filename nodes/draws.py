@@ -65,7 +65,8 @@ class Draws:
         self._named: dict[Occasion, dict[str, int]] = {}
         for each in named:
             self._named.setdefault(each.occasion, {})[each.verb] = each.amount
-        self._quiet, self._contents = quiet, contents
+        self._quiet = quiet
+        self._contents = contents
         self._counts: dict[tuple[str, str, str, str], int] = {}
         self.made: list[Draw] | None = None
         """If this is set to a list, it receives the draws with which a quiet world would repeat the run."""
@@ -109,7 +110,8 @@ class Draws:
         """What survives a power loss, given what was drawn: whole writes, and the records of a torn one."""
         occasion, named = self._next(service, node, "", POWER_LOSS)
         if named or self._quiet:
-            writes, records = named.get("keep", 0), named.get("tear")
+            writes = named.get("keep", 0)
+            records = named.get("tear")
         self._note("keep", occasion, writes)
         if records is not None:
             self._note("tear", occasion, records)

@@ -241,7 +241,8 @@ class Environment:
         return answer.result
 
     def _answer(self, request_id: int, result: Record) -> None:
-        self.outcomes[request_id], self.answered_at[request_id] = result, self.now
+        self.outcomes[request_id] = result
+        self.answered_at[request_id] = self.now
         self.woken.append(request_id)
 
     # ------------------------------------------------------------ timers
@@ -267,12 +268,14 @@ class Environment:
         if timer is None or due < timer.looked_at:
             timer = timer or node.cancelled.pop(key, None)
             if timer is not None and timer.item_at <= due:
-                timer.ticket, timer.looked_at = self.agenda.ticket(due, timer.item), due
+                timer.ticket = self.agenda.ticket(due, timer.item)
+                timer.looked_at = due
             else:
                 timer = Timer(TimerDue(node.name, service, effect.name), self.now, due, due, due)
                 self.agenda.push(due, timer.item)
             node.timers[key] = timer
-        timer.set_at, timer.due = self.now, due
+        timer.set_at = self.now
+        timer.due = due
 
     def _move_timer(self, node: Node, fault: TimerFault) -> None:
         timer = node.timers.get((fault.service, fault.timer))
@@ -351,7 +354,9 @@ class Environment:
             self._start_sync(node, service, file)
 
     def _damage(self, node: Node, fault: DiskFault) -> None:
-        disk, was_full, latency = node.disk, node.disk.full, node.disk.latency
+        disk = node.disk
+        was_full = node.disk.full
+        latency = node.disk.latency
         assert not (node.up and type(fault) is WipeDisk), f"{node.name} is up; its disk cannot be wiped."
         disk.disturb(fault, RandomStream(self.seed, "corrupt", node.name, node.life))
         is_quicker = disk.latency < latency and self.transport is not None  # Runs without TCP keep their digests.
@@ -370,7 +375,8 @@ class Environment:
         """
         inbox = node.inbox
         asked = list(node.asked)
-        machines, refusals = node.machines, node.refusals
+        machines = node.machines
+        refusals = node.refusals
         node.clear()
         node.down_reason = reason
         for file in node.disk.files.values():
@@ -409,7 +415,8 @@ class Environment:
         node.timers = {key: timer for key, timer in node.timers.items() if key[0] != service}
         node.waiting[service].clear()
         node.disk.file(service).blocked.clear()
-        inbox, node.inbox = node.inbox, deque[Item]()
+        inbox = node.inbox
+        node.inbox = deque[Item]()
         for item in inbox:
             concerned = isinstance(item, Arrival | Question) and item.service == service
             if concerned:

@@ -49,7 +49,8 @@ class LaterFields:
 
     def learn(self, kind: type[Record]) -> None:
         """Compare a kind of record with the table."""
-        tag, keys = kind.__struct_config__.tag, kind.__struct_encode_fields__
+        tag = kind.__struct_config__.tag
+        keys = kind.__struct_encode_fields__
         # Records of several systems may have the same name.
         table = self._table() if self._table else _first_fields()
         released = [each for each in table.get(str(tag), ()) if set(each) <= set(keys)]

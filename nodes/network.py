@@ -88,7 +88,10 @@ class Link:
     )  # fmt: skip
 
     def __init__(self, source: str, target: str, usual: Latency, seed: int | str, tcp: bool = False) -> None:
-        self.source, self.target, self.usual, self.tcp = source, target, usual, tcp
+        self.source = source
+        self.target = target
+        self.usual = usual
+        self.tcp = tcp
         self._seed = seed
         self._lanes: dict[str, Lane] = {}
         self.kinds: dict[str, Link] = NO_KINDS
@@ -149,7 +152,9 @@ class Link:
 
     def set_limit(self, bytes_per_second: int, queue: int) -> None:
         """Limit the bandwidth; 0 is no limit. `remnants.replan_link` then moves the waiting packets to the queue."""
-        self.limit, self.queue, self.sent_until = bytes_per_second, queue, LONG_AGO
+        self.limit = bytes_per_second
+        self.queue = queue
+        self.sent_until = LONG_AGO
 
     def disturb(self, fault: LinkFault) -> None:
         """Carry out a fault."""
@@ -165,7 +170,8 @@ class Link:
             case Duplicate(_, _, probability):
                 self.duplicate = probability
             case Reorder(_, _, probability, window):
-                self.reorder, self.window = probability, window
+                self.reorder = probability
+                self.window = window
             case Limit(_, _, bytes_per_second, queue):
                 self.set_limit(bytes_per_second, queue)
             case Hold() | Release():
@@ -222,11 +228,17 @@ class Link:
         self.latency = latency
         match latency:
             case Constant(time):
-                self._floor, self._span, self._mean = time, 0, 0
+                self._floor = time
+                self._span = 0
+                self._mean = 0
             case Uniform(shortest, longest):
-                self._floor, self._span, self._mean = shortest, longest - shortest + 1, 0
+                self._floor = shortest
+                self._span = longest - shortest + 1
+                self._mean = 0
             case Exponential(mean, floor):
-                self._floor, self._span, self._mean = floor, 0, mean
+                self._floor = floor
+                self._span = 0
+                self._mean = mean
         self.update_plain()
 
     def update_plain(self) -> None:
@@ -469,7 +481,8 @@ class Network:
     def _usual_between(self, source: str, target: str) -> Latency:
         if not self.zoning:
             return self.usual
-        one, other = zone_in(self.zoning, source), zone_in(self.zoning, target)
+        one = zone_in(self.zoning, source)
+        other = zone_in(self.zoning, target)
         return self.between_zones if one and other and one != other else self.usual
 
     def links(self) -> list[Link]:

@@ -10,7 +10,8 @@ import sys
 from array import array
 from hashlib import blake2b
 
-MULTIPLIER, INCREMENT = 6364136223846793005, 1442695040888963407
+MULTIPLIER = 6364136223846793005
+INCREMENT = 1442695040888963407
 MASK = (1 << 64) - 1
 INVERSE = pow(MULTIPLIER, -1, MASK + 1)
 
@@ -57,11 +58,14 @@ def _leaps() -> tuple[int, int, int]:
 
     Returns those for 1 to `BATCH` steps side by side, 128 bits each, and the mask of the bits that are used.
     """
-    multiplier, increment = 1, 0
+    multiplier = 1
+    increment = 0
     multipliers = increments = used = 0
     for _ in range(BATCH):
-        multiplier, increment = multiplier * MULTIPLIER & MASK, (increment * MULTIPLIER + INCREMENT) & MASK
-        multipliers, increments = multipliers << 128 | multiplier, increments << 128 | increment
+        multiplier = multiplier * MULTIPLIER & MASK
+        increment = (increment * MULTIPLIER + INCREMENT) & MASK
+        multipliers = multipliers << 128 | multiplier
+        increments = increments << 128 | increment
         used = used << 128 | MASK >> 11 << 11
     return multipliers, increments, used
 
@@ -112,4 +116,6 @@ class BatchedStream(RandomStream):
     def _put_back(self, limit: int) -> None:
         for _ in self._ahead or ():
             self.state = (self.state - INCREMENT) * INVERSE & MASK
-        self._ahead, self._limit, self._streak = None, limit, 0
+        self._ahead = None
+        self._limit = limit
+        self._streak = 0

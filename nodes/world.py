@@ -200,7 +200,11 @@ class World(Traffic):
 
     def _run(self, limit: int, count: int, heed_woken: bool = False) -> None:
         """The main loop. Most items are packets, so their usual delivery is written out here to save a call."""
-        heap, timers, woken, nodes, recent = self.agenda.heap, self.agenda.timers, self.woken, self.nodes, self._recent
+        heap = self.agenda.heap
+        timers = self.agenda.timers
+        woken = self.woken
+        nodes = self.nodes
+        recent = self._recent
         transport = self.transport
         for _ in range(count):
             earlier = heap if heap and (not timers or heap[0] < timers[0]) else timers
@@ -210,7 +214,8 @@ class World(Traffic):
             recent.append(entry)
             self.now, _, item = entry
             if type(item) is Arrival:
-                node, service = nodes[item.target], item.service
+                node = nodes[item.target]
+                service = item.service
                 is_ready = service in node.machines and not node.held and node.busy_until <= self.now
                 if transport is not None and item.socket and not (is_ready and transport.read_at_once(item)):
                     self._deliver(node, transport.receive(item))
@@ -329,7 +334,9 @@ class World(Traffic):
 
     def _drain(self, node: Node) -> None:
         """Do the items of the inbox until the node is busy again."""
-        waiting, node.inbox, node.held = node.inbox, deque(), node.paused
+        waiting = node.inbox
+        node.inbox = deque()
+        node.held = node.paused
         life = node.life
         while waiting and node.up and node.life == life and not node.paused and node.busy_until <= self.now:
             item = waiting.popleft()
@@ -338,7 +345,8 @@ class World(Traffic):
         if not node.up or node.life != life:
             self._lose_inbox(waiting)
         elif waiting:
-            node.inbox, node.held = waiting, True
+            node.inbox = waiting
+            node.held = True
             if not node.paused:
                 self.agenda.push(max(node.busy_until, self.now), Ready(node.name, node.life))
 
@@ -387,7 +395,8 @@ class World(Traffic):
         for when in [awaited for awaited in self._awaited if awaited.node == node.name and is_awaited(awaited)]:
             if self._awaited.get(when, self.now) == self.now:
                 continue
-            self._awaited[when], self.firing = self.now, when
+            self._awaited[when] = self.now
+            self.firing = when
             if not when.always:
                 del self._awaited[when]
             for fault in when.faults:
@@ -570,7 +579,8 @@ class World(Traffic):
 
     def _resume(self, node: Node) -> None:
         """End a pause: first the effects leave whose writes were synced meanwhile, then the inbox is handled."""
-        node.paused, node.held = False, bool(node.inbox)
+        node.paused = False
+        node.held = bool(node.inbox)
         for service in node.waiting:
             self._release(node, service)
         if node.inbox:

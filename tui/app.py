@@ -84,7 +84,8 @@ class PlaygroundApp(App[int]):
     def __init__(self, main: MainScreen, saved_run: Sequence[str] = ()) -> None:
         super().__init__()
         self.stylesheet = QuickStylesheet(variables=self.stylesheet._variables)
-        self.main, self._saved_run = main, saved_run
+        self.main = main
+        self._saved_run = saved_run
         self.failure: BaseException | None = None
         """The exception that ended the program, if one did."""
         self.speed: float | None = None
@@ -188,7 +189,8 @@ class PlaygroundApp(App[int]):
 
     async def on_loaded(self, event: Loaded) -> None:
         """Replace the main screen by one with another run."""
-        old, found = await self._close_main(), event.run
+        old = await self._close_main()
+        found = event.run
         if event.plays and isinstance(found, Scenario):
             speed = pace(found.spec, old.config, STORY_SPEED)
             run = presented(found, found.seed, AUTOMATIC if _sets_its_own_pace(found.spec, self.speed) else speed)
@@ -222,10 +224,12 @@ class PlaygroundApp(App[int]):
         await self._replace(event)
 
     async def _replace(self, event: Replaced) -> None:
-        run, self._before_lesson = event.shown.run, None
+        run = event.shown.run
+        self._before_lesson = None
         if event.shown in self.earlier:
             self.earlier.remove(event.shown)
-        old, is_new = await self._close_main(), not run.closed
+        old = await self._close_main()
+        is_new = not run.closed
         main = MainScreen(run if is_new else moment(run, run.now), old.config, event.shown.heading)
         main.restarting.what_if = event.shown.what_if
         if event.keeps_view:
@@ -347,14 +351,16 @@ def prepared(
     when_ready = not (scenario or lesson or recording or from_zero)
     config = _settings(speed, glyphs, STEADY if when_ready else USUAL)
     if given := lesson.lesson if lesson else recording:
-        spec, seed = given.spec, given.seed
+        spec = given.spec
+        seed = given.seed
     spec = scenario.spec if scenario is not None else spec or showcase()
     what_if = _what_if(scenario or spec, settings) if settings else None
     if what_if is not None:
         changed = what_if.applied()
         scenario, spec = (changed, changed.spec) if isinstance(changed, Scenario) else (None, changed)
     freeze_loaded_code()
-    ending, heading = Ending(), what_if.heading if what_if else _title(recording, saved_run)
+    ending = Ending()
+    heading = what_if.heading if what_if else _title(recording, saved_run)
     with crash_handler(spec, seed) as handler, ending.watched():
         if when_ready:
             main = MainScreen(fresh(spec, seed, pace(spec, config), config.paused, defers_host=True), config, heading)
@@ -362,7 +368,8 @@ def prepared(
             main = _screen(spec, seed, config, scenario, lesson, heading, from_zero)
         main.restarting.what_if = what_if
         app = (make_app or PlaygroundApp)(main, saved_run)
-        handler.recording, app.speed = lambda: app.main.run.session.recording(), speed
+        handler.recording = lambda: app.main.run.session.recording()
+        app.speed = speed
         if lesson is None and _sets_its_own_pace(spec, speed):
             app.main.run.pace = AUTOMATIC
         if recording is not None and recording.until and violation is None and not saved_run:
@@ -391,7 +398,8 @@ def serve(
     from tui.live.served import ServedRun
     from tui.screens.serving import ServingScreen
 
-    config, ending = _settings(None, None), Ending()
+    config = _settings(None, None)
+    ending = Ending()
     with crash_handler(scenario.spec, scenario.seed) as handler, ending.watched():
         live = ServedRun(scenario, binding)
         handler.recording = live.session.recording

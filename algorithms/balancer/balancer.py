@@ -95,7 +95,8 @@ class Balancer(Explaining):
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         """Take one turn."""
-        self.effects, self.now = [], now
+        self.effects = []
+        self.now = now
         match event:
             case Received(client, Request() as request):
                 self._request(client, request)

@@ -56,7 +56,8 @@ class BalancerClient(Client):
     def _on_timer(self, timer: str) -> None:
         _, silent = self._open[timer]
         if self._balancer in silent and len(self._servers) > 1:
-            old, self._balancer = self._balancer, self._next_server()
+            old = self._balancer
+            self._balancer = self._next_server()
             self._explain(rules.FAIL_OVER, balancer=self._balancer, silent=old)
         self._end(timer, Unknown(f"no answer from {', '.join(silent)}"))
 

@@ -76,7 +76,9 @@ def metadata(state: State, source: str, request: MetadataRequest) -> None:
 
 def describe_cluster(state: State, source: str, request: DescribeClusterRequest | DescribeSettingsRequest) -> None:
     """Answer with all brokers and topics, their settings, and the reassignments that are under way."""
-    header, image, settings = (request.client_id, request.correlation_id), state.image, state.settings
+    header = (request.client_id, request.correlation_id)
+    image = state.image
+    settings = state.settings
     if not _knows_cluster(state):
         state.send(source, DescribeClusterResponse(*header, Error.BROKER_NOT_AVAILABLE))
         return
@@ -170,7 +172,8 @@ def find_coordinator(state: State, source: str, request: FindCoordinatorRequest)
 
 def _create_internal_topic(state: State, key_type: str) -> None:
     """Request the topic from the controller, unless that is under way."""
-    topic, settings = TOPICS[key_type], state.settings
+    topic = TOPICS[key_type]
+    settings = state.settings
     if any(isinstance(each, CreateTopicsRequest) and each.topic == topic for each in state.asked.values()):
         return
     offsets = key_type == GROUP

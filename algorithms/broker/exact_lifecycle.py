@@ -6,7 +6,8 @@ from algorithms.broker.messages import BrokerHeartbeatRequest, BrokerRegistratio
 from algorithms.broker.quorum import announce_commit
 from algorithms.broker.state import Lifecycle, State
 
-WHILE_CATCHING_UP, AFTER_ASKING_TO_STOP = 10_000, 50_000
+WHILE_CATCHING_UP = 10_000
+AFTER_ASKING_TO_STOP = 50_000
 """How soon Kafka's BrokerLifecycleManager sends the next heartbeat in these two cases (us)."""
 
 
@@ -23,7 +24,8 @@ class ExactLifecycle(Lifecycle):
 
     def has_other_session(self, state: State, request: BrokerRegistrationRequest) -> bool:
         """A session stays valid even after a controlled shutdown (ClusterControlManager.registerBroker)."""
-        known, contact = state.image.brokers.get(request.broker), state.active.contact.get(request.broker)
+        known = state.image.brokers.get(request.broker)
+        contact = state.active.contact.get(request.broker)
         if known is None or contact is None:
             return False
         return known.incarnation != request.incarnation and state.now - contact <= state.settings.broker_session_timeout

@@ -35,7 +35,8 @@ class FetchWindow:
     __slots__ = ("_limit", "_threshold", "_timeout", "max_bytes")
 
     def __init__(self, limit: int, timeout: int) -> None:
-        self._limit, self._timeout = limit, timeout
+        self._limit = limit
+        self._timeout = timeout
         self.max_bytes = min(FIRST, limit)
         self._threshold = limit
         """Bytes up to which the window may double."""

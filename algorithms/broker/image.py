@@ -72,9 +72,13 @@ class Image:
 
     def copy(self) -> Image:
         other = Image()
-        other.offset, other.next_producer_id = self.offset, self.next_producer_id
-        other.next_topic_id, other.broker_configs = self.next_topic_id, dict(self.broker_configs)
-        other.brokers, other.topics, other.partitions = dict(self.brokers), dict(self.topics), dict(self.partitions)
+        other.offset = self.offset
+        other.next_producer_id = self.next_producer_id
+        other.next_topic_id = self.next_topic_id
+        other.broker_configs = dict(self.broker_configs)
+        other.brokers = dict(self.brokers)
+        other.topics = dict(self.topics)
+        other.partitions = dict(self.partitions)
         other._of_topic = {topic: list(partitions) for topic, partitions in self._of_topic.items()}
         other._left = dict(self._left)
         return other
@@ -183,13 +187,16 @@ class Image:
         """Become the image that `contents` describes."""
         self.changed.update(dict.fromkeys(self.partitions))
         before = {topic: each.topic_id for topic, each in self.topics.items()}
-        self.offset, self.next_producer_id = contents.offset, contents.next_producer_id
+        self.offset = contents.offset
+        self.next_producer_id = contents.next_producer_id
         self.next_topic_id = contents.next_topic_id
         self.broker_configs = {config.broker_id: config for config in contents.broker_configs}
         self.brokers = {each.name: each for each in contents.brokers}
         self.topics = {each.topic: each for each in contents.topics}
         self.deleted.update(dict.fromkeys(topic for topic, known in before.items() if self.topic_id(topic) != known))
-        self.partitions, self._of_topic, self._left = {}, {}, {}
+        self.partitions = {}
+        self._of_topic = {}
+        self._left = {}
         for each in contents.partitions:
             self._put(each)
             self.changed[each.partition] = None

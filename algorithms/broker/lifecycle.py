@@ -117,6 +117,7 @@ def _stop(state: State) -> None:
 
 
 def _answer_callers(state: State) -> None:
-    callers, state.shutdown_callers = state.shutdown_callers, []
+    callers = state.shutdown_callers
+    state.shutdown_callers = []
     for source, client_id, correlation_id in callers:
         state.send(source, AdministrationResponse(client_id, correlation_id))

@@ -91,7 +91,8 @@ class BrokerMachine(WallClock):
     def handle(self, event: Event, now: int) -> list[Effect]:
         """One turn. The first event of a life is `Started`; `now` is the node's own clock in microseconds."""
         state = self.state
-        state.clock, state.now = now + self.wall_offset, state.uptime.read(now)
+        state.clock = now + self.wall_offset
+        state.now = state.uptime.read(now)
         effects: list[Effect] = []
         state.effects = effects
         if type(event) is Received:

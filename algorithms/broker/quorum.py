@@ -63,7 +63,8 @@ def metadata_quorum(name: str, nodes: tuple[str, ...], settings: BrokerSettings,
 
 
 def first_configuration(nodes: tuple[str, ...], settings: BrokerSettings) -> Configuration:
-    voters, learners = settings.voters(nodes), nodes[settings.controllers :]
+    voters = settings.voters(nodes)
+    learners = nodes[settings.controllers :]
     return Configuration(tuple(sorted(voters)), (), tuple(sorted(learners)))
 
 

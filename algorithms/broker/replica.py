@@ -135,7 +135,8 @@ class Following:
         self.last_caught_up = max(self.last_caught_up, caught_up)
         self.has_caught_up |= caught_up != NEVER
         self.log_end_offset = offset
-        self.last_fetch, self.last_fetch_end_offset = now, log_end_offset
+        self.last_fetch = now
+        self.last_fetch_end_offset = log_end_offset
         return caught_up
 
 
@@ -181,7 +182,8 @@ class Leading:
         """
         if record.partition_epoch != self.partition_epoch:
             self.proposed = None
-        self.in_sync_replicas, self.partition_epoch = record.in_sync_replicas, record.partition_epoch
+        self.in_sync_replicas = record.in_sync_replicas
+        self.partition_epoch = record.partition_epoch
         known = self.followers
         self.followers = {each: known.get(each) or Following(now) for each in record.replicas if each != name}
 

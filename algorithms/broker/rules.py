@@ -256,7 +256,8 @@ ABORTED_OFFSETS = DECIDED_OFFSETS.worded(
 # ---------------------------------------------------------------- groups of the consumer protocol
 
 # These rules cite the class and the method in which Kafka carries out the KIP.
-_MANAGER, _BUILDER = "KIP-848, GroupMetadataManager", "KIP-848, CurrentAssignmentBuilder"
+_MANAGER = "KIP-848, GroupMetadataManager"
+_BUILDER = "KIP-848, CurrentAssignmentBuilder"
 _NEW_EPOCH = "Coordinator[|s] @ raise[s] the epoch of group {group} to {epoch}, because "
 GROUP_EPOCH = Rule("broker.kip-848.group_epoch", f"{_MANAGER}.consumerGroupHeartbeat", _NEW_EPOCH + "{client} joins.")
 EPOCH_AFTER_LEAVE = Rule(

@@ -91,7 +91,9 @@ def _flush(state: State, replica: Replica) -> None:
 
 def truncate(state: State, replica: Replica, offset: int, why: Words) -> None:
     """Cut the log off at `offset`, or before the batch that contains it. Epochs and producers go back with the log."""
-    log, start, end = replica.log, replica.log.start_offset, replica.log.end_offset
+    log = replica.log
+    start = replica.log.start_offset
+    end = replica.log.end_offset
     append = log.truncate(offset)
     if append is None:
         log.epochs.truncate_from_end(log.end_offset)  # An epoch in which this broker led and wrote nothing.
@@ -214,8 +216,10 @@ def retained_bytes(state: State, topic: str) -> int:
 
 
 def _delete_segments(state: State, replica: Replica) -> None:
-    topic, log = replica.partition.topic, replica.log
-    time, size = int(state.topic_setting(topic, "retention_time")), retained_bytes(state, topic)
+    topic = replica.partition.topic
+    log = replica.log
+    time = int(state.topic_setting(topic, "retention_time"))
+    size = retained_bytes(state, topic)
     rolls = state.settings.retention_rolls_segment
     start = retention_start(log, state.clock, time, size, replica.high_watermark, rolls, state.settings.exact_cleaning)
     if start > log.start_offset:
@@ -238,7 +242,8 @@ def begin_at(state: State, replica: Replica, offset: int) -> None:
 
 def _compact(state: State, replica: Replica) -> None:
     keep = int(state.topic_setting(replica.partition.topic, "delete_retention_time"))
-    log, before = replica.log, replica.log.size
+    log = replica.log
+    before = replica.log.size
     upto = replica.advance_stable_offset()
     if lag := int(_cleaner_settings(state, replica.partition.topic).get("min.compaction.lag.ms", 0)) * MS:
         upto = min(upto, first_recent_offset(log, state.clock - lag))

@@ -167,7 +167,8 @@ def _partition(record: PartitionRecord) -> PartitionStanding:
 
 
 def _replica(replica: Replica) -> ReplicaView:
-    log, leading = replica.log, replica.leading
+    log = replica.log
+    leading = replica.leading
     return ReplicaView(
         replica.partition,
         "leader" if leading is not None else "follower",

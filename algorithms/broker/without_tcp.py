@@ -92,7 +92,8 @@ def accept(state: StateWithoutTcp, source: str, request: ApiVersionsRequest) -> 
 
 def is_repeated(state: StateWithoutTcp, source: str, request: Request) -> bool:
     """Whether the request has arrived before. If it was answered, the answer is sent again."""
-    connection, number = state.connections[source], request.correlation_id
+    connection = state.connections[source]
+    number = request.correlation_id
     if request.client_id != connection.client_id or not number or type(request) is Overdue:
         return False
     answers = connection.answers
@@ -109,7 +110,8 @@ def is_repeated(state: StateWithoutTcp, source: str, request: Request) -> bool:
 
 def overdue(state: StateWithoutTcp, source: str, request: Overdue) -> None:
     """Tell the client if it waits in vain."""
-    connection, number = state.connections.get(source), request.correlation_id
+    connection = state.connections.get(source)
+    number = request.correlation_id
     if connection is None or connection.client_id != request.client_id:
         state.send(source, ConnectionReset(request.client_id, 0))
     elif number not in connection.answers or connection.answers[number] is not None:
@@ -118,7 +120,8 @@ def overdue(state: StateWithoutTcp, source: str, request: Overdue) -> None:
 
 def close_all(state: StateWithoutTcp) -> list[Send]:
     """The packets that end all connections."""
-    connections, state.connections = state.connections, {}
+    connections = state.connections
+    state.connections = {}
     return [Send(client, ConnectionReset(each.client_id, 0)) for client, each in connections.items()]
 
 

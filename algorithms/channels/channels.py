@@ -85,11 +85,13 @@ class Channels:
 
     def start(self, life: int) -> None:
         """Begin a life of the node. `life` must be larger than all before."""
-        self._life, self._next = life, life * LIVES
+        self._life = life
+        self._next = life * LIVES
 
     def begin_turn(self, now: int, effects: list[Effect]) -> None:
         """Begin a turn at local time `now` (us), whose effects are added to `effects`."""
-        self.now, self.effects = now, effects
+        self.now = now
+        self.effects = effects
 
     def owns(self, timer: str) -> bool:
         return timer in (self._acknowledge_timer.name, self._retry_timer.name)
@@ -134,11 +136,13 @@ class Channels:
 
     def _window(self, peer: str) -> Window:
         """The window of a new connection: as large as the last one's, or smaller if that had something outstanding."""
-        window, last = Window(self.settings.wait, self.settings.window), self._windows.get(peer)
+        window = Window(self.settings.wait, self.settings.window)
+        last = self._windows.get(peer)
         window.size = FIRST
         if last is not None:
             last.lose()
-            window.size, window.usual = last.size, last.usual
+            window.size = last.size
+            window.usual = last.usual
         self._windows[peer] = window
         return window
 
@@ -163,7 +167,8 @@ class Channels:
         if found is None:
             return
         if not found.waiting:
-            found.progress_at, found.retry = self.now, self.settings.retry
+            found.progress_at = self.now
+            found.retry = self.settings.retry
             found.resend_at = self.now + found.retry
         if payload is not self._sized[0]:
             self._sized = payload, size_of(payload)
@@ -315,7 +320,8 @@ class Channels:
 
         This does not work for what waits for our disk, because the question would overtake it.
         """
-        again, first = cheap(connection.waiting), connection.waiting[0]
+        again = cheap(connection.waiting)
+        first = connection.waiting[0]
         if not again and first.at_once and connection.asked < QUESTIONS:
             connection.asked += 1
             self._send(connection, None, asks=True)

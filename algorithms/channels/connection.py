@@ -116,7 +116,8 @@ class Connection:
         size = self.window.piece(first.left, LARGEST)
         if not size:
             return None
-        before, first.left = first.size - first.left, first.left - size
+        before = first.size - first.left
+        first.left = first.left - size
         if first.left:
             return self._start(Fragment(size), first.at_once, size, 0, now)
         self.queue.popleft()
@@ -208,7 +209,8 @@ class Connection:
         payload = segment.carried if segment.sequence == self.expected else None
         while payload is not None:
             self.expected += 1
-            self.moved_at, self.is_partial = now, type(payload) is Fragment
+            self.moved_at = now
+            self.is_partial = type(payload) is Fragment
             if not self.is_partial:
                 found.append(payload)
             payload = self.early.pop(self.expected, None) if self.early else None
@@ -217,7 +219,8 @@ class Connection:
 
 def cheap(waiting: list[Waiting]) -> list[Waiting]:
     """As many from the front as are `CHEAP` together."""
-    found, size = [], 0
+    found = []
+    size = 0
     for each in waiting:
         size += each.size
         if size > CHEAP:

@@ -22,7 +22,8 @@ from algorithms.machine import Record
 
 def happened(state: State, what: Happened) -> None:
     """Something has arrived from a client, or its connection has ended."""
-    peer, handle = what.peer, what.connection
+    peer = what.peer
+    handle = what.connection
     connection = state.connections.get((peer, handle))
     if type(what) is Broken:
         if connection is not None:
@@ -133,7 +134,9 @@ def accept(state: State, connection: Connection, session_id: int, timeout: int, 
     if older is not None and older is not connection:
         state.channels.close(older.peer, older.handle)
         state.forget(older)
-    connection.session_id, connection.timeout, connection.read_only = session_id, timeout, read_only
+    connection.session_id = session_id
+    connection.timeout = timeout
+    connection.read_only = read_only
     connection.attempt = 0
     state.by_session[session_id] = connection
 

@@ -17,7 +17,8 @@ class Error(Enum):
     def __new__(cls, value: str, meaning: str = "") -> Error:
         """Only the first text is the value."""
         member = object.__new__(cls)
-        member._value_, member.meaning = value, meaning or value
+        member._value_ = value
+        member.meaning = meaning or value
         return member
 
     OK = "done"

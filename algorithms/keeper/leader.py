@@ -74,7 +74,8 @@ def _send(state: State, server: str, message: Record) -> None:
 
 
 def _request(state: State, leadership: Leadership, source: str, message: ForwardedRequest) -> None:
-    session_id, xid = message.session_id, message.xid
+    session_id = message.session_id
+    xid = message.xid
     if _has_moved(state, leadership, source, session_id):
         state.broadcast(session_id, xid, source, ErrorTxn(Error.SESSIONMOVED))
         return

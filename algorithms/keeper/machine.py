@@ -69,7 +69,8 @@ class Server(Application):
 
     def lost(self) -> None:
         state = self.state
-        state.leadership, state.looking_since = None, state.now
+        state.leadership = None
+        state.looking_since = state.now
         state.touched.clear()
         for connection in tuple(state.connections.values()):
             state.dismiss(connection, "quorum")
@@ -104,7 +105,9 @@ class KeeperMachine(WallClock):
         state = self.state
         if state.has_stopped:
             return effects  # Its last messages are waiting for the disk.
-        state.now, state.clock, state.effects = now, now + self.wall_offset, effects
+        state.now = now
+        state.clock = now + self.wall_offset
+        state.effects = effects
         if now < state.looking_since:  # The clock was set back.
             state.looking_since = now
         state.zab.begin_turn(now, effects)
@@ -128,7 +131,8 @@ class KeeperMachine(WallClock):
         life = next_life(saved, state.now)
         state.effects.append(Save("life", Life(life)))
         state.channels.start(life)
-        state.attempts, state.looking_since = life * LIVES, state.now
+        state.attempts = life * LIVES
+        state.looking_since = state.now
         state.resources.restore(saved)
         state.zab.start(saved)
 

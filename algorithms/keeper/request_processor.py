@@ -203,7 +203,8 @@ class RequestProcessor:
     # ------------------------------------------------------------ the operations
 
     def _create(self, operation: Create, requester: Requester) -> CreateTxn:
-        mode, path = operation.mode, operation.path
+        mode = operation.mode
+        path = operation.path
         _check_path(path, mode.sequential)
         if path == ROOT and not mode.sequential:
             raise Refused(Error.NODEEXISTS)

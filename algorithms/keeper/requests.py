@@ -104,7 +104,9 @@ def _request(state: State, connection: Connection, request: ClientRequest) -> No
 
 
 def _forward(state: State, connection: Connection, request: ClientRequest) -> None:
-    session_id, xid, operation = connection.session_id, request.xid, request.operation
+    session_id = connection.session_id
+    xid = request.xid
+    operation = request.operation
     if isinstance(operation, CloseSession):
         message: Record = CloseSessionRequest(session_id, xid)
     else:
@@ -126,7 +128,9 @@ def reply(state: State, connection: Connection, reply: Reply) -> None:
 
 def _answer_here(state: State, connection: Connection, request: ClientRequest) -> None:
     """Answer a request that needs no leader. On a read-only server that is every one, and writes fail."""
-    xid, zxid, operation = request.xid, state.tree.last_zxid, request.operation
+    xid = request.xid
+    zxid = state.tree.last_zxid
+    operation = request.operation
     match operation:
         case GetData() | Exists() | GetChildren():
             answer = _read(state, connection, xid, operation)
@@ -218,7 +222,8 @@ def _read(state: State, connection: Connection, xid: int, operation: Record) -> 
 
 def _read_all(state: State, connection: Connection, xid: int, operation: MultiRead) -> Reply:
     """All reads happen in one turn, so they see one state of the tree."""
-    zxid, size = state.tree.last_zxid, 0
+    zxid = state.tree.last_zxid
+    size = 0
     results: list[DataIs | ChildrenAre | ReadFailed] = []
     for each in operation.operations:
         read = _read(state, connection, xid, each)
@@ -256,7 +261,8 @@ def _watch(state: State, connection: Connection, kind: str, path: str, wanted: b
 def set_watches(state: State, connection: Connection, message: SetWatches) -> None:
     """Set a client's watches again, and fire those whose change it has missed in between."""
     for each in message.watches:
-        event, znode = _missed(state, each, message), state.tree.get(each.path)
+        event = _missed(state, each, message)
+        znode = state.tree.get(each.path)
         if event is None:
             state.watches.add(each.kind, each.path, connection.session_id)
         elif znode is None or allows(znode.acl, "r", connection.known_as):
@@ -273,7 +279,8 @@ def held_back_logins(state: State, connection: Connection) -> tuple[tuple[str, s
 
 
 def _missed(state: State, watch: SetWatch, message: SetWatches) -> EventType | None:
-    znode, seen = state.tree.get(watch.path), message.relative_zxid
+    znode = state.tree.get(watch.path)
+    seen = message.relative_zxid
     match watch.kind:
         case "exists":
             return EventType.NODE_CREATED if znode is not None else None

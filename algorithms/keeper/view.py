@@ -166,7 +166,8 @@ def _connections(state: State) -> tuple[SessionView, ...]:
 
 
 def _sessions(state: State) -> tuple[SessionView, ...]:
-    tree, tracker = state.tree, state.leadership.tracker if state.leadership is not None else None
+    tree = state.tree
+    tracker = state.leadership.tracker if state.leadership is not None else None
     found = []
     for session_id in sorted(tree.sessions):
         each = tree.sessions[session_id]

@@ -86,7 +86,8 @@ class QuorumPeer(Zab):
         return is_known
 
     def on_timer(self, timer: str) -> None:
-        state, leading = self.state, self.state.leading
+        state = self.state
+        leading = self.state.leading
         kind, _, peer = timer.rpartition(" ")
         if kind == "zab read":
             if leading is not None and peer in leading.learners:
@@ -128,7 +129,8 @@ class QuorumPeer(Zab):
 
     def _drop_slow(self, leading: Leading) -> None:
         """Drop the followers that answer pings but acknowledge too late, as with a stalled disk (`SyncLimitCheck`)."""
-        state, overdue = self.state, ZERO
+        state = self.state
+        overdue = ZERO
         limit = state.settings.sync_limit * state.settings.tick_time
         while self._proposed and state.now - self._proposed[0][0] >= limit:
             _, overdue = self._proposed.popleft()

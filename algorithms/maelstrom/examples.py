@@ -156,7 +156,8 @@ class Election(Node):
         self.become("follower", {"ts": 0})
 
     def become(self, role: str, message: Body) -> None:
-        self.role, self.term = role, message["ts"]
+        self.role = role
+        self.term = message["ts"]
         self.set_timer(role, *((0.05, 0.05) if role == "leader" else (0.15, 0.3)))
 
     def on_timer(self, name: str) -> None:

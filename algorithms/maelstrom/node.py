@@ -121,7 +121,8 @@ class Node:
         """
         self.__lines: list[str] = []
         self.__missing = ""
-        self.now, message = now / 1e6, {**body, "src": source}
+        self.now = now / 1e6
+        message = {**body, "src": source}
         if source == TIMER:
             self.on_timer(body["name"])
         elif source == OPERATOR and body["type"] == "init":
@@ -145,7 +146,9 @@ class Node:
         return node.__missing
 
     def __boot(self, init: Body, now: int) -> None:
-        self.init, self.name, self.nodes = init, init["node_id"], init["node_ids"]
+        self.init = init
+        self.name = init["node_id"]
+        self.nodes = init["node_ids"]
         self.peers = [each for each in self.nodes if each != self.name]
         self.neighbours = list(self.peers)
         self.__saved = {name: msgspec.json.encode(value) for name, value in init.get("saved", {}).items()}

@@ -52,7 +52,8 @@ def prepare(state: State, source: str, message: Prepare) -> None:
     A second copy of the request is answered again. With `leader_stickiness`, a server in contact with a leader ignores
     the request, which is what leases rely on; only the leader itself may ask for its successor.
     """
-    ballot, promised = message.ballot, state.promised
+    ballot = message.ballot
+    promised = state.promised
     if ballot < promised:
         state.explain(rules.P1A, candidate=ballot.proposer, ballot=ballot, promised=promised)
         state.send(source, Refused(ballot, promised))
@@ -99,7 +100,8 @@ def _expects_leader(state: State, source: str) -> bool:
 
 def _promise(state: State, message: Prepare) -> Promise:
     """Everything accepted from `first_slot` on, or the first part of it."""
-    acceptor, first = state.acceptor, message.first_slot
+    acceptor = state.acceptor
+    first = message.first_slot
     accepted = tuple(acceptor.proposals(first, acceptor.last_slot))
     part = first_part(accepted[: state.settings.max_batch], state.settings.snapshot_chunk)
     next_slot = part[-1].slot + 1 if len(part) < len(accepted) else 0
@@ -111,7 +113,8 @@ def _promise(state: State, message: Prepare) -> Promise:
 
 def accept(state: State, source: str, message: Accept) -> None:
     """Phase 2b, for several slots at once: accept the values unless a higher ballot was promised."""
-    ballot, first = message.ballot, message.first_slot
+    ballot = message.ballot
+    first = message.first_slot
     if (ballot != state.acceptor.promised or state.leader != source) and not _follow(state, source, ballot):
         return
     state.heard_at = state.now
@@ -128,7 +131,8 @@ def heartbeat(state: State, source: str, message: Heartbeat) -> None:
     If this server has not reached the commit index of the heartbeat before, or is further than alpha behind, it has
     missed something and asks for it.
     """
-    ballot, commit_index = message.ballot, message.commit_index
+    ballot = message.ballot
+    commit_index = message.commit_index
     if (ballot != state.acceptor.promised or state.leader != source) and not _follow(state, source, ballot):
         return
     state.heard_at = state.now
@@ -155,14 +159,18 @@ def _follow(state: State, source: str, ballot: Ballot) -> bool:
     if ballot > promised:
         promise_ballot(state, ballot)
         state.question = None  # A new leader may have restarted and forgotten it.
-    state.leader, state.told_commit, state.relieved = source, 0, False
+    state.leader = source
+    state.told_commit = 0
+    state.relieved = False
     state.explain(rules.FOLLOW, leader=source, ballot=ballot)
     return True
 
 
 def _news(state: State, message: Accept) -> tuple[Proposal, ...]:
     """The proposals that are not accepted in this ballot yet. Slots known to be chosen need no writing."""
-    accepted, ballot, commit_index = state.acceptor.accepted, message.ballot, state.commit_index
+    accepted = state.acceptor.accepted
+    ballot = message.ballot
+    commit_index = state.commit_index
     news: list[Proposal] = []
     for slot, value in enumerate(message.values, message.first_slot):
         ours = accepted.get(slot)

@@ -32,7 +32,9 @@ def election_timeout(state: State) -> None:
 def _probe(state: State) -> None:
     """Ask the acceptors whether they miss a leader too. Nothing changes by asking."""
     become_follower(state, rules.TOO_FEW_PROMISES.words())
-    state.role, state.leader, state.granted = "probing", None, {state.name: None}
+    state.role = "probing"
+    state.leader = None
+    state.granted = {state.name: None}
     state.explain(rules.PRE_PREPARE)
     _ask(state)
     if _has_quorums(state):
@@ -46,7 +48,8 @@ def _ask_as_outsider(state: State) -> None:
     be up to report it. An outsider makes no ballots.
     """
     become_follower(state, rules.NO_ACCEPTOR.words())
-    state.leader, state.granted = None, {}
+    state.leader = None
+    state.granted = {}
     if state.relieved:
         return
     state.explain(rules.OUTSIDER)

@@ -38,7 +38,8 @@ REMEMBERED = 64
 def promise(state: State, source: str, message: Promise) -> None:
     """Phase 1b has come back: lead, if phase 1 is complete by it."""
     whole = take_promise(state, source, message)
-    leading, preparation = state.leading, state.preparation
+    leading = state.leading
+    preparation = state.preparation
     if not whole or preparation is None:
         if message.next_slot and leading is None and preparation is not None:
             state.effects.append(state.election_timer)  # A long answer comes in parts, and is progress.
@@ -64,7 +65,8 @@ def lead(state: State, preparation: Preparation) -> None:
     """Phase 1 is complete: from now on, every value needs only phase 2."""
     promised = len(preparation.promised)
     state.explain(rules.LEAD, ballot=state.ballot, count=promised)
-    state.role, state.leader = "leader", state.name
+    state.role = "leader"
+    state.leader = state.name
     leading = state.leading = Leading(state.commit_index + 1, state.settings)
     state.effects += [CANCEL_ELECTION, CancelTimer("prepare"), state.heartbeat_timer]
     if state.settings.check_quorum:

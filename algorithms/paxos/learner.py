@@ -28,7 +28,8 @@ def learn_accepted(state: State, ballot: Ballot, commit_index: int) -> None:
     nothing else where something is chosen. A value accepted in another ballot may be a different one, so it does not
     count.
     """
-    accepted, slot = state.acceptor.accepted, state.commit_index
+    accepted = state.acceptor.accepted
+    slot = state.commit_index
     while slot < commit_index:
         proposal = accepted.get(slot + 1)
         if proposal is None or proposal.ballot != ballot:
@@ -64,7 +65,8 @@ def learn(state: State, chosen: tuple[Proposal, ...]) -> bool:
 
 def advance(state: State, commit_index: int) -> None:
     """All slots up to `commit_index` are chosen, and in this server's log: apply them."""
-    accepted, before = state.acceptor.accepted, state.commit_index
+    accepted = state.acceptor.accepted
+    before = state.commit_index
     for slot in range(before + 1, commit_index + 1):
         state.commit_index = slot
         value = accepted[slot].value
@@ -109,12 +111,15 @@ def ask(state: State, source: str) -> None:
     else:
         state.patience = max(state.patience, min(2 * state.patience, SILENCE * state.settings.heartbeat_interval))
         state.window.shrink()
-        question.limit, question.heard = state.window.size, 0
+        question.limit = state.window.size
+        question.heard = 0
     question.again_at = state.now + state.patience
     incoming = state.incoming
-    slot, offset = 0, 0
+    slot = 0
+    offset = 0
     if incoming is not None and incoming.source == source:
-        slot, offset = incoming.last_included_slot, incoming.length
+        slot = incoming.last_included_slot
+        offset = incoming.length
     message = CatchUp(state.commit_index + 1, slot, offset, question.limit, last_slot or 0, state.now)
     state.send_at_once(source, message)
 
@@ -122,7 +127,8 @@ def ask(state: State, source: str) -> None:
 def _last_missing(state: State) -> int | None:
     """The last slot before those accepted in the current leader's ballot, for which its next heartbeat will do; None if
     there are none."""
-    acceptor, first = state.acceptor, state.commit_index + 1
+    acceptor = state.acceptor
+    first = state.commit_index + 1
     if state.leader is not None:
         for proposal in acceptor.proposals(first, acceptor.last_slot):
             if proposal.ballot == acceptor.promised:
@@ -132,7 +138,8 @@ def _last_missing(state: State) -> int | None:
 
 def heard_answer(state: State, source: str, size: int, asked_at: Microseconds) -> None:
     """An answer of `size` bytes has arrived. The time it took decides how large the next one may be."""
-    question, window = state.question, state.window
+    question = state.question
+    window = state.window
     if question is None or question.source != source:
         return
     state.question = None
@@ -146,7 +153,8 @@ def heard_answer(state: State, source: str, size: int, asked_at: Microseconds) -
 
 def catch_up(state: State, source: str, message: CatchUp) -> None:
     """Answer another learner's question, from the log or, if the log begins later, from the snapshot."""
-    first, acceptor = message.first_slot, state.acceptor
+    first = message.first_slot
+    acceptor = state.acceptor
     if first <= acceptor.base_slot:
         send_parts(state, source, message)
         return

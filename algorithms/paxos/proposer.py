@@ -30,8 +30,11 @@ from algorithms.replicated.window import size_of
 def make_ballot(state: State, handover: Ballot = NO_BALLOT) -> None:
     """Phase 1a: send Prepare with a ballot above all known ones, for all slots that are not known to be chosen."""
     become_follower(state, rules.OWN_HIGHER_BALLOT.words())
-    ballot, first = Ballot(state.highest_round + 1, state.name), state.commit_index + 1
-    state.role, state.leader, state.ballot = "preparing", None, ballot
+    ballot = Ballot(state.highest_round + 1, state.name)
+    first = state.commit_index + 1
+    state.role = "preparing"
+    state.leader = None
+    state.ballot = ballot
     promise_ballot(state, ballot)
     preparation = state.preparation = Preparation(ballot, handover, state.settings.heartbeat_interval, state.now)
     for proposal in state.acceptor.proposals(first, state.acceptor.last_slot):
@@ -139,7 +142,8 @@ def _learn_from(state: State, preparation: Preparation, source: str, message: Pr
         return
     learn(state, tuple([each for each in message.accepted if each.slot <= commit_index]))
     if commit_index > state.commit_index:
-        preparation.known, preparation.who_knows = max(preparation.known, commit_index), source
+        preparation.known = max(preparation.known, commit_index)
+        preparation.who_knows = source
         if not message.next_slot:
             ask(state, source)
 
@@ -207,7 +211,8 @@ def offer_if_due(state: State, leading: Leading, name: str, progress: Progress) 
 
 
 def _accept_own(state: State, leading: Leading, first: int, last: int) -> None:
-    ballot, slots = state.ballot, range(first, last + 1)
+    ballot = state.ballot
+    slots = range(first, last + 1)
     state.write(tuple([Proposal(slot, ballot, leading.values[slot]) for slot in slots]))
     state.effects.append(Send(state.name, Accepted(ballot, first, last)))
     for slot in slots:
@@ -241,7 +246,9 @@ def _batch(state: State, leading: Leading, name: str, progress: Progress) -> tup
 
     A value larger than the window is sent when nothing else is in flight. If the last message fits, it is used again.
     """
-    first, window, settings = progress.next_slot, progress.window, state.settings
+    first = progress.next_slot
+    window = progress.window
+    settings = state.settings
     limit = window.room_for(settings.max_batch_bytes)
     last = leading.last_batch
     if last is not None and last[1] <= limit and _is_same(state, leading, last[0], first, name):

@@ -30,7 +30,8 @@ def change_configuration(state: State, leading: Leading, caller: Caller, request
     acceptors = tuple(sorted(dict.fromkeys(request.voters)))
     change = leading.change
     if change is not None and caller.retries(change.caller) and change.acceptors == acceptors:
-        change.caller, change.tries = caller, change.tries + 1
+        change.caller = caller
+        change.tries = change.tries + 1
     elif reason := _why_never(state, acceptors):
         state.explain(rules.IMPOSSIBLE_CHANGE, acceptors=acceptors, obstacle=reason)
         state.refuse(caller, reason)
@@ -110,7 +111,8 @@ def advance_change(state: State, leading: Leading) -> None:
 
     So the leader always has a quorum of phase 1 of any configuration it proposes, and needs no second phase 1.
     """
-    change, preparation = leading.change, state.preparation
+    change = leading.change
+    preparation = state.preparation
     if change is None or change.proposed or preparation is None:
         return
     if change.round:
@@ -166,7 +168,8 @@ def check_learners(state: State) -> None:
     if leading is None or change is None or change.proposed:
         return
     if change.round:
-        silent, count = _silent(state, leading, change), len(change.acceptors)
+        silent = _silent(state, leading, change)
+        count = len(change.acceptors)
         there = f"{count - len(silent)} of {count} acceptors is not a quorum"
         _give_up(state, leading, change, f"{' '.join(silent)} could not be reached, and {there}")
         return
@@ -232,7 +235,8 @@ def _fill(state: State, leading: Leading, last: int) -> None:
 
 
 def _in_force(state: State, leading: Leading, first: int) -> None:
-    old, new = state.configuration_for(first - 1).acceptors, state.configuration_for(first).acceptors
+    old = state.configuration_for(first - 1).acceptors
+    new = state.configuration_for(first).acceptors
     leading.leaving.update(dict.fromkeys(name for name in old if name not in new and name != state.name))
     leading.reads.forget_lease()
     update_peers(state, leading)
@@ -243,7 +247,8 @@ def _in_force(state: State, leading: Leading, first: int) -> None:
 def settle_change(state: State, leading: Leading) -> None:
     """The change is done once a quorum of the new acceptors has on disk that all slots before it are chosen. Former
     acceptors may leave once they know it too."""
-    newest, commit_index = state.configurations.newest, state.commit_index
+    newest = state.configurations.newest
+    commit_index = state.commit_index
     last = newest.slot - 1
     if commit_index < last:
         return
@@ -261,7 +266,8 @@ def _knows(state: State, leading: Leading, name: str, slot: int) -> bool:
 
 
 def _done(state: State, leading: Leading, know: list[str]) -> None:
-    change, newest = leading.change, state.configurations.newest
+    change = leading.change
+    newest = state.configurations.newest
     if change is not None and change.proposed and change.acceptors == newest.configuration.acceptors:
         leading.change = None
         state.explain(rules.CHANGE_DONE, acceptors=change.acceptors)

@@ -20,7 +20,9 @@ SKIPPED = 1_000_000
 
 def boot(state: State, saved: Saved) -> None:
     """Restore promise, snapshot and log, and start as a follower. Slots after the commit index may be chosen or not."""
-    cell, snapshot, journal = saved.cell("acceptor"), saved.cell("snapshot"), saved.journal("log")
+    cell = saved.cell("acceptor")
+    snapshot = saved.cell("snapshot")
+    journal = saved.journal("log")
     remembered = cell if isinstance(cell, AcceptorState) else AcceptorState()
     state.acceptor.promised = remembered.promised
     see(state, remembered.promised)
@@ -55,7 +57,8 @@ def _learn_again(state: State, commit_index: int) -> None:
 
 
 def _note_boot(state: State) -> None:
-    last, snapshot = state.acceptor.last_slot, state.snapshot_index
+    last = state.acceptor.last_slot
+    snapshot = state.snapshot_index
     if state.promised.round:
         rule = rules.BOOT_FROM_SNAPSHOT if snapshot else rules.BOOT
         state.explain(rule, promised=state.promised, slot=last, snapshot=snapshot)

@@ -60,7 +60,8 @@ def _not_needed(state: State, slot: int) -> int:
     Slots that a learner needs next are kept, up to `max_kept_slots`. Without them it would need the next snapshot as
     soon as it has this one, and never catch up.
     """
-    settings, cut = state.settings, slot - state.settings.keep_slots
+    settings = state.settings
+    cut = slot - state.settings.keep_slots
     for knows, asked_at in state.learners.values():
         if 0 <= state.now - asked_at < LATELY * settings.election_timeout_longest:
             cut = min(cut, max(knows, slot - settings.max_kept_slots))
@@ -96,7 +97,8 @@ def send_parts(state: State, learner: str, question: CatchUp) -> None:
 
 
 def _newest(state: State, learner: str, question: CatchUp) -> tuple[int, str]:
-    snapshot, first = state.snapshot, state.acceptor.base_slot + 1
+    snapshot = state.snapshot
+    first = state.acceptor.base_slot + 1
     assert snapshot is not None, "a log that does not begin at 1 has a snapshot before it"
     slot = snapshot.last_included_slot
     state.explain(rules.SEND_SNAPSHOT, follower=learner, slot=slot, needed=question.first_slot, first=first)
@@ -137,7 +139,8 @@ def receive_part(state: State, source: str, message: InstallSnapshot) -> bool:
 
 def _incoming_for(state: State, source: str, message: InstallSnapshot) -> Incoming | None:
     """The parts received so far. Two servers' snapshots up to the same slot may differ in their bytes."""
-    incoming, slot = state.incoming, message.last_included_slot
+    incoming = state.incoming
+    slot = message.last_included_slot
     if incoming is not None and incoming.source == source and incoming.last_included_slot >= slot:
         return incoming if incoming.last_included_slot == slot else None
     if message.offset:
@@ -153,7 +156,8 @@ def install(state: State, snapshot: Snapshot) -> None:
     The snapshot is written first. After a crash in between, the next boot drops the slots that it covers.
     """
     slot = snapshot.last_included_slot
-    state.incoming, state.snapshot = None, snapshot
+    state.incoming = None
+    state.snapshot = snapshot
     state.effects.append(Save("snapshot", snapshot))
     restore(state, snapshot)
     state.effects.append(Trim("log", state.acceptor.forget(slot), sync=False))

@@ -283,12 +283,16 @@ def promise_ballot(state: State, ballot: Ballot) -> None:
 
 def become_follower(state: State, why: Words) -> None:
     """Give up the ballot, if this server prepares or leads, and follow."""
-    was, leading = state.role, state.leading
+    was = state.role
+    leading = state.leading
     if state.preparation is None:
         if was == "probing":
             state.role = "follower"
         return
-    state.role, state.leader, state.preparation, state.leading = "follower", None, None, None
+    state.role = "follower"
+    state.leader = None
+    state.preparation = None
+    state.leading = None
     what = rules.ABANDON_BALLOT if state.ballot.round else rules.STOP_TRYING
     what = rules.STOP_LEADING if was == "leader" else what
     state.effects.append(what.note(why.rule, ballot=state.ballot, reason=why))

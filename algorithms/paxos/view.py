@@ -77,7 +77,9 @@ class PaxosView(LogView, frozen=True):
 
 def view_of(state: State) -> PaxosView:
     """Its three roles, and the end of the log."""
-    acceptor, preparation, slot = state.acceptor, state.preparation, state.commit_index + 1
+    acceptor = state.acceptor
+    preparation = state.preparation
+    slot = state.commit_index + 1
     change = state.leading.change if state.leading is not None else None
     last = max(acceptor.last_slot, state.commit_index)
     first = max(acceptor.base_slot + 1, last - WINDOW + 1)
@@ -111,7 +113,8 @@ def role_of(state: State) -> str:
 
 
 def _slot(state: State, slot: int) -> SlotView:
-    proposal, leading = state.acceptor.accepted.get(slot), state.leading
+    proposal = state.acceptor.accepted.get(slot)
+    leading = state.leading
     accepts = tuple(sorted(leading.accepts.get(slot, ()))) if leading is not None else ()
     ballot = proposal.ballot if proposal is not None else NO_BALLOT
     value = describe(proposal.value) if proposal is not None else ""

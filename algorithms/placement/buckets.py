@@ -62,7 +62,8 @@ def jump(key: int, buckets: int) -> int:
     """
     if buckets < 1:
         raise ValueError(f"there must be at least 1 bucket, not {buckets}")
-    bucket, next_jump = -1, 0
+    bucket = -1
+    next_jump = 0
     while next_jump < buckets:
         bucket = next_jump
         key = key * MULTIPLIER + 1 & MASK

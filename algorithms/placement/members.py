@@ -6,7 +6,8 @@ from collections.abc import Iterable
 
 from algorithms.machine import Record
 
-MIN_WEIGHT, MAX_WEIGHT = 1e-9, 1e9
+MIN_WEIGHT = 1e-9
+MAX_WEIGHT = 1e9
 """With weights beyond these, rounding errors in their sums would matter."""
 
 

@@ -22,7 +22,8 @@ def murmur3_x64_128(data: bytes, seed: int = 0) -> tuple[int, int]:
     h2 ^= _second(int.from_bytes(tail[8:], "little")) ^ len(data)
     h1 = h1 + h2 & MASK
     h2 = h1 + h2 & MASK
-    h1, h2 = _finished(h1), _finished(h2)
+    h1 = _finished(h1)
+    h2 = _finished(h2)
     h1 = h1 + h2 & MASK
     return h1, h1 + h2 & MASK
 

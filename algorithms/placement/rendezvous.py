@@ -33,7 +33,8 @@ class Rendezvous:
     _equal: bool = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
-        kind, members = hash_named(self.hash), sorted(checked_members(self.members), key=lambda member: member.name)
+        kind = hash_named(self.hash)
+        members = sorted(checked_members(self.members), key=lambda member: member.name)
         derived = {
             "members": tuple(members),
             "nodes": tuple(member.name for member in members),

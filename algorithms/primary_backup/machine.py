@@ -213,7 +213,8 @@ class PrimaryBackupMachine(Explaining):
     def _acknowledgement(self, source: str, epoch: int, version: int) -> None:
         if self.is_primary and epoch == self.state.epoch:
             backup = self.backups[source]
-            backup.version, backup.silent = max(version, backup.version), 0
+            backup.version = max(version, backup.version)
+            backup.silent = 0
             self._acknowledge()
 
     def _acknowledge(self) -> None:

@@ -130,7 +130,8 @@ def resume_requests(state: EtcdServer) -> None:
     """Give the leader the requests that were held, and the reads that have no answer yet."""
     _forget_expired(state)
     reads = [name for name, each in state.forwarded.items() if each.is_read]
-    held, state.held = state.held, []
+    held = state.held
+    state.held = []
     for waiting in (*[state.forwarded.pop(name) for name in reads], *held):
         _route(state, waiting)
 
@@ -163,7 +164,8 @@ def meet(state: EtcdServer, peer: str) -> None:
     if peer in state.peers:
         return
     state.peers[peer] = None
-    settings, timer = state.settings, state.election_timer
+    settings = state.settings
+    timer = state.election_timer
     waited = state.now - state.booted_at
     is_first_wait = state.role == "follower" and state.leader is None and 0 <= waited < timer.shortest
     if settings.initial_tick_advance and settings.reads != "lease" and len(state.peers) == 2 and is_first_wait:

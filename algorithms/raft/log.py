@@ -184,7 +184,8 @@ def in_words(configuration: Configuration) -> Words:
 
 def tally(configuration: Configuration, votes: Mapping[str, bool]) -> Words:
     """The votes, for a note: `3 of 5`, or in joint consensus those of both halves."""
-    old, new = configuration.old_voters, configuration.voters
+    old = configuration.old_voters
+    new = configuration.voters
     old_count, count = (sum(votes.get(name, False) for name in half) for half in (old, new))
     rule = rules.JOINT_TALLY if old else rules.TALLY
     return rule.words(old_count=old_count, old_voter_count=len(old), count=count, voter_count=len(new))

@@ -30,7 +30,8 @@ def change_configuration(state: State, leading: Leading, caller: Caller, request
     voters = tuple(sorted(dict.fromkeys(request.voters)))
     change = leading.change
     if change is not None and caller.retries(change.caller) and change.voters == voters:
-        change.caller, change.tries = caller, change.tries + 1
+        change.caller = caller
+        change.tries = change.tries + 1
     elif not voters:
         state.refuse(caller, "at least one server must vote")
     elif reason := _why_not_yet(state, leading):
@@ -110,7 +111,8 @@ def learner_advanced(state: State, leading: Leading, name: str, progress: Progre
         _give_up(state, leading, change, f"{name} did not catch up in {catching_up.round} rounds")
     else:
         catching_up.round += 1
-        catching_up.target, catching_up.began_at = state.log.last_index, state.now
+        catching_up.target = state.log.last_index
+        catching_up.began_at = state.now
         state.explain(rules.ROUNDS, follower=name, milliseconds=took / 1000, round=catching_up.round)
 
 
@@ -188,7 +190,8 @@ def _who_is_silent(leading: Leading, change: Change) -> str:
 def _enter_joint(state: State, leading: Leading, change: Change) -> None:
     """Append C_old,new: from now on, decisions need a majority of the old voters and one of the new."""
     change.joint = True
-    old, learners = state.configuration.voters, state.configuration.learners
+    old = state.configuration.voters
+    learners = state.configuration.learners
     remaining = tuple(name for name in learners if name not in change.voters)
     differences = [name for name in (*old, *change.voters) if (name in old) != (name in change.voters)]
     if state.settings.single_server_changes and len(differences) == 1:

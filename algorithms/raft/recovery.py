@@ -38,7 +38,8 @@ def boot(state: State, saved: Saved) -> None:
 
 
 def _note_boot(state: State) -> None:
-    last, snapshot = state.log.last_index, state.snapshot_index
+    last = state.log.last_index
+    snapshot = state.snapshot_index
     if state.current_term:
         rule = rules.BOOT_FROM_SNAPSHOT if snapshot else rules.BOOT
         state.explain(rule, term=state.current_term, index=last, snapshot=snapshot)
@@ -58,7 +59,8 @@ def _restore_log(state: State, first: int, entries: tuple[Entry, ...]) -> None:
     The server may have crashed while it installed the snapshot. If the log does not have the snapshot's last entry, the
     installation was about to discard the log.
     """
-    log, before = state.log, first - 1
+    log = state.log
+    before = first - 1
     last = log.base_index
     assert before <= last, f"the log begins at {first}, the snapshot ends at {last}"
     if before == last:

@@ -61,7 +61,9 @@ def begin_round(state: State, leading: Leading) -> None:
     leading.round += 1
     if state.settings.reads == "lease":
         leading.reads.rounds_begun.append((leading.round, state.lease_time(state.now, state.wall_offset)))
-    base_index, next_index, heartbeat = state.log.base_index, -1, None
+    base_index = state.log.base_index
+    next_index = -1
+    heartbeat = None
     for name, progress in leading.peers:
         if progress.transmission is None and progress.next_index <= base_index:
             begin_transmission(state, leading, name, progress)
@@ -79,7 +81,8 @@ def begin_round(state: State, leading: Leading) -> None:
 
 def replicate(state: State, leading: Leading, name: str, progress: Progress) -> None:
     """Send a follower the entries that it lacks, as far as its window has room."""
-    log, settings = state.log, state.settings
+    log = state.log
+    settings = state.settings
     if progress.transmission is not None:
         return
     while progress.next_index <= log.last_index and progress.has_room(settings.max_in_flight):
@@ -99,7 +102,8 @@ def _batch(state: State, leading: Leading, progress: Progress) -> tuple[AppendEn
 
     An entry larger than the window is sent when nothing else is in flight. If the last message fits, it is used again.
     """
-    next_index, window = progress.next_index, progress.window
+    next_index = progress.next_index
+    window = progress.window
     limit = window.room_for(state.settings.max_batch_bytes)
     last = leading.last_batch
     if last is not None and last[1] <= limit and _is_same(state, leading, last[0], next_index):
@@ -110,7 +114,8 @@ def _batch(state: State, leading: Leading, progress: Progress) -> tuple[AppendEn
         more = size_of(entry)
         if size + more > limit and (count or window.sent):
             break
-        count, size = count + 1, size + more
+        count = count + 1
+        size = size + more
     if not count:
         return None
     leading.last_batch = _append_entries(state, leading, next_index, entries[:count]), size
@@ -127,7 +132,8 @@ def _is_same(state: State, leading: Leading, last: AppendEntries, next_index: in
 
 
 def _append_entries(state: State, leading: Leading, next_index: int, entries: tuple[Entry, ...]) -> AppendEntries:
-    prev, term = next_index - 1, state.current_term
+    prev = next_index - 1
+    term = state.current_term
     prev_term = state.log.term_at(prev)
     return AppendEntries(term, state.name, prev, prev_term, entries, state.commit_index, leading.round)
 
@@ -177,7 +183,8 @@ def install_snapshot(state: State, source: str, message: InstallSnapshot) -> Non
 
 def accept_leader(state: State, message: AppendEntries | InstallSnapshot) -> bool:
     """Whether the sender leads the current term or a newer one. If so, this server follows it."""
-    term, leader = message.term, message.leader_id
+    term = message.term
+    leader = message.leader_id
     if term < state.current_term:
         return False
     if term > state.current_term:
@@ -210,7 +217,8 @@ def _refuse(state: State, source: str, message: AppendEntries) -> None:
     With `fast_backup` the reply says which term is in the way and where it begins, so that the leader can go back by
     whole terms and not entry by entry (section 5.3, end).
     """
-    log, prev = state.log, message.prev_log_index
+    log = state.log
+    prev = message.prev_log_index
     ours = log.term_at(prev)
     rule = rules.CONSISTENCY_CHECK if ours else rules.ENTRIES_MISSING
     state.explain(rule, leader=source, index=prev, term=message.prev_log_term, old_term=ours, last=log.last_index)
@@ -229,11 +237,13 @@ def _store(state: State, message: AppendEntries) -> None:
     Entries that are here already stay, and so does what follows them. The message may be an old one, sent before
     entries that this server has acknowledged since; dropping those could undo a commitment.
     """
-    log, index = state.log, message.prev_log_index + 1
+    log = state.log
+    index = message.prev_log_index + 1
     skip = 0 if index > log.base_index else log.first_index - index
     while skip < len(message.entries) and log.term_at(index + skip) == message.entries[skip].term:
         skip += 1
-    entries, index = message.entries[skip:], index + skip
+    entries = message.entries[skip:]
+    index = index + skip
     if not entries:
         return
     before = log.configuration
@@ -246,7 +256,8 @@ def _store(state: State, message: AppendEntries) -> None:
 
 
 def _truncate(state: State, index: int, message: AppendEntries) -> None:
-    log, leader = state.log, message.leader_id
+    log = state.log
+    leader = message.leader_id
     if index <= state.commit_index:
         state.explain(rules.LOST_COMMIT, leader=leader, index=index)
     state.explain(rules.TRUNCATE, index=index, leader=leader)

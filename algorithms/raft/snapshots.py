@@ -37,7 +37,8 @@ def take_if_due(state: State) -> None:
 
 
 def _take(state: State) -> None:
-    log, index = state.log, state.last_applied
+    log = state.log
+    index = state.last_applied
     contents = state.state_machine.contents()
     state.snapshot = Snapshot(index, log.term_at(index), log.configuration_at(index), contents)
     state.effects.append(Save("snapshot", state.snapshot, sync=False))
@@ -54,7 +55,8 @@ def _not_needed(state: State, index: int) -> int:
     Entries that a follower needs next are kept, up to `max_kept_entries`. Without them it would need the next snapshot
     as soon as it has this one, and never catch up.
     """
-    settings, cut = state.settings, index - state.settings.keep_entries
+    settings = state.settings
+    cut = index - state.settings.keep_entries
     if state.leading is not None:
         for _, progress in state.leading.peers:
             if progress.is_reachable:
@@ -73,19 +75,24 @@ def begin_transmission(state: State, leading: Leading, name: str, progress: Prog
     assert snapshot is not None, "a log that does not begin at 1 has a snapshot before it"
     progress.transmission = Transmission(snapshot, encode(snapshot))
     progress.window.clear()
-    index, first = snapshot.last_included_index, state.log.first_index
+    index = snapshot.last_included_index
+    first = state.log.first_index
     state.explain(rules.SEND_SNAPSHOT, follower=name, index=index, needed=progress.next_index, first=first)
     _send_chunks(state, leading, name, progress, progress.transmission)
 
 
 def _send_chunks(state: State, leading: Leading, name: str, progress: Progress, transmission: Transmission) -> None:
     """Send the next chunks, as far as the window has room."""
-    snapshot, data, window = transmission.snapshot, transmission.data, progress.window
-    index, term = snapshot.last_included_index, snapshot.last_included_term
+    snapshot = transmission.snapshot
+    data = transmission.data
+    window = progress.window
+    index = snapshot.last_included_index
+    term = snapshot.last_included_term
     while size := window.piece(len(data) - transmission.sent, state.settings.snapshot_chunk):
         offset = transmission.sent
         transmission.sent = end = offset + size
-        done, chunk = end == len(data), data[offset:end]
+        done = end == len(data)
+        chunk = data[offset:end]
         message = InstallSnapshot(state.current_term, state.name, index, term, offset, chunk, done, leading.round)
         state.send_at_once(name, message)
         window.add(end, size, state.now, leading.round)
@@ -162,7 +169,8 @@ def receive_chunk(state: State, source: str, message: InstallSnapshot) -> None:
 
 def _incoming_for(state: State, message: InstallSnapshot) -> Incoming:
     """The chunks received so far. Two leaders' snapshots up to the same entry may differ in their bytes."""
-    incoming, index = state.incoming, message.last_included_index
+    incoming = state.incoming
+    index = message.last_included_index
     if incoming is None or incoming.of != (message.term, index):
         incoming = state.incoming = Incoming(message.term, index)
         state.explain(rules.RECEIVE_SNAPSHOT, leader=message.leader_id, index=index)
@@ -180,8 +188,11 @@ def _install(state: State, data: str) -> None:
     The snapshot is written first. After a crash in between, the next boot does the rest.
     """
     snapshot = decode(data)
-    index, term, log = snapshot.last_included_index, snapshot.last_included_term, state.log
-    state.incoming, state.snapshot = None, snapshot
+    index = snapshot.last_included_index
+    term = snapshot.last_included_term
+    log = state.log
+    state.incoming = None
+    state.snapshot = snapshot
     state.effects.append(Save("snapshot", snapshot))
     if log.term_at(index) == term:
         log.compact(index)

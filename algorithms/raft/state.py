@@ -248,15 +248,19 @@ def see_newer_term(state: State, term: int, whose: str) -> None:
 def become_follower(state: State, term: int, why: Words) -> None:
     """Convert to follower. A newer term starts without a vote, and is on disk before anything is said in it."""
     was = state.role
-    state.role, state.leader, state.votes = "follower", None, {}
+    state.role = "follower"
+    state.leader = None
+    state.votes = {}
     if term > state.current_term:
-        state.current_term, state.voted_for = term, None
+        state.current_term = term
+        state.voted_for = None
         state.save_hard_state()
     if was != "follower":
         what = {"leader": rules.STEP_DOWN, "candidate": rules.GIVE_UP_CANDIDACY}.get(was, rules.GIVE_UP_PRE_VOTE)
         state.effects.append(what.note(why.rule, reason=why))
     if state.leading is not None:
-        ended, state.leading = state.leading, None
+        ended = state.leading
+        state.leading = None
         state.effects.extend([CancelTimer(name) for name in LEADERS_TIMERS])
         state.effects.append(state.election_timer)
         change = ended.change

@@ -104,5 +104,7 @@ def _peers(state: State) -> tuple[Peer, ...]:
 def _peer(name: str, progress: Progress) -> Peer:
     transmission = progress.transmission
     offset = transmission.offset if transmission is not None else None
-    next_index, match_index, in_flight = progress.next_index, progress.match_index, len(progress.window.sent)
+    next_index = progress.next_index
+    match_index = progress.match_index
+    in_flight = len(progress.window.sent)
     return Peer(name, next_index, match_index, in_flight, snapshot_offset=offset)

@@ -8,7 +8,8 @@ from algorithms.machine import Append, Effect, Save, Saved, SetTimer
 from algorithms.redis_server.messages import Entry, Synced
 from algorithms.units import SECOND
 
-JOURNAL, FSYNC = "appendonly", "fsync"
+JOURNAL = "appendonly"
+FSYNC = "fsync"
 """The names of the journal, and of the timer that syncs it."""
 SYNC_AFTER = {"everysec": 1 * SECOND, "no": 30 * SECOND}
 """Linux writes a dirty page back after 30 s."""
@@ -25,7 +26,8 @@ class Log:
         """How many entries the disk has been told to sync."""
         self.replacements = 0
         """How often all entries were replaced."""
-        self._appendfsync, self._effects = appendfsync, effects
+        self._appendfsync = appendfsync
+        self._effects = effects
 
     def __len__(self) -> int:
         return len(self.entries)
@@ -38,7 +40,8 @@ class Log:
 
     def append(self, entries: Sequence[Entry]) -> None:
         """With `always`, whatever the machine sends after this waits for the disk."""
-        is_synced, offset = self._appendfsync == "always", len(self.entries)
+        is_synced = self._appendfsync == "always"
+        offset = len(self.entries)
         self._effects.append(Append(JOURNAL, offset, tuple(entries), is_synced))
         self.entries += entries
         if is_synced:
@@ -54,5 +57,6 @@ class Log:
     def replace(self, entries: Sequence[Entry]) -> None:
         """Replace all entries in one step, as Redis does by renaming a new file."""
         self._effects.append(Append(JOURNAL, 0, tuple(entries)))
-        self.entries, self.synced = list(entries), len(entries)
+        self.entries = list(entries)
+        self.synced = len(entries)
         self.replacements += 1

@@ -29,7 +29,8 @@ from algorithms.redis_server.settings import RedisSettings
 from algorithms.units import MS
 
 CONFIGURATION = "configuration"
-HEARTBEAT, DOWN = "heartbeat", "down"
+HEARTBEAT = "heartbeat"
+DOWN = "down"
 TIMERS = (HEARTBEAT, DOWN, FSYNC)
 
 
@@ -39,7 +40,9 @@ class Replication(Explaining):
     def __init__(
         self, name: str, nodes: tuple[str, ...], settings: RedisSettings, saved: Saved, now: int, effects: list[Effect]
     ) -> None:
-        self.name, self.settings, self.effects = name, settings, effects
+        self.name = name
+        self.settings = settings
+        self.effects = effects
         self.others = [each for each in nodes if each != name]
         self.log = Log(settings.appendfsync, saved, effects)
         stored = saved.cell(CONFIGURATION)
@@ -111,7 +114,9 @@ class Replication(Explaining):
                 assert_never(message)
 
     def _begin_role(self) -> None:
-        self.acknowledged, self._heard_at, self._votes = {}, {}, []
+        self.acknowledged = {}
+        self._heard_at = {}
+        self._votes = []
         self.effects.append(CancelTimer(DOWN if self.is_primary else HEARTBEAT))
         if self.is_primary:
             self._send_heartbeats()
@@ -133,7 +138,8 @@ class Replication(Explaining):
             self.effects.append(SetTimer(HEARTBEAT, wait, wait))
 
     def _replicate(self, replica: str, offset: int) -> None:
-        history, entries = self.log.history_at(offset) or "", tuple(self.log.entries[offset:])
+        history = self.log.history_at(offset) or ""
+        entries = tuple(self.log.entries[offset:])
         self.effects.append(Send(replica, Replicate(self.configuration, offset, history, entries)))
 
     def _take_acknowledgement(self, replica: str, ack: ReplicaAck, now: int) -> None:
@@ -159,7 +165,8 @@ class Replication(Explaining):
         self.effects.append(Send(target, ack))
 
     def _hear_primary(self, now: int) -> None:
-        self._primary_heard_at, self._votes = now, []
+        self._primary_heard_at = now
+        self._votes = []
         self._watch_primary()
 
     def _take_entries(self, primary: str, message: Replicate, now: int) -> None:
@@ -203,7 +210,8 @@ class Replication(Explaining):
         old = self.configuration
         if not self._votes:
             self.explain(rules.SUSPECT, primary=old.primary, milliseconds=self.settings.down_after // MS)
-        self._voted_in, self._votes = max(self._voted_in, self._asked_for, old.epoch) + 1, []
+        self._voted_in = max(self._voted_in, self._asked_for, old.epoch) + 1
+        self._votes = []
         request = FailoverRequest(old, self._voted_in, len(self.log))
         self.effects += [Send(each, request) for each in self.others if each != old.primary]
         self._watch_primary()
@@ -216,7 +224,8 @@ class Replication(Explaining):
         # Half the timeout, because the last heartbeat may have reached this replica a little later.
         has_lost_primary = not self.is_primary and now - self._primary_heard_at >= self.settings.down_after // 2
         if has_lost_primary and request.epoch > self._voted_in and request.offset >= len(self.log):
-            self._voted_in, self._votes = request.epoch, []
+            self._voted_in = request.epoch
+            self._votes = []
             self.effects.append(Send(candidate, FailoverVote(request.epoch)))
             self._watch_primary()
 

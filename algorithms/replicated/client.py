@@ -161,7 +161,8 @@ class LogClient(Client):
 
     def _try_another(self, request: Request) -> None:
         """No answer: the server may be down, cut off, or waiting for a majority. The command may still be applied."""
-        silent, waited = request.server, self._try_timeout(request)
+        silent = request.server
+        waited = self._try_timeout(request)
         request.silences += 1
         self._turn_away_from(silent)
         self._try(request)
@@ -234,7 +235,8 @@ class LogClient(Client):
 
     def _back_off(self, request: Request, source: str) -> None:
         request.backing_off = True
-        shortest, longest = self._settings.backoff_shortest, self._settings.backoff_longest
+        shortest = self._settings.backoff_shortest
+        longest = self._settings.backoff_longest
         self._effects.append(SetTimer(request.next_timer, shortest, longest))
         self._explain(rules.NO_LEADER_KNOWN, request=request.words, server=source)
 
@@ -267,7 +269,8 @@ class LogClient(Client):
 
     def _retry_refused(self, request: Request) -> None:
         """Retry after a pause that doubles each time. Some reasons pass within milliseconds, others take longer."""
-        request.backing_off, request.refusals = True, request.refusals + 1
+        request.backing_off = True
+        request.refusals = request.refusals + 1
         longest = self._try_timeout(request)
         wait = min(self._settings.backoff_shortest << min(request.refusals, 16), longest)
         self._effects.append(SetTimer(request.next_timer, wait, wait))

@@ -23,7 +23,8 @@ class ClientSession:
 
     def open(self) -> int:
         """Start a command. Returns its sequence."""
-        sequence, self._next = self._next, self._next + 1
+        sequence = self._next
+        self._next = self._next + 1
         self._outstanding[sequence] = None
         return sequence
 

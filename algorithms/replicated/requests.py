@@ -95,7 +95,8 @@ def wait_for_round(server: Server, leading: Leadership, read: Read) -> None:
 def release_held_reads(server: Server, leading: Leadership) -> None:
     """The commit index has advanced: if everything earlier leaders committed is applied, reads may proceed."""
     if leading.reads.held and server.commit_index >= leading.settled:
-        held, leading.reads.held = leading.reads.held, []
+        held = leading.reads.held
+        leading.reads.held = []
         for read in held:
             wait_for_round(server, leading, read)
 
@@ -124,7 +125,8 @@ def has_lease(server: Server, leading: Leadership, now: int) -> bool:
     clocks, which may run up to `lease_drift_bound` faster. That promise is `leader_stickiness`; without it a lease is
     worthless, as it is after its clock was set back. That is why a lease belongs on the monotonic clock.
     """
-    began, settings = leading.reads.lease_began, server.settings
+    began = leading.reads.lease_began
+    settings = server.settings
     if settings.reads != "lease" or began is None or leading.lease_given_up:
         return False
     return 0 <= now - began < settings.election_timeout_shortest - settings.lease_drift_bound
@@ -140,7 +142,9 @@ def answer_read(server: Server, read: Read) -> None:
 
 def transfer_leadership(server: Server, source: str, message: TransferLeadership) -> None:
     """Hand leadership to `target`. The client learns of success when the target answers its retry."""
-    caller, target, leading = Caller(source, message.client_id, message.sequence), message.target, server.leading
+    caller = Caller(source, message.client_id, message.sequence)
+    target = message.target
+    leading = server.leading
     if leading is None:
         server.turn_away(caller)
     elif leading.transfer is not None and leading.transfer.target == target:
@@ -212,7 +216,8 @@ def abort_transfer(server: Server) -> None:
     leading = server.leading
     if leading is None or leading.transfer is None:
         return
-    transfer, leading.transfer = leading.transfer, None
+    transfer = leading.transfer
+    leading.transfer = None
     server.explain(rules.TRANSFER_ABORTED, target=transfer.target)
     if not transfer.told and transfer.caller is not None:
         server.refuse(transfer.caller, f"{transfer.target} did not catch up within an election timeout")

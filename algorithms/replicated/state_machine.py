@@ -42,7 +42,9 @@ class StateMachine:
         self.sessions = Sessions(max_sessions)
 
     def apply(self, command: ClientCommand, index: int) -> Applied:
-        sessions, client_id, sequence = self.sessions, command.client_id, command.sequence
+        sessions = self.sessions
+        client_id = command.client_id
+        sequence = command.sequence
         if sessions.has_expired(client_id):
             return Applied("session_expired")
         sessions.use(client_id, command.first_unanswered, index)

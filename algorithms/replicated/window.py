@@ -62,7 +62,8 @@ class Window:
 
     def piece(self, left: int, limit: int) -> int:
         """How many of the `left` bytes to put into the next message, at most `limit`; 0 means wait."""
-        size, room = left if left < limit else limit, self.size - self.under_way
+        size = left if left < limit else limit
+        room = self.size - self.under_way
         if size <= room:
             return size
         return room if room >= LEAST else 0
@@ -74,7 +75,8 @@ class Window:
 
     def answered(self, number: int, now: int) -> None:
         """All messages up to this number have arrived."""
-        newest, before = None, self.under_way
+        newest = None
+        before = self.under_way
         while self.sent and self.sent[0].number <= number:
             newest = self.sent.popleft()
             self.under_way -= newest.size

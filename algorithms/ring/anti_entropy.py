@@ -96,9 +96,11 @@ def repair_request(state: State, source: str, message: RepairRequest) -> None:
     """Start a repair on the named members. Like `nodetool repair`, it is refused while a replica counts as dead."""
     members = state.ring.names
     if dead := [name for name in members if not state.is_alive(name)]:
-        status, reason = "refused", f"{UNAVAILABLE}: a repair needs every replica, and {dead[0]} does not answer"
+        status = "refused"
+        reason = f"{UNAVAILABLE}: a repair needs every replica, and {dead[0]} does not answer"
     else:
-        status, reason = "ok", ""
+        status = "ok"
+        reason = ""
         for node in members:
             if node in message.nodes:
                 state.send(node, StartRepair())
@@ -212,7 +214,8 @@ def timed_out(state: State, number: int) -> None:
 
 def drop_all(state: State) -> None:
     """End all exchanges: in a new ring, other keys may matter."""
-    exchanges, state.exchanges = state.exchanges, {}
+    exchanges = state.exchanges
+    state.exchanges = {}
     for exchange in exchanges.values():
         _cancel_timers(state, exchange)
         exchange.purpose.failed(state, exchange, "the ring changed")

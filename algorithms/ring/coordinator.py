@@ -23,7 +23,8 @@ from algorithms.ring.versions import NOTHING, delta
 def read_request(state: State, source: str, message: ReadRequest) -> None:
     if _is_duplicate(state, source, message):
         return
-    n, r = message.quorum.n or _default_n(state), message.quorum.r or state.settings.r
+    n = message.quorum.n or _default_n(state)
+    r = message.quorum.r or state.settings.r
     problem = _problem(state, n, r, "R")
     if problem:
         state.respond(source, message, "refused", NOTHING, problem)
@@ -35,7 +36,8 @@ def read_request(state: State, source: str, message: ReadRequest) -> None:
 def write_request(state: State, source: str, message: WriteRequest) -> None:
     if _is_duplicate(state, source, message):
         return
-    n, w = message.quorum.n or _default_n(state), message.quorum.w or state.settings.w
+    n = message.quorum.n or _default_n(state)
+    w = message.quorum.w or state.settings.w
     problem = _problem(state, n, w, "W")
     if not message.quorum.n and n < w <= state.settings.n:
         # The client must be able to tell this refusal from one that no larger ring would lift.
@@ -121,7 +123,8 @@ def _possible_answers(state: State, operation: Operation) -> int:
 
 def restart_all(state: State) -> None:
     """Start every unanswered request again with the owners of the new ring. Answered ones end."""
-    operations, state.operations = state.operations, {}
+    operations = state.operations
+    state.operations = {}
     for operation in operations.values():
         state.cancel_timer(f"op {operation.number}")
         if not operation.answered:

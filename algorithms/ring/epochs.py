@@ -206,7 +206,8 @@ def _spread(state: State, ring: Ring, nodes: tuple[str, ...]) -> None:
 
 def ring_is(state: State, source: str, message: RingIs) -> None:
     """Adopt a newer table. With gossip there may be two of one epoch; then the higher proposer's name wins."""
-    theirs, ours = message.ring, state.ring
+    theirs = message.ring
+    ours = state.ring
     agreed = state.settings.membership == "agreed"
     assert not agreed or theirs.epoch != ours.epoch or theirs == ours, (
         f"epoch {ours.epoch} was agreed twice: {ours} and {theirs}"

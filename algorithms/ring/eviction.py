@@ -76,7 +76,8 @@ def watch(state: State) -> None:
 
 
 def _wanted_change(state: State) -> AddNode | RemoveNode | None:
-    ring, dead = state.ring, state.membership.dead
+    ring = state.ring
+    dead = state.membership.dead
     for member in ring.evicted:
         # A node may cancel its own eviction, which cannot end while a second node is down. Other moves go first.
         if member.name == state.name and (not ring.coming or member in ring.members):
@@ -127,7 +128,8 @@ def _is_supported(ring: Ring, plan: OperatorPlan) -> bool:
 
     A member is evicted only if all others have answered: one of them may have failed too recently to count as dead.
     """
-    node, is_eviction = plan.change.node, isinstance(plan.change, RemoveNode)
+    node = plan.change.node
+    is_eviction = isinstance(plan.change, RemoveNode)
     silent = [name for name in ring.names if name not in plan.answers]
     if is_eviction and node in ring.names and silent != [node]:
         return False

@@ -45,7 +45,11 @@ class Exchange(Generic[S]):
     __slots__ = ("number", "offered", "peer", "purpose", "span", "step", "tree", "unheard", "waiting", "wanted")
 
     def __init__(self, number: int, peer: str, span: Span | None, purpose: Purpose[S], tree: Tree) -> None:
-        self.number, self.peer, self.span, self.purpose, self.tree = number, peer, span, purpose, tree
+        self.number = number
+        self.peer = peer
+        self.span = span
+        self.purpose = purpose
+        self.tree = tree
         self.wanted: deque[str] = deque()
         """Keys of which the peer holds another state."""
         self.offered: deque[str] = deque()
@@ -81,7 +85,9 @@ class Parcel:
     __slots__ = ("again_at", "first_wait", "number", "sent", "wait")
 
     def __init__(self, number: int, sent: dict[str, Versions], wait: int, now: int) -> None:
-        self.number, self.sent, self.wait = number, sent, wait
+        self.number = number
+        self.sent = sent
+        self.wait = wait
         self.first_wait = wait
         self.again_at = now + wait
 
@@ -93,7 +99,8 @@ class Parcel:
     def start_over(self, now: int) -> None:
         """The node is reachable again, so the silence that made the wait grow says nothing about its speed."""
         if self.wait > self.first_wait and self.again_at - now > SOON:
-            self.wait, self.again_at = self.first_wait, now
+            self.wait = self.first_wait
+            self.again_at = now
 
 
 class Handover:

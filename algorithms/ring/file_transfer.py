@@ -72,13 +72,15 @@ class FileTransfer:
             return () if self._under_way else (MANIFEST,)
         if self._next < len(self.manifest.chunks):
             end = min(self._next + self._at_once - len(self._under_way), len(self.manifest.chunks))
-            numbers, self._next = range(self._next, end), end
+            numbers = range(self._next, end)
+            self._next = end
             return numbers
         is_last = isinstance(self.command, PutFile) and not self._under_way and not self._manifest_done
         return (MANIFEST,) if is_last else ()
 
     def _command(self, number: int) -> Read | Write:
-        name, quorum = self.command.name, self.command.quorum
+        name = self.command.name
+        quorum = self.command.quorum
         key = manifest_key(name) if number == MANIFEST else chunk_key(name, number)
         if isinstance(self.command, GetFile):
             return Read(key, quorum)

@@ -106,7 +106,8 @@ def _send(state: State, target: str, parcel: Parcel) -> None:
 
 def delivered(state: State, source: str, message: Stored) -> None:
     """Drop a hint that its target has on disk. If it has grown since it was sent, it is sent again with the next."""
-    parcel, hint = state.hints.parcels.get(source), state.hints.get(source, message.key)
+    parcel = state.hints.parcels.get(source)
+    hint = state.hints.get(source, message.key)
     if parcel is None or hint is None or parcel.number != message.operation or message.key not in parcel.sent:
         return
     if hint.versions == parcel.sent[message.key]:

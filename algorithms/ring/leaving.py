@@ -51,7 +51,8 @@ def _send(state: State, passing: Passing) -> None:
         for place in range(passing.rounds * missing, (passing.rounds + 1) * missing):
             store = Store(state.ring.epoch, passing.number, key, hint.versions, hint.target)
             state.send(others[place % len(others)], store)
-    passing.rounds, passing.sent_at = passing.rounds + 1, state.now
+    passing.rounds = passing.rounds + 1
+    passing.sent_at = state.now
 
 
 def _heirs(state: State, hint: Hint) -> list[str]:
@@ -69,7 +70,8 @@ def confirmed(state: State, source: str, message: Stored) -> None:
     passing = state.hints.passing
     if passing is None or passing.number != message.operation or message.key not in passing.hints:
         return
-    hint, heirs = passing.hints[message.key], passing.heirs[message.key]
+    hint = passing.hints[message.key]
+    heirs = passing.heirs[message.key]
     heirs[source] = None
     if len(heirs) < _wanted(state, hint):
         return

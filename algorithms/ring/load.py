@@ -51,7 +51,8 @@ class Load:
         second = now // SECOND
         if second != self._second:
             self._last = self._this if second == self._second + 1 else 0
-            self._second, self._this = second, 0
+            self._second = second
+            self._this = 0
 
     def _count(self, key: str) -> None:
         if key in self._counts or len(self._counts) < COUNTERS:

@@ -62,7 +62,8 @@ class RingMachine:
     def handle(self, event: Event, now: int) -> list[Effect]:
         """Take one turn. The first event of a life is `Started`; `now` is the node's own clock (us)."""
         state = self.state
-        state.clock, state.now = now, state.uptime.read(now)
+        state.clock = now
+        state.now = state.uptime.read(now)
         effects: list[Effect] = []
         state.effects = effects
         if type(event) is Received:
@@ -146,7 +147,9 @@ def _load(state: State, saved: Saved) -> None:
     for key, versions in state.storage.keys.items():
         state.tombstones.changed(key, versions, state.now)
     state.hints.load(saved)
-    ring, acceptor, unheard = saved.cell("ring"), saved.cell("acceptor"), saved.cell("unheard")
+    ring = saved.cell("ring")
+    acceptor = saved.cell("acceptor")
+    unheard = saved.cell("unheard")
     if isinstance(ring, Ring):
         state.set_ring(ring)
     if isinstance(acceptor, Acceptor):

@@ -6,7 +6,9 @@ from bisect import insort
 
 from algorithms.ring.messages import Status
 
-ALIVE, SUSPECTED, DEAD = "alive", "suspected", "dead"
+ALIVE = "alive"
+SUSPECTED = "suspected"
+DEAD = "dead"
 
 
 class News:

@@ -100,7 +100,8 @@ def children(path: int) -> range:
 
 def leaf_of(position: int) -> int:
     """The path of the leaf for keys at this position."""
-    first, second = position % FANOUT, position // FANOUT % FANOUT
+    first = position % FANOUT
+    second = position // FANOUT % FANOUT
     return LEAVES + FANOUT * first + second
 
 

@@ -68,7 +68,9 @@ class StartRepair(Record, frozen=True):
     """Compare your keys with all their other replicas."""
 
 
-UNAVAILABLE, READ_TIMEOUT, WRITE_TIMEOUT = "UnavailableException", "ReadTimeoutException", "WriteTimeoutException"
+UNAVAILABLE = "UnavailableException"
+READ_TIMEOUT = "ReadTimeoutException"
+WRITE_TIMEOUT = "WriteTimeoutException"
 """Cassandra's errors. The `reason` of a response begins with one of them and a colon, if one applies."""
 OVERLOADED = "OverloadedException"
 

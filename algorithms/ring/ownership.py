@@ -113,7 +113,8 @@ class Ownership:
 
     def ring_changed(self, ring: Ring) -> None:
         """Sort the keys again in the spans that the new table touches."""
-        before, old = self._ring, self._hash_ring
+        before = self._ring
+        old = self._hash_ring
         self._set_ring(ring)
         if not self._built:
             return

@@ -44,7 +44,9 @@ class PendingChange:
     __slots__ = ("request", "source", "until")
 
     def __init__(self, source: str, request: ChangeRequest, until: int) -> None:
-        self.source, self.request, self.until = source, request, until
+        self.source = source
+        self.request = request
+        self.until = until
 
 
 class OperatorPlan:

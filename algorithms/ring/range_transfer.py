@@ -35,7 +35,10 @@ class Taking:
     pull = True
 
     def __init__(self, place: int, owner: str, epoch: int, rate: int) -> None:
-        self.place, self.owner, self.epoch, self.rate = place, owner, epoch, rate
+        self.place = place
+        self.owner = owner
+        self.epoch = epoch
+        self.rate = rate
 
     def took(self, state: State, keys: int, size: int) -> None:
         """Count the keys."""
@@ -181,7 +184,8 @@ class Hearing:
     pull = True
 
     def __init__(self, unheard: Unheard, rate: int) -> None:
-        self.unheard, self.rate = unheard, rate
+        self.unheard = unheard
+        self.rate = rate
 
     def took(self, state: State, keys: int, size: int) -> None:
         """Count the bytes."""
@@ -192,7 +196,8 @@ class Hearing:
 
         This node is not one of them, whatever the peer says: two nodes would wait for each other for ever.
         """
-        span, narrowest = self.unheard.span, self.unheard.narrowest
+        span = self.unheard.span
+        narrowest = self.unheard.narrowest
         more = (Unheard(owner, span, narrowest) for owner in exchange.unheard if owner != state.name)
         others = (each for each in state.unheard if each != self.unheard)
         _set_unheard(state, tuple(dict.fromkeys((*others, *more))))

@@ -108,7 +108,8 @@ class State(Explaining):
 
     def homes(self, key: str) -> Owners:
         """The owners and the next owners of the key."""
-        owners, coming = self.preference_list(key), self.coming_list(key)
+        owners = self.preference_list(key)
+        coming = self.coming_list(key)
         return tuple(dict.fromkeys((*owners, *coming))) if coming else owners
 
     def walk(self, key: str) -> Iterator[str]:

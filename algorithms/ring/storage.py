@@ -125,7 +125,8 @@ class Tombstones:
 
     def ring_changed(self) -> None:
         """Drop the answers: in another ring other nodes may keep older copies."""
-        self.asked, self.drained = {}, {}
+        self.asked = {}
+        self.drained = {}
 
     def has_forgotten(self, key: str, versions: Versions) -> bool:
         """Whether the node forgot the key recently, when everything in `versions` was already deleted."""

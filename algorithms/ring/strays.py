@@ -73,7 +73,8 @@ def _lacking(state: State, key: str) -> list[str]:
 
     If this node has become a home meanwhile, it is always among them, so it never erases a key of its own.
     """
-    confirmed, held = state.handover.confirmed.get(key, {}), state.storage.get(key)
+    confirmed = state.handover.confirmed.get(key, {})
+    held = state.storage.get(key)
     return [home for home in state.homes(key) if confirmed.get(home) != held]
 
 
@@ -109,5 +110,6 @@ def _next_keys(state: State, home: str) -> dict[str, Versions]:
 
 
 def _send(state: State, home: str, parcel: Parcel) -> None:
-    keys, versions = tuple(parcel.sent), tuple(parcel.sent.values())
+    keys = tuple(parcel.sent)
+    versions = tuple(parcel.sent.values())
     state.send(home, FetchKeys(state.ring.epoch, EXCHANGE, parcel.number, (), keys, versions))

@@ -211,7 +211,8 @@ def _learn_all(state: State, news: tuple[Status, ...]) -> None:
 def _take_along(state: State, source: str, epoch: int, proposer: str, news: tuple[Status, ...]) -> None:
     """Take the news; of two nodes with different tables, the one with the newer sends it to the other."""
     _learn_all(state, news)
-    theirs, ours = (epoch, proposer), (state.ring.epoch, state.ring.proposer)
+    theirs = (epoch, proposer)
+    ours = (state.ring.epoch, state.ring.proposer)
     if theirs < ours:
         state.send(source, RingIs(state.ring))
     elif theirs > ours:

@@ -138,11 +138,13 @@ def differences(
     """The spans whose owners differ between two sets of members, with the old and the new owners."""
     if old == new:
         return ()
-    before, after = placement(old, settings), placement(new, settings)
+    before = placement(old, settings)
+    after = placement(new, settings)
     bounds = sorted({*before.bounds, *after.bounds})
     found: list[tuple[Span, Owners, Owners]] = []
     for first, last in zip([bounds[-1], *bounds[:-1]], bounds, strict=True):
-        one, other = owners_at(before, last, settings.n), owners_at(after, last, settings.n)
+        one = owners_at(before, last, settings.n)
+        other = owners_at(after, last, settings.n)
         if one == other:
             continue
         if found and found[-1][0].last == first and found[-1][1:] == (one, other):

@@ -22,7 +22,8 @@ from algorithms.ring.state import State
 
 ROUNDS = 8
 """How often a node asks the others in one grace time, between `SHORTEST` and `LONGEST` (us) apart."""
-SHORTEST, LONGEST = 200_000, 60_000_000
+SHORTEST = 200_000
+LONGEST = 60_000_000
 MAX_KEYS = 500
 """The most keys that one message asks about."""
 
@@ -69,7 +70,8 @@ def _others(state: State) -> list[str]:
 
 def _may_go(state: State, key: str, since: int) -> bool:
     """Whether the tombstone is unchanged since the question, and no answer that it depends on is missing or a no."""
-    tombstones, homes = state.tombstones, state.homes(key)
+    tombstones = state.tombstones
+    homes = state.homes(key)
     if tombstones.since.get(key) != since or state.hints.keeps(key):
         return False
     silent = (node for node in _others(state) if node not in tombstones.kept and node not in homes)

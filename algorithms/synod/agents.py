@@ -27,8 +27,10 @@ from algorithms.synod.messages import (
 from algorithms.synod.settings import SynodSettings
 
 PROPOSER_CELL = "proposer"
-RETRY, BACKOFF = "retry", "back-off"
-LEARN, INQUIRY = "learn", "inquiry"
+RETRY = "retry"
+BACKOFF = "back-off"
+LEARN = "learn"
+INQUIRY = "inquiry"
 
 
 class Outbox(Explaining):
@@ -144,8 +146,11 @@ class Proposer:
     def prepare(self, highest: Ballot) -> Prepare:
         """Start over with a ballot above its own and above `highest`."""
         self.ballot = Ballot(max(self.ballot.round, highest.round) + 1, self.name)
-        self.phase, self.proposing = "prepare", None
-        self.promises, self.accepts, self.refusals = {}, {}, {}
+        self.phase = "prepare"
+        self.proposing = None
+        self.promises = {}
+        self.accepts = {}
+        self.refusals = {}
         return Prepare(self.ballot)
 
     def promised(self, source: str, promise: Promise) -> None:
@@ -277,7 +282,8 @@ class Learner:
         if self.chosen is not None or len(acceptors) < self.quorum:
             self.keep_asking()
             return False
-        self.chosen, self.chosen_in = accepted.value, accepted.ballot
+        self.chosen = accepted.value
+        self.chosen_in = accepted.ballot
         who = tuple(self.acceptors_of(accepted.ballot))
         self._outbox.explain(rules.CHOSEN, value=accepted.value, acceptors=who, ballot=accepted.ballot)
         self._outbox.cancel_timers(LEARN, INQUIRY)
@@ -335,7 +341,8 @@ class Learner:
         return True
 
     def _answer_all(self) -> None:
-        waiting, self._waiting = self._waiting, {}
+        waiting = self._waiting
+        self._waiting = {}
         for client, client_id, sequence in waiting:
             self._outbox.send(client, SynodResponse(client_id, sequence, self.chosen))
 

@@ -89,7 +89,8 @@ class SynodClient(Client):
         self._try(request)
 
     def _try(self, request: Request) -> None:
-        request.server, request.tries = request.command.server or self._next_server(), request.tries + 1
+        request.server = request.command.server or self._next_server()
+        request.tries = request.tries + 1
         timeout = self._settings.try_timeout
         self._effects.append(Send(request.server, request.message(self._client_id)))
         self._effects.append(SetTimer(f"next {request.request_id}", timeout, timeout))

@@ -133,7 +133,9 @@ class SynodMachine:
 
     def view(self) -> SynodView:
         """All three agents as one value."""
-        state, proposer, learner = self.acceptor.state, self.proposer, self.learner
+        state = self.acceptor.state
+        proposer = self.proposer
+        learner = self.learner
         return SynodView(
             self.name,
             state.promised,

@@ -125,7 +125,9 @@ class _Forwarding:
     """The loader of an old path that has no file any more. With `is_same`, it yields the new module itself."""
 
     def __init__(self, homes: list[str], look_up: Any, is_same: bool) -> None:
-        self._homes, self._look_up, self._is_same = homes, look_up, is_same
+        self._homes = homes
+        self._look_up = look_up
+        self._is_same = is_same
 
     def create_module(self, spec: ModuleSpec) -> ModuleType:
         return _OldModule(spec.name)
@@ -150,7 +152,10 @@ class _Extending:
     old names of its classes' members."""
 
     def __init__(self, loader: Any, look_up: Any, was_package: bool, members: Mapping[str, str]) -> None:
-        self._loader, self._look_up, self._was_package, self._members = loader, look_up, was_package, members
+        self._loader = loader
+        self._look_up = look_up
+        self._was_package = was_package
+        self._members = members
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._loader, name)
@@ -161,7 +166,8 @@ class _Extending:
         vars(module).setdefault("__getattr__", self._look_up)
         add_old_members(module, self._members)
         if self._was_package:  # Python looks for submodules only below a module with a path.
-            module.__path__, module.__class__ = [], _OldModule
+            module.__path__ = []
+            module.__class__ = _OldModule
 
 
 _ALIASES = Aliases(MOVED, MEMBERS)

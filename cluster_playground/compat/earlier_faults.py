@@ -85,7 +85,8 @@ class Swarm(Injector):
 
     @old_keywords(climate="drawn")
     def __init__(self, chaos: Chaos, drawn: SwarmDraw, seed: int | str, spec: Spec, requests: Sequence[Ask]) -> None:
-        self.drawn, self.requests = drawn, requests
+        self.drawn = drawn
+        self.requests = requests
         super().__init__(chaos, drawn, seed, spec, requests, with_a_core)
 
 
@@ -117,9 +118,13 @@ class FaultGenerator(Picker):
         own: Sequence[ServiceFaults],
     ) -> None:
         super().__init__(chaos, as_stated(chaos), 0, Spec(servers, clients, services=()), ())
-        self.chaos, self.rng, self.service = chaos, dice, service
-        shuffled, minority = self.shuffled(servers), (len(servers) - 1) // 2
-        self.liars, self.honest = shuffled[:minority], shuffled[minority:]
+        self.chaos = chaos
+        self.rng = dice
+        self.service = service
+        shuffled = self.shuffled(servers)
+        minority = (len(servers) - 1) // 2
+        self.liars = shuffled[:minority]
+        self.honest = shuffled[minority:]
         self._own = {kind: each for each in own for kind in each.kinds}
         for each in own:
             each.begin(self)

@@ -21,7 +21,8 @@ Figures = dict[str, float]
 def checked(session: Session) -> Run:
     """A run with the history of `session` so far, with its operations and its checkers."""
     run = Run.of(session.spec, session.seed)
-    run.session.given, run.session.kept = session.given, session.kept
+    run.session.given = session.given
+    run.session.kept = session.kept
     run.replay(session.interventions, session.world.now)
     return run
 

@@ -19,7 +19,8 @@ class Vacancies:
     """A ledger of the periods without a leader."""
 
     def __init__(self, world: World, service: str, electing: object = ()) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
 
     def observe(self, observation: Observation) -> None:
         """The timeline observes for it."""
@@ -42,7 +43,8 @@ class BrokerOffline:
     """Counts changes of partition leaders, and the time without a leader."""
 
     def __init__(self, world: World, service: str, clients: object = ()) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
 
     def disturb(self, at: int) -> None:
         """The timeline observes for it."""

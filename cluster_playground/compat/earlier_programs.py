@@ -37,7 +37,9 @@ class ProgramShrinker:
     """The function `shrunk` as an object."""
 
     def __init__(self, failure: today.FailedRun, least_time: int, seconds: float) -> None:
-        self.best, self._least_time, self._seconds = failure, least_time, seconds
+        self.best = failure
+        self._least_time = least_time
+        self._seconds = seconds
 
     def shrink(self) -> today.FailedRun:
         self.best = today.shrunk(self.best, self._least_time, self._seconds)

@@ -54,7 +54,8 @@ class ServiceLog(ServiceNotes):
     def crown(self, turn: Turn, rank: Rank, title: str = "") -> None:
         """The turn's node leads. `title` is its term in words, if that is not a plain term."""
         if rank > self.rank:
-            self.rank, self.leader = rank, turn.node
+            self.rank = rank
+            self.leader = turn.node
             self.elections += 1
             self.reigns.append(Leadership(turn.at, turn.node, rank[0], title))
             self.announced[turn.node] = None
@@ -144,11 +145,13 @@ class _Adapted(type):
 
 def adapted_state(system: System) -> type[ServiceState]:
     """The state of a system that declares none, or that has a `Reporter`."""
-    reporter, base = reporter_of(system), system.inspection.state
+    reporter = reporter_of(system)
+    base = system.inspection.state
     own: dict[str, Any] = {name: getattr(reporter, name) for name in ("title", "blocking", "refusals")}
     own |= {"system_name": system.name, "is_served": reporter.is_served}
     if base is ServiceState:
-        base, own["lists_leaders"] = _InspectedState, bool(system.messaging.of_leaders)
+        base = _InspectedState
+        own["lists_leaders"] = bool(system.messaging.of_leaders)
         has_log = isinstance(system.messaging.log(), ServiceLog)
         own["has_leaders"] = has_log or own["lists_leaders"] or "leader" in system.inspection.roles
     return _Adapted(base.__name__, (base,), own)  # type: ignore[return-value]
@@ -175,7 +178,9 @@ class Reporter:
     refusals: ClassVar[tuple[str, ...]] = ()
 
     def __init__(self, world: World, service: ServiceSpec, clients: Sequence[str], tell: Callable[[Line], None]):
-        self.world, self.service, self.clients = world, service.name, clients
+        self.world = world
+        self.service = service.name
+        self.clients = clients
         self.settings: Any = service.settings
         self.system = system_of(service.kind)
         self.servers = Servers(world, service.name, clients)

@@ -56,7 +56,8 @@ def new_names(pairs: str) -> dict[str, str]:
 def add_old_members(module: ModuleType, classes: Mapping[str, str]) -> None:
     """Give the classes of a module their old names. `classes` has the entries of `MEMBERS` by the class's name."""
     for name, pairs in classes.items():
-        kind, names = getattr(module, name), new_names(pairs)
+        kind = getattr(module, name)
+        names = new_names(pairs)
         for old, new in names.items():
             setattr(kind, old, _alias(new))
         if issubclass(kind, tuple):

@@ -52,7 +52,10 @@ class Template:
     """One pair, ready for matching."""
 
     def __init__(self, short: str, sentence: str, within: str = "", *, of_client: bool = False) -> None:
-        self.short, self.sentence, self.within, self.of_client = short, sentence, within, of_client
+        self.short = short
+        self.sentence = sentence
+        self.within = within
+        self.of_client = of_client
         parts = _SLOT.split(short)
         self.fixed: list[str] = parts[::2]
         self.slots: list[str] = parts[1::2]
@@ -89,9 +92,12 @@ class Sentences:
         title: str = "",
         terms: str = "",
     ) -> None:
-        self._events, self._client_events = tuple(events), tuple(client_events)
-        self._phrases, self._shared = tuple(phrases), shared
-        self.title, self.terms = title, terms
+        self._events = tuple(events)
+        self._client_events = tuple(client_events)
+        self._phrases = tuple(phrases)
+        self._shared = shared
+        self.title = title
+        self.terms = terms
 
     def tables(self) -> Iterator[Sentences]:
         """This table and all that it shares."""

@@ -183,7 +183,8 @@ class Host:
 
     def nothing_left(self) -> bool:
         """As in `Driven`."""
-        task, self._conductor = self._conductor, None
+        task = self._conductor
+        self._conductor = None
         if task is not None:
             trio.lowlevel.reschedule(task, Error(self.stuck("Nothing is left to happen")))
         return task is not None

@@ -101,7 +101,9 @@ class Transport:
 
     def send(self, node: Node, service: str, effect: Send) -> bool:
         """Put a message into its connection. Returns False if it does not travel by TCP."""
-        name, target, message = node.name, effect.target, effect.message
+        name = node.name
+        target = effect.target
+        message = effect.message
         if service not in self.services or target == name:
             return False
         if type(message) is Disconnected:
@@ -150,7 +152,8 @@ class Transport:
             self._await_acknowledgement(socket, recovery)
             return
         socket.recovery = socket.due = socket.deadline = None
-        unsent, socket.unsent = socket.unsent, []
+        unsent = socket.unsent
+        socket.unsent = []
         for packet in unsent:
             self._transmit(socket, [packet])
 
@@ -288,7 +291,8 @@ class Transport:
         return socket
 
     def _request_connection(self, socket: Socket) -> None:
-        now, service = self._world.now, socket.service
+        now = self._world.now
+        service = socket.service
         if socket.link.lets_through(service, now) and socket.other.link.lets_through(service, now):
             self._world.agenda.push(now + socket.round_trip, Handshake(socket.link.source, service, socket.number))
         self._set_timer(socket, now + SYN_WAITS[socket.attempts] * SECOND)
@@ -340,7 +344,8 @@ class Transport:
         return socket.recovery.timeouts >= (ORPHAN_RETRIES if socket.is_closed else RETRIES)
 
     def _try_again(self, socket: Socket) -> None:
-        recovery, now = socket.recovery, self._world.now
+        recovery = socket.recovery
+        now = self._world.now
         if recovery is None:
             socket.attempts += 1
             self._request_connection(socket)

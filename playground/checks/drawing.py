@@ -129,14 +129,16 @@ def _cycle(proof: Proof) -> list[str]:
 
 
 def _bars(proof: Proof) -> list[str]:
-    half, count = MOST_ROWS // 2, len(proof.operations)
+    half = MOST_ROWS // 2
+    count = len(proof.operations)
     operations = [
         each for at, each in enumerate(proof.operations) if not half <= at < count - half or each == proof.culprit
     ]
     several = len({each.key for each in operations}) > 1
     names = [value_text(each.process) for each in operations]
     calls = [label(each, several) for each in operations]
-    widest, longest = max(7, *map(len, names)), max(map(len, calls))
+    widest = max(7, *map(len, names))
+    longest = max(map(len, calls))
     ticks = {at: rank for rank, at in enumerate(sorted({at for each in operations for at in _ends(each)}))}
     width = max(1, min(4, (min(COLUMNS, 80 - longest) - 1) // max(1, len(ticks) - 1)))
     where = [span(each) for each in operations]
@@ -174,7 +176,8 @@ def _bar(operation: Operation, ticks: dict[int, int], width: int) -> str:
 
 
 def _reasons(witness: Witness) -> list[str]:
-    last, key = witness.last, "the register" if witness.key == NO_KEY else value_text(witness.key)
+    last = witness.last
+    key = "the register" if witness.key == NO_KEY else value_text(witness.key)
     possible = f"must have held {either(witness.possible)}" if witness.possible else "had no possible value"
     alone = "this operation" if len(witness.operations) == 1 else "these operations"
     lines = [f"According to {alone} alone, {key} {possible} during the {brief(last.f)} of line {last.began}."]

@@ -28,7 +28,8 @@ def components(graph: Graph, kinds: int = EVERY_KIND) -> list[int]:
     # A depth-first walk puts each new vertex on the stack `waiting`, where it stays until its component is complete.
     # Its depth there, from 1, serves as Tarjan's index. `low` is the least depth that a vertex is known to reach, or
     # 0 before its visit. `walk` replaces the recursion: the current path, with the edges that each vertex has left.
-    component, low = [-1] * len(graph), [0] * len(graph)
+    component = [-1] * len(graph)
+    low = [0] * len(graph)
     waiting: list[int] = []
     count = 0
     for root in reversed(range(len(graph))):  # From the last one, so that the numbers follow the history closely.
@@ -61,7 +62,8 @@ def components(graph: Graph, kinds: int = EVERY_KIND) -> list[int]:
 
 def path(graph: Graph, start: int, goal: int, kinds: int, may_visit: Callable[[int], bool]) -> list[int]:
     """The vertices of a shortest path, with both ends; empty if there is none."""
-    came_from, queue = {start: start}, deque([start])
+    came_from = {start: start}
+    queue = deque([start])
     while queue and goal not in came_from:
         vertex = queue.popleft()
         for target, kind in graph[vertex].items():

@@ -63,15 +63,19 @@ class Harm(Struct):
     def lose(self, count: int, cause: str, *nodes: str) -> None:
         """So many more writes are lost."""
         self.with_cause = count + (self.with_cause if cause == self.cause else 0)
-        self.lost, self.cause, self.nodes = self.lost + count, cause, nodes
+        self.lost = self.lost + count
+        self.cause = cause
+        self.nodes = nodes
 
     def regain(self, count: int) -> None:
         """So many of the lost writes are back."""
-        self.lost, self.regained = self.lost - count, self.regained + count
+        self.lost = self.lost - count
+        self.regained = self.regained + count
 
     def read_stale(self, client: str) -> None:
         """This client has just got a stale answer."""
-        self.stale, self.reader = self.stale + 1, client
+        self.stale = self.stale + 1
+        self.reader = client
 
     def add_example(self, read: StaleRead) -> None:
         """Let this read replace the example of its kind, unless that is still new."""

@@ -46,6 +46,7 @@ class Horizon:
         last = self._last.get(state, -1)
         if self._texts:
             text = text_of(state)
-            first, behind = bisect_left(self._texts, text), bisect_left(self._texts, text + LAST_CHARACTER)
+            first = bisect_left(self._texts, text)
+            behind = bisect_left(self._texts, text + LAST_CHARACTER)
             last = max(last, max(self._ends[first:behind], default=-1))
         return last

@@ -86,7 +86,8 @@ class ProtocolInvariants(Generic[S]):
     """Whether a claim may rest on writes that are not synced, as in a system that relies on replicas instead."""
 
     def __init__(self, world: World, service: str) -> None:
-        self.world, self.service = world, service
+        self.world = world
+        self.service = service
         self.states: dict[str, S] = {}
         """By server: the state of its latest life, which may have ended."""
         self.receiving: dict[type, Callable[[Turn, S, Any], None]] = {}
@@ -152,7 +153,8 @@ class ProtocolInvariants(Generic[S]):
         """Take one observation of the service."""
         if type(seen) is not Turn:
             return
-        event, state = seen.event, self.states.get(seen.node)
+        event = seen.event
+        state = self.states.get(seen.node)
         if type(event) is Started:
             self._begin(seen.node, seen)
         elif state is not None:
@@ -180,11 +182,13 @@ class ProtocolInvariants(Generic[S]):
         machine: Any = self.world.machine(name, self.service)
         if not isinstance(machine, self.machine):
             return
-        state, saved = self.state_of(machine), self.world.node(name).disk.saved(self.service)
+        state = self.state_of(machine)
+        saved = self.world.node(name).disk.saved(self.service)
         # A disk that has lost or refused a write does not have what the last life wrote.
         if name in self.states and self._disks[name].written() == saved:
             self._must_recover(name, self.states[name], state, "had {} as {}, and comes back with {}")
-        self.states[name], self._promises[name] = state, self.promised(state)
+        self.states[name] = state
+        self._promises[name] = self.promised(state)
         disk = self._disks[name] = BelievedDisk(saved, self.service)
         for write in _writes_of(boot) if boot is not None else ():
             disk.write(write, write.sync or self.acknowledges_unsynced)
@@ -194,7 +198,11 @@ class ProtocolInvariants(Generic[S]):
 
     def _follow(self, turn: Turn, state: S) -> bool:
         """Take the turn's writes and check its claims, in their order. Returns whether the turn deserves an audit."""
-        claims, writes, syncs, drops, truncates = self.claims, 0, False, False, False
+        claims = self.claims
+        writes = 0
+        syncs = False
+        drops = False
+        truncates = False
         cancels = False
         effect: Any
         for effect in turn.effects:
@@ -232,7 +240,8 @@ class ProtocolInvariants(Generic[S]):
         return self._disks[turn.node].synced
 
     def _promises_anew(self, turn: Turn, state: S, promise: object) -> None:
-        before, self._promises[turn.node] = self._promises[turn.node], promise
+        before = self._promises[turn.node]
+        self._promises[turn.node] = promise
         if promise is not None:
             self._must_be_saved(turn, promise)
             self.promise_changed(turn, state, before)
@@ -254,7 +263,9 @@ class ProtocolInvariants(Generic[S]):
 
     def _must_keep_timers(self, turn: Turn, state: S) -> None:
         """Observers see a turn before the node carries out its effects."""
-        service, running, changed = self.service, self.world.nodes[turn.node].timers, {}
+        service = self.service
+        running = self.world.nodes[turn.node].timers
+        changed = {}
         for each in turn.effects:
             if type(each) is SetTimer or type(each) is CancelTimer:
                 changed[each.name] = type(each) is SetTimer
@@ -275,7 +286,8 @@ class ProtocolInvariants(Generic[S]):
 
     def _audit(self, turn: Turn, state: S) -> None:
         """Compare a server with its rebuilt values, and with a spare machine that boots from what it has written."""
-        name, disk = turn.node, self._disks[turn.node]
+        name = turn.node
+        disk = self._disks[turn.node]
         self._audits.pay(disk.size)
         self._must_keep_timers(turn, state)
         for what, kept, rebuilt in self.derived(state):
@@ -305,7 +317,8 @@ class ProtocolInvariants(Generic[S]):
 
     def _must_boot(self, turn: Turn, writes: list[Any]) -> None:
         """Boot a spare machine from each state that a power loss could leave (Pillai and others, OSDI 2014)."""
-        node, service = self.world.node(turn.node), self.service
+        node = self.world.node(turn.node)
+        service = self.service
         image = node.disk.durable.copy()
         for owner, write in node.disk.unsynced():
             image.do(owner, write)

@@ -71,7 +71,8 @@ def check_linearizable(
     count = sum(map(len, by_key.values()))
     rounds = _Rounds(by_key, expired, STEPS + STEPS_PER_OPERATION * count if steps is None else steps, initial)
     rounds.run(stop_at_first=fail_fast or not explain)
-    wrong, undecided = rounds.wrong, rounds.waiting
+    wrong = rounds.wrong
+    undecided = rounds.waiting
     first = min(wrong, key=wrong.__getitem__, default=None)
     witness = shortest(by_key[first], *wrong[first], expired, initial) if wrong and explain else None
     names = {key: found[0].key for key, found in by_key.items()}
@@ -94,7 +95,10 @@ class _Rounds:
     def __init__(
         self, by_key: dict[object, list[Operation]], expired: Callable[[], bool], steps: float, initial: Atom
     ) -> None:
-        self.by_key, self.expired, self.steps, self.initial = by_key, expired, steps, initial
+        self.by_key = by_key
+        self.expired = expired
+        self.steps = steps
+        self.initial = initial
         self.wrong: dict[object, tuple[int, int]] = {}
         """The keys that are not linearizable: from which position on, and how many configurations that took."""
         self.waiting: dict[object, Search | None] = dict.fromkeys(by_key)
@@ -120,7 +124,8 @@ class _Rounds:
                 self.wrong[key] = ends, len(operations)
             return
         search = self.waiting[key] or Search(Problem(operations, initial=self.initial), self.expired)
-        before, furthest = search.visited, search.furthest
+        before = search.visited
+        furthest = search.furthest
         legal = search.run(int(min(size, max(self.steps, 0))))
         self.steps -= search.visited - before
         self.waiting[key] = search

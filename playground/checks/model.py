@@ -34,14 +34,16 @@ class Special(Enum):
     IMPOSSIBLE = "the operation cannot take effect here"
 
 
-DEAD, IMPOSSIBLE = Special.DEAD, Special.IMPOSSIBLE
+DEAD = Special.DEAD
+IMPOSSIBLE = Special.IMPOSSIBLE
 
 Atom = str | int | float | Compound | None
 """A value whose Python equality is JSON's."""
 
 State = Atom | Special
 
-TRUE, FALSE = Compound("true"), Compound("false")
+TRUE = Compound("true")
+FALSE = Compound("false")
 
 
 def atom(value: object) -> Atom:

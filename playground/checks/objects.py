@@ -76,7 +76,10 @@ class _Step:
     __slots__ = ("bit", "call", "ends", "optional", "reads")
 
     def __init__(self, call: Hashable, ends: int, optional: bool, reads: bool) -> None:
-        self.call, self.ends, self.optional, self.reads = call, ends, optional, reads
+        self.call = call
+        self.ends = ends
+        self.optional = optional
+        self.reads = reads
         self.bit = 0
 
 
@@ -88,7 +91,8 @@ class _Search:
     """Searches for a legal order. With a `cut`, it starts at that position, in any state."""
 
     def __init__(self, specification: Specification, operations: list[Operation], cut: int = 0) -> None:
-        self.specification, self.cut = specification, cut
+        self.specification = specification
+        self.cut = cut
         self.returns: list[tuple[list[_Step], int]] = []
         """For each return: the open steps by their ends, and the bits of the unknown steps that have begun."""
         self.unknown: dict[Hashable, int] = {}
@@ -140,7 +144,8 @@ class _Search:
 
     def _ways(self, number: int, done: int, used: int, state: Hashable) -> Iterator[Configuration]:
         """The continuations of a configuration, the most promising one first."""
-        (under_way, begun), after = self.returns[number], self.specification.after
+        (under_way, begun) = self.returns[number]
+        after = self.specification.after
         # A read is placed as soon as the state agrees with it. Waiting gains nothing.
         for step in under_way:
             if step.reads and not done & step.bit and after(state, step.call) == state:
@@ -187,8 +192,11 @@ class _Reduction:
     """Makes an illegal history smaller. `search` is always the one that found `kept` illegal."""
 
     def __init__(self, search: _Search, operations: list[Operation], terms: Terms) -> None:
-        self.search, self.kept, self.terms = search, operations, terms
-        self.patience, self.left = PATIENCE + 2 * search.visited, STEPS
+        self.search = search
+        self.kept = operations
+        self.terms = terms
+        self.patience = PATIENCE + 2 * search.visited
+        self.left = STEPS
         self.last_return = NEVER
         """A dead end after this position proves nothing, since operations that could resolve it have been cut off."""
 
@@ -202,7 +210,8 @@ class _Reduction:
             self._cut_the_end()
             self._cut_the_beginning()
         elif self.specification.is_opaque:
-            self.last_return, has_cuts = self.search.dead_end()[0], True
+            self.last_return = self.search.dead_end()[0]
+            has_cuts = True
             self._keep([each for each in self.kept if start_of(each) <= self.last_return], 0)
         any(self._keep(self.kept, self.search.cut, each) for each in self.specification.weaker())
         self._remove()
@@ -210,7 +219,8 @@ class _Reduction:
         self._lessen()
         ends, states = self.search.dead_end()
         completed = [each for each in self.kept if each.outcome == "ok" and (each.ended == ends or not has_cuts)]
-        last, name = max(completed, key=end_of), self.specification.name
+        last = max(completed, key=end_of)
+        name = self.specification.name
         reasons = []
         if possible := sorted({self.specification.describe(state) for state in states} - {""}):
             listed = ", or ".join(possible[:4]) + (f", or one of {len(possible) - 4} more" if possible[4:] else "")
@@ -230,7 +240,8 @@ class _Reduction:
         illegal = search.run(self.patience, self.terms) is False and search.dead_end()[0] <= self.last_return
         self.left -= search.visited
         if illegal:
-            self.search, self.kept = search, operations
+            self.search = search
+            self.kept = operations
         return illegal
 
     def _cut_the_end(self) -> None:
@@ -248,9 +259,11 @@ class _Reduction:
         def suffices(place: int) -> bool:
             return self._keep([each for each in self.kept if end_of(each) >= cuts[place]], cuts[place])
 
-        legal, illegal = -1, 0
+        legal = -1
+        illegal = 0
         while illegal < len(cuts) - 1 and not suffices(illegal):
-            legal, illegal = illegal, min(2 * illegal + 1, len(cuts) - 1)
+            legal = illegal
+            illegal = min(2 * illegal + 1, len(cuts) - 1)
         while illegal - legal > 1:
             middle = (legal + illegal) // 2
             legal, illegal = (legal, middle) if suffices(middle) else (middle, illegal)
@@ -271,10 +284,12 @@ class _Reduction:
 
     def _remove(self) -> None:
         """Try to remove runs of groups, each time half as long (Zeller and Hildebrandt 2002), until none can go."""
-        size, before = len(self.kept), None
+        size = len(self.kept)
+        before = None
         while (size > 1 or self.kept is not before) and self.left > 0:
             before = self.kept
-            size, groups = (size + 1) // 2, self.specification.removable(self.kept)
+            size = (size + 1) // 2
+            groups = self.specification.removable(self.kept)
             for place in range(0, len(groups), size):
                 gone = {each.began for group in groups[place : place + size] for each in group}
                 self._keep([each for each in self.kept if each.began not in gone], self.search.cut)

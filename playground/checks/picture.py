@@ -22,7 +22,11 @@ from playground.io.svg import Svg, element, picture
 
 MOST = 150
 """The most operations in a picture, apart from those that are marked."""
-CHARACTER, ROW, BAR, GAP, MARGIN = 7.3, 38, 22, 12, 14
+CHARACTER = 7.3
+ROW = 38
+BAR = 22
+GAP = 12
+MARGIN = 14
 """Pixels."""
 
 COLOURS = {
@@ -90,7 +94,8 @@ def results_html(results: Sequence[tuple[str, HistoryResult]]) -> str:
     """A page that needs no other file: each result, its proofs, and the operations around the first."""
     from playground.io.pages import render  # A picture alone does not need Jinja, which is slow to import.
 
-    title, drawings = results[0][1].headline, {"proof_svg": _proof_svg, "context_svg": _context_svg}
+    title = results[0][1].headline
+    drawings = {"proof_svg": _proof_svg, "context_svg": _context_svg}
     return render(PAGE, title=title, scripts=[SCROLL], results=results, **drawings)
 
 
@@ -113,7 +118,8 @@ def _text(x: float, y: float, text: str, style: str | None = None, anchor: str |
 
 def _svg(parts: list[Part], title: str) -> Svg:
     """The parts below each other."""
-    groups, y = [], float(MARGIN)
+    groups = []
+    y = float(MARGIN)
     for elements, _, height in parts:
         groups.append(element("g", *elements, transform=f"translate({MARGIN} {y:.0f})"))
         y += height and height + GAP
@@ -144,7 +150,8 @@ def _lanes(operations: Sequence[Operation], marked: set[int], culprit: Operation
     elements = [element("path", class_="lane", d=f"M{left:.0f} {y + BAR / 2}H{width:.0f}") for y in rows.values()]
     elements += [_text(0, y + 15, names[process], "dim") for process, y in rows.items()]
     for each in operations:
-        (start, end), y = bars[each.began], rows[each.process]
+        (start, end) = bars[each.began]
+        y = rows[each.process]
         is_culprit = culprit is not None and each.began == culprit.began
         role = "culprit" if is_culprit else "aside" if marked and each.began not in marked else ""
         when = f", at {each.invoked_at / 1e6:.6f} s" if each.invoked_at is not None else ""
@@ -174,7 +181,8 @@ def _extents(operations: Sequence[Operation], labels: dict[int, str], x: float) 
 
 def _cycle(proof: Proof) -> Part:
     """The transactions on a circle, with an arrow from each to the one that must come after it."""
-    radius, turn = max(64, 24 * len(proof.cycle)), 2 * math.pi / len(proof.cycle)
+    radius = max(64, 24 * len(proof.cycle))
+    turn = 2 * math.pi / len(proof.cycle)
 
     def at(angle: float, wider: float = 0, taller: float = 0) -> tuple[float, float]:
         return radius + 80 - (radius + wider) * math.cos(angle), radius + 22 - (radius + taller) * math.sin(angle)
@@ -186,12 +194,10 @@ def _cycle(proof: Proof) -> Part:
     for place, (each, kind) in enumerate(proof.cycle):
         angle = place * turn
         last = angle + turn - clearance(angle + turn)
-        (x, y), (x1, y1), (x2, y2), (x3, y3) = (
-            at(angle),
-            at(angle + clearance(angle)),
-            at(last),
-            at(angle + turn / 2, 38, 13),
-        )
+        (x, y) = at(angle)
+        (x1, y1) = at(angle + clearance(angle))
+        (x2, y2) = at(last)
+        (x3, y3) = at(angle + turn / 2, 38, 13)
         tip = f"translate({x2:.0f} {y2:.0f}) rotate({math.degrees(last):.0f})"
         box = element("rect", x=round(x - 30), y=round(y - BAR / 2), width=60, height=BAR, rx=11)
         elements += [

@@ -69,7 +69,8 @@ class Search:
 
     def run(self, configurations: int) -> bool | None:
         """Visit at most `configurations` more. Returns the verdict, or None if steps or time ran out."""
-        stack, limit = self._stack, self.visited + configurations
+        stack = self._stack
+        limit = self.visited + configurations
         while stack and self.visited < limit:
             if self.visited % LOOK_AT_THE_CLOCK == 0 and self.expired():
                 return None
@@ -159,10 +160,12 @@ class Search:
 
     def _is_doomed(self, here: Configuration) -> bool:
         """Whether an open step needs a value that no remaining step writes. Then no order gets past its return."""
-        (number, done, taken, used, state), problem = here, self.problem
+        (number, done, taken, used, state) = here
+        problem = self.problem
         if problem.appends or problem.horizon is None:
             return False
-        steps, now = problem.events[number].open, problem.at(number)
+        steps = problem.events[number].open
+        now = problem.at(number)
         possible = {state, *(each.new for each in steps if each.changes and not taken & each.bit)}
         for each in steps:
             if each.kind in (GET, CAS) and not done & each.bit and each.old not in possible:
@@ -183,7 +186,8 @@ class Search:
 
     def _branch(self, number: int, done: int, taken: int, used: int, state: State) -> None:
         """Push every continuation from a return onto the stack, the most promising one last."""
-        event, needs = self.problem.events[number], self.problem.needs
+        event = self.problem.events[number]
+        needs = self.problem.needs
         returning = event.step
         ways: list[Configuration] = []
         eyes = _Eyes(self.problem, event, done, taken)

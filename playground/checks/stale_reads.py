@@ -108,7 +108,9 @@ def _is_replaced(register: _Register, result: Value, newest: int) -> bool:
 
 def stale_reads(operations: Iterable[Operation]) -> list[Operation]:
     """The stale reads of a whole history."""
-    history, finder, found = list(operations), StaleReads(), []
+    history = list(operations)
+    finder = StaleReads()
+    found = []
     events = [(each.began, False, place) for place, each in enumerate(history)]
     events += [(each.ended, True, place) for place, each in enumerate(history) if each.ended is not None]
     for _, is_end, place in sorted(events):

@@ -146,13 +146,16 @@ class Problem:
 
     def _walk(self, operations: list[Operation]) -> None:
         under_way: list[Step] = []
-        events, bits, free = self.events, 0, 0
+        events = self.events
+        bits = 0
+        free = 0
         for _, operation, returns in _marks(operations):
             if returns:
                 step = under_way[0]
                 events.append(Event(operation, step, True, tuple(under_way), bits, free, self._unknown_count))
                 del under_way[0]
-                bits, free = bits ^ step.bit, free & ~step.bit
+                bits = bits ^ step.bit
+                free = free & ~step.bit
             elif operation.outcome == "info":
                 self._begin_unknown(operation)
             else:
@@ -198,7 +201,8 @@ class Problem:
         steps = [step for group in self.unknown.values() for step in group.steps if step.kind != CAS]
         spoilers, unrefused = (_bits_behind(each, steps, len(self.events)) for each in (horizon, self.refusals))
         for event, spoiling, harmless in zip(self.events, spoilers, unrefused, strict=False):
-            event.spoilers, event.unrefused = spoiling, harmless
+            event.spoilers = spoiling
+            event.unrefused = harmless
 
     def _begin_unknown(self, operation: Operation) -> None:
         if operation.f == "get":
@@ -245,4 +249,5 @@ def _bits_behind(horizon: Horizon, steps: list[Step], events: int) -> Iterator[i
     return accumulate(expiring, or_)
 
 
-_position, _end = itemgetter(0), attrgetter("ends")
+_position = itemgetter(0)
+_end = attrgetter("ends")

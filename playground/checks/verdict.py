@@ -182,7 +182,8 @@ def with_guarantees(results: Iterable[CheckResult], guarantees: Mapping[str, str
 
 def linearizability_result(operations: Iterable[Operation], expired: Callable[[], bool] = never) -> CheckResult:
     """Whether the clients' history is linearizable. The search stops when `expired` returns True."""
-    found, name = check_linearizable(operations, expired), LINEARIZABLE
+    found = check_linearizable(operations, expired)
+    name = LINEARIZABLE
     size = f"{counted(found.operations, 'operation')} on {counted(found.keys, 'key')}"
     if found.witness is not None:
         return CheckResult(name, "fail", draw(found.witness), (_misplaced(found.witness),), promise=ONE_COPY)
@@ -196,7 +197,8 @@ def _misplaced(witness: Witness) -> Finding:
     clients = dict.fromkeys(operation.client for operation in witness.operations)
     possible = f"must have held {either(witness.possible)}" if witness.possible else "had no possible value"
     server = dict(last.details).get("node")
-    client, key = last.client, short(witness.key)
+    client = last.client
+    key = short(witness.key)
     if last.f == "get":
         source = f" from {server}" if server else ""
         got = "found no value" if last.result is None else f"got the value {short(last.result)}"

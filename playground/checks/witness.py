@@ -77,7 +77,8 @@ def shortest(
     prefix, last = _prefix(operations, ends)
     shrinking = _Shrinking(prefix, last, PATIENCE + 2 * visited, expired, initial)
     shrinking.run()
-    kept, possible = tuple(shrinking.kept), _possible(shrinking.kept, last, initial)
+    kept = tuple(shrinking.kept)
+    possible = _possible(shrinking.kept, last, initial)
     return Witness(last.key, kept, last, len(prefix), ends, possible, shrinking.sure, shrinking.since)
 
 
@@ -173,7 +174,8 @@ class _Shrinking:
         puts = [each for each in reversed(self.kept) if each.f == "put" and end_of(each) < self.last.began]
         place = 0
         while place < len(puts) and not self._over():
-            put, place = puts[place], place + 1 + place // 8
+            put = puts[place]
+            place = place + 1 + place // 8
             rest = [
                 each for each in self.kept if each.began > end_of(put) or (changes(each) and end_of(each) > put.began)
             ]
@@ -181,7 +183,8 @@ class _Shrinking:
             if not any(
                 each.f == "cas" and each.outcome == "ok" and each.began < end_of(put) for each in rest
             ) and self._illegal(rest):
-                self.kept, self.since = rest, put.began
+                self.kept = rest
+                self.since = put.began
                 return
 
     # ------------------------------------------------------------ from below
@@ -219,7 +222,8 @@ class _Shrinking:
 
     def _writers_of(self, value: Atom) -> list[Operation]:
         if self._indexed is not self.kept:
-            self._indexed, self._writers = self.kept, {}
+            self._indexed = self.kept
+            self._writers = {}
             for each in filter(changes, self.kept):
                 self._writers.setdefault(arguments(each)[1], []).append(each)
         return self._writers.get(value, [])
@@ -228,7 +232,9 @@ class _Shrinking:
 
     def _pass(self, size: int) -> bool:
         """Try to remove each run of `size` operations (Zeller and Hildebrandt 2002); whether one was removed."""
-        self.sure, shrunk, place = True, False, 0
+        self.sure = True
+        shrunk = False
+        place = 0
         while place < len(self.open):
             if self._over():
                 self.sure = False

@@ -43,7 +43,8 @@ def _is_legal(operations: list[Operation], initial: Atom, until: int) -> bool:
             zone = zones.get(atom(each.result))
             if zone is None or ended < zone[0]:
                 return False
-            zone[1], zone[2] = min(zone[1], ended), max(zone[2], each.began)
+            zone[1] = min(zone[1], ended)
+            zone[2] = max(zone[2], each.began)
     forward = sorted((end, beginning) for _, end, beginning in zones.values() if end < beginning)
     if any(later[0] < earlier[1] for earlier, later in pairwise(forward)):
         return False

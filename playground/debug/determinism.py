@@ -110,7 +110,8 @@ def first_difference(first: Iterator[Observation], second: Iterator[Observation]
 
     What a machine says is no part of a history. But if that has differed before, it is often closer to the cause.
     """
-    turns, earlier = 0, tuple[str, ...]()
+    turns = 0
+    earlier = tuple[str, ...]()
     for one, other in zip_longest(first, second):
         if one != other and _encoded(one) != _encoded(other):
             return (f"The first difference comes after {counted(turns, 'equal turn')}:", *_both(one, other), *earlier)

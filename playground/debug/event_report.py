@@ -130,7 +130,8 @@ def replayed(recording: Recording, until: int, given: str = "") -> RunLog:
     """The event log of a run that nobody has logged, up to the instant `until`."""
     log = RunLog(recording.spec.services)
     session = Session(recording.spec, recording.seed, (log,), given)
-    log.commands, log.world = session.interventions, session.world
+    log.commands = session.interventions
+    log.world = session.world
     play_again(session, recording, until)
     return log
 

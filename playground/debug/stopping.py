@@ -84,7 +84,8 @@ def stop_at_breakpoints(scenario: Scenario) -> None:
 
 def _steps_of(recording: Recording) -> list[Step]:
     """The turns in which the user's code has sent or printed something."""
-    spec, steps = recording.spec, list[Step]()
+    spec = recording.spec
+    steps = list[Step]()
     programs = {service.name for service in spec.services if system_of(service.kind).user_code.programs(service)}
     hosted = {service.name for service in spec.services if is_hosted(replace(spec, services=(service,)))}
 

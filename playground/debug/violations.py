@@ -82,6 +82,7 @@ def fatal_moment(
 ) -> tuple[Recording, CheckResult]:
     """The run up to its `violation`, and that; the whole run if the violation has no single moment."""
     running = checked(run)
-    check, whole = violation(running, name, expect or expectations_of(run)), running.recording
+    check = violation(running, name, expect or expectations_of(run))
+    whole = running.recording
     first = check.violations[0]
     return whole if first.at is None or first.lasting else whole.up_to(first.at), check

@@ -66,7 +66,8 @@ def postpone(seconds: float) -> None:
 
 def part_way(share: float) -> float:
     """When this share of the time that is left will have passed; infinite without a deadline."""
-    now, watch = monotonic(), _WATCH.get()
+    now = monotonic()
+    watch = _WATCH.get()
     return now + share * (watch.end - now) if watch else inf
 
 

@@ -14,7 +14,8 @@ class _Dialogue:
     """Both streams of the debugger. What it writes is kept until it wants a command."""
 
     def __init__(self, ask: Callable[[str], str]) -> None:
-        self._ask, self._text = ask, ""
+        self._ask = ask
+        self._text = ""
 
     def write(self, text: str) -> int:
         self._text += text
@@ -24,7 +25,8 @@ class _Dialogue:
         pass
 
     def readline(self) -> str:
-        text, self._text = self._text, ""
+        text = self._text
+        self._text = ""
         return f"{self._ask(text)}\n"
 
 

@@ -44,11 +44,14 @@ class Environment(NamedTuple):
 
 def split_interpreter(words: Sequence[str]) -> tuple[str, list[str]]:
     """The Python with which a command begins, or `uv` for `uv run`, and the script with its arguments."""
-    interpreter, rest = "", list(words)
+    interpreter = ""
+    rest = list(words)
     if rest[1:2] == ["run"] and Path(rest[0]).stem == "uv":
-        interpreter, rest = "uv", _without_options(rest[2:])
+        interpreter = "uv"
+        rest = _without_options(rest[2:])
     if rest and INTERPRETER.fullmatch(os.path.basename(rest[0])):
-        interpreter, rest = interpreter or os.path.expanduser(rest[0]), _without_options(rest[1:])
+        interpreter = interpreter or os.path.expanduser(rest[0])
+        rest = _without_options(rest[1:])
     return (interpreter, rest) if rest else ("", list(words))
 
 
@@ -65,7 +68,8 @@ def use_environment(script: Path, interpreter: str = "") -> None:
 
     Raises BadInput if it needs a library or a syntax that only another version of Python has.
     """
-    found, folders = environment_of(script, interpreter), borrowed_folders()
+    found = environment_of(script, interpreter)
+    folders = borrowed_folders()
     if found and found.version == [*sys.version_info[:2]]:
         folders += [folder for folder in found.folders if folder not in folders]
         os.environ[BORROWED] = os.pathsep.join(folders)

@@ -36,7 +36,8 @@ def with_short_collections() -> Iterator[None]:
 
 @contextmanager
 def _collecting(*thresholds: int) -> Iterator[None]:
-    usual, was_enabled = gc.get_threshold(), gc.isenabled()
+    usual = gc.get_threshold()
+    was_enabled = gc.isenabled()
     gc.set_threshold(*thresholds)
     gc.enable()
     try:

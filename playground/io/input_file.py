@@ -22,7 +22,8 @@ from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.terminal import has_reader
 
-KB, MB = 1_000, 1_000_000
+KB = 1_000
+MB = 1_000_000
 
 TEXT = 250 * KB
 """Bytes of a scenario, a lesson or a file of settings."""
@@ -89,7 +90,8 @@ def lines(file: BinaryIO, name: str, most: int = HISTORY, longest: int = HISTORY
     """The lines of a file. Raises BadInput after `most` bytes, or if a line is longer than `longest`."""
     number = total = 0
     while line := file.readline(longest + 1):
-        number, total = number + 1, total + len(line)
+        number = number + 1
+        total = total + len(line)
         if len(line) > longest:
             raise BadInput(f"{name}, line {number}: the line is too long; the limit is {written(longest)}")
         if total > most:

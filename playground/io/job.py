@@ -58,7 +58,8 @@ class InThread:
     """Unlike an executor's thread, it does not keep the program from ending."""
 
     def __init__(self, cancelled: Event) -> None:
-        self._cancelled, self._ended = cancelled, Event()
+        self._cancelled = cancelled
+        self._ended = Event()
 
     def start(self, work: Callable[[], None]) -> None:
         def run() -> None:
@@ -95,7 +96,8 @@ class Job(Generic[T]):
     def _run(self, work: Callable[[], T]) -> None:
         _JOB.set(self)
         try:
-            self._value, self._error = work(), None
+            self._value = work()
+            self._error = None
         except BaseException as error:
             self._error = error
 

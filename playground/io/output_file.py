@@ -19,7 +19,8 @@ from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.own_files import is_written_by
 
-ATTEMPTS, PAUSE = 10, 0.1
+ATTEMPTS = 10
+PAUSE = 0.1
 """How often a file that is open elsewhere is tried on Windows, and the seconds in between."""
 
 
@@ -27,8 +28,10 @@ class Output:
     """A file to be written at the end of a run. Raises BadInput at once if that would fail."""
 
     def __init__(self, option: str, path: str, force: bool = False, inputs: tuple[str, ...] = ()) -> None:
-        self.option, self.path = option, path
-        name, folder = visible(path), os.path.dirname(path)
+        self.option = option
+        self.path = path
+        name = visible(path)
+        folder = os.path.dirname(path)
         if path == "-":
             instead = "" if sys.platform == "win32" else "; use /dev/stdout for standard output"
             raise BadInput(f"{option} writes to a file, and - is not one{instead}")
@@ -39,7 +42,8 @@ class Output:
             mode = os.stat(path).st_mode if path else 0
             self.is_device = not stat.S_ISREG(mode)
         except (OSError, ValueError):
-            mode, self.is_device = 0, False
+            mode = 0
+            self.is_device = False
         if not path or stat.S_ISDIR(mode):
             raise BadInput(f"{option} needs the path of a file{f', and {name} is a folder' if path else ''}")
         if folder and not os.path.isdir(folder):

@@ -63,7 +63,8 @@ class Processes(Workers):
     deaths = (BrokenProcessPool,)
 
     def __init__(self, jobs: int) -> None:
-        self._jobs, self.capacity = jobs, 2 * jobs
+        self._jobs = jobs
+        self.capacity = 2 * jobs
         self._others = active_children()
         self._scratch = tempfile.mkdtemp(prefix="playground-sweep-")
         self._pool = self._new_pool()
@@ -95,7 +96,8 @@ class Processes(Workers):
         self._pool = self._new_pool()
 
     def losses(self, is_last: bool = False) -> list[str]:
-        found, self._losses = self._losses, []
+        found = self._losses
+        self._losses = []
         return found
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:

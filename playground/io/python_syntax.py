@@ -39,7 +39,8 @@ def bare_code(source: str | bytes) -> str:
 
 def imported_names(tree: ast.Module) -> Iterator[str]:
     """The full names of what the code takes from other modules, such as `a.b.C` for `x.C` after `import a.b as x`."""
-    nodes, origins = list(ast.walk(tree)), dict[str, str]()
+    nodes = list(ast.walk(tree))
+    origins = dict[str, str]()
     for node in nodes:
         if isinstance(node, ast.Import):
             for alias in node.names:

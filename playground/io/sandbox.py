@@ -21,7 +21,8 @@ from typing import Any
 
 import algorithms
 
-SECONDS, MEMORY = 10, 512 * 2**20
+SECONDS = 10
+MEMORY = 512 * 2**20
 """The processor time and the bytes of one life of one server."""
 LIMITS: dict[int, int] = {}
 """As `setrlimit` takes them, without the processor time."""
@@ -77,7 +78,11 @@ NEWEST = 424
 Instruction = tuple[int, int, int, int]
 """The kernel runs a filter before each system call, on a `struct seccomp_data`. An instruction is (opcode, how many to
 skip if true, how many to skip if false, operand), and works on a single register."""
-LOAD, IF_EQUAL, IF_AT_LEAST, FINISH = 0x20, 0x15, 0x35, 0x06  # LD|W|ABS, JMP|JEQ|K, JMP|JGE|K and RET|K
+# LD|W|ABS, JMP|JEQ|K, JMP|JGE|K and RET|K
+LOAD = 0x20
+IF_EQUAL = 0x15
+IF_AT_LEAST = 0x35
+FINISH = 0x06
 REFUSE = (FINISH, 0, 0, 0x00050000 | EPERM)  # SECCOMP_RET_ERRNO: the call fails, and the process lives on.
 TRAP = (FINISH, 0, 0, 0x00030000)  # SECCOMP_RET_TRAP: instead of the call, the thread gets SIGSYS.
 ALLOW = (FINISH, 0, 0, 0x7FFF0000)  # SECCOMP_RET_ALLOW
@@ -148,7 +153,10 @@ def filter_system_calls(rules: Callable[[int], list[Instruction]]) -> bool:
         ALLOW,
     ]
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *each) for each in program))
-    prctl, no_new_privileges, seccomp, with_filter = ctypes.CDLL(None).prctl, 38, 22, 2
+    prctl = ctypes.CDLL(None).prctl
+    no_new_privileges = 38
+    seccomp = 22
+    with_filter = 2
     # Without root, a process may only install a filter once it has given up gaining privileges. The filter is passed as
     # a `struct sock_fprog`: the number of instructions, and their address.
     prctl(no_new_privileges, *map(ctypes.c_ulong, (1, 0, 0, 0)))

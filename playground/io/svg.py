@@ -32,7 +32,8 @@ def picture(label: str, box: tuple[float, float], *elements: Svg, **attributes: 
     """
     # `own_files` recognises our pictures by their label or their class.
     head = {"xmlns": "http://www.w3.org/2000/svg", "aria_label": label, "role": "img"}
-    view, lines = f"0 0 {number(box[0])} {number(box[1])}", Svg("\n".join(("", *elements, "")))
+    view = f"0 0 {number(box[0])} {number(box[1])}"
+    lines = Svg("\n".join(("", *elements, "")))
     return Svg(element("svg", lines, **head, viewBox=view, **attributes) + "\n")
 
 

@@ -79,7 +79,10 @@ class Table:
     """One table. It remembers which keys were read, so that `finish` can report the others."""
 
     def __init__(self, values: dict[str, Any], where: str, source: str = "", path: tuple[str, ...] = ()) -> None:
-        self.values, self.where, self.source, self.path = values, where, source, path
+        self.values = values
+        self.where = where
+        self.source = source
+        self.path = path
         self._read: dict[str, None] = {}
 
     # ------------------------------------------------------------ mistakes

@@ -110,8 +110,10 @@ def _discard(stream: TextIO) -> None:
 def outlets() -> Iterator[None]:
     """Replace standard output and standard error by outlets inside the block. A full disk raises OSError."""
     before = sys.stdout, sys.stderr
-    sys.stdout, sys.stderr = Outlet(before[0], True), Outlet(before[1], False)
-    errors, held = sys.stderr, list[str]()
+    sys.stdout = Outlet(before[0], True)
+    sys.stderr = Outlet(before[1], False)
+    errors = sys.stderr
+    held = list[str]()
 
     def notice(sentence: str) -> None:
         """While the screen is open it has taken over standard error, so the sentence waits until the end."""
@@ -169,7 +171,8 @@ def say_file(text: str) -> None:
 
     Windows would use a code page such as 1252 for them, which their readers do not expect.
     """
-    stream, before = sys.stdout, sys.stdout.encoding
+    stream = sys.stdout
+    before = sys.stdout.encoding
     if _is_utf8(stream) or stream.isatty() or not hasattr(stream, "reconfigure"):
         say(text)
         return

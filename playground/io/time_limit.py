@@ -62,12 +62,14 @@ class TimeLimit:
             self._interrupt()
 
     def _watch(self) -> None:
-        seen, since = 0, 0.0
+        seen = 0
+        since = 0.0
         while True:
             time.sleep(LOOK)
             now = time.process_time()
             if seen != self._starts:
-                seen, since = self._starts, now
+                seen = self._starts
+                since = now
             elif 0 < self._seconds <= now - since:
                 since = now
                 _thread.interrupt_main(signal.SIGABRT)

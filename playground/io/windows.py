@@ -18,14 +18,17 @@ _runtime: Any = None
 if sys.platform == "win32":
     import msvcrt
 
-    _kernel, _runtime = ctypes.WinDLL("kernel32"), msvcrt
+    _kernel = ctypes.WinDLL("kernel32")
+    _runtime = msvcrt
     _kernel.CreateJobObjectW.restype = HANDLE
 
 _THIS_PROCESS = HANDLE(-1)
 
 _EXTENDED_LIMITS = 9
 """JobObjectExtendedLimitInformation."""
-_PROCESS_TIME, _ACTIVE_PROCESS, _PROCESS_MEMORY = 0x2, 0x8, 0x100
+_PROCESS_TIME = 0x2
+_ACTIVE_PROCESS = 0x8
+_PROCESS_MEMORY = 0x100
 """The flags JOB_OBJECT_LIMIT_*."""
 _TICKS = 10_000_000
 """In a second."""
@@ -68,7 +71,8 @@ def limit_this_process(seconds: int, memory: int) -> None:
     """Limit its processor time and its bytes, and let it start no other process."""
     flags = _PROCESS_TIME | _ACTIVE_PROCESS | _PROCESS_MEMORY
     basic = _BasicLimits(process_time=seconds * _TICKS, flags=flags, active_processes=1)
-    limits, job = _ExtendedLimits(basic=basic, process_memory=memory), HANDLE(_kernel.CreateJobObjectW(None, None))
+    limits = _ExtendedLimits(basic=basic, process_memory=memory)
+    job = HANDLE(_kernel.CreateJobObjectW(None, None))
     _kernel.SetInformationJobObject(job, _EXTENDED_LIMITS, byref(limits), sizeof(limits))
     _kernel.AssignProcessToJobObject(job, _THIS_PROCESS)
 

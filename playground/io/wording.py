@@ -100,11 +100,13 @@ class Difference(NamedTuple):
 def difference(one: object, other: object) -> Difference:
     """Where two unequal values differ first. Of long texts, the part around the first unequal character is shown."""
     path, one, other = _first_unequal(one, other)
-    first, second = value_words(one), value_words(other)
+    first = value_words(one)
+    second = value_words(other)
     unequal = (place for place, (a, b) in enumerate(zip(first, second, strict=False)) if a != b)
     skipped = next(unequal, min(len(first), len(second))) - CONTEXT
     if max(len(first), len(second)) > LONGEST and skipped > len("..."):
-        first, second = f"...{first[skipped:]}", f"...{second[skipped:]}"
+        first = f"...{first[skipped:]}"
+        second = f"...{second[skipped:]}"
     return Difference(brief(".".join(path), LONGEST), brief(first, LONGEST), brief(second, LONGEST))
 
 
@@ -114,7 +116,8 @@ def disagreement(first: str, one: object, second: str, other: object) -> str:
     place, had, has = difference(one, other)
     opening = f"{first} and {second} " + (f'hold different values for the key "{place}"' if path else "disagree")
     if isinstance(ours, str) and isinstance(theirs, str):
-        here, there = Counter(ours.split()), Counter(theirs.split())
+        here = Counter(ours.split())
+        there = Counter(theirs.split())
         word = next((each for each in here + there if here[each] != there[each]), None)
         if word is not None and here & there:
             if here[word] < there[word]:
@@ -134,7 +137,8 @@ def _first_unequal(one: object, other: object) -> tuple[list[str], object, objec
         if not names:
             break
         path.append(names[0])
-        one, other = ours.get(names[0]), theirs.get(names[0])
+        one = ours.get(names[0])
+        other = theirs.get(names[0])
     return path, one, other
 
 

@@ -56,7 +56,8 @@ def refuse_empty(known: Iterable[str]) -> None:
 
 def new_causes(causes: Iterable[str], known: Iterable[str]) -> list[str]:
     """The causes that contain none of the `known` texts. If one does, what usually follows from it is left out too."""
-    causes, texts = list(causes), [each.casefold() for each in known]
+    causes = list(causes)
+    texts = [each.casefold() for each in known]
     new = [each for each in causes if not any(text in each.casefold() for text in texts)]
     if new == causes:
         return new

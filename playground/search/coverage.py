@@ -79,14 +79,16 @@ class Pairs:
 
 def reached(scenario: Scenario, seed: int) -> SeedCoverage:
     """Play one seed. Raises RunFailed."""
-    observer, services = Pairs(), scenario.spec.services
+    observer = Pairs()
+    services = scenario.spec.services
     wanted = {
         f"a {role} of {each.name}": (each.name, role)
         for each in services
         for role in system_of(each.kind).inspection.roles
     }
     with Run.guarded(scenario, seed, observers=(observer,)) as running:
-        session, roles = running.session, dict.fromkeys(wanted, False)
+        session = running.session
+        roles = dict.fromkeys(wanted, False)
         observer.world = session.world
         for _ in running.go_on():
             for name, (own, role) in wanted.items():

@@ -16,7 +16,9 @@ class Director:
     """Its caller holds back the messages and the timers of the `servers`. Commands raise BadInput if impossible."""
 
     def __init__(self, session: Session, servers: Iterable[str]) -> None:
-        self._session, self._world, self._servers = session, session.world, tuple(servers)
+        self._session = session
+        self._world = session.world
+        self._servers = tuple(servers)
 
     def do(self, command: str | Command) -> None:
         """Carry out the command, and all that it sets off at this instant."""

@@ -116,7 +116,8 @@ def refuse_bad(names: Sequence[str], methods: Sequence[Method]) -> None:
 
 def hunt_all(names: Sequence[str], method: Method, jobs: int, repeat: int = 1) -> Iterator[HuntResult]:
     """Hunt each of these bugs `repeat` times, each time with as many further seeds."""
-    start, size = method.seeds.start, method.seeds.stop - method.seeds.start
+    start = method.seeds.start
+    size = method.seeds.stop - method.seeds.start
     methods = [method._replace(seeds=range(start + each * size, start + (each + 1) * size)) for each in range(repeat)]
     yield from spread(_hunt_one, [(name, each) for name in names for each in methods], jobs)
 
@@ -127,13 +128,17 @@ def _hunt_one(task: tuple[str, Method]) -> HuntResult:
 
 def hunt(wanted: PlantedBug, method: Method) -> HuntResult:
     """Play one seed after another until the bug is caught."""
-    bug, where = wanted.mutation, method.scenario or wanted.chaos_scenario
+    bug = wanted.mutation
+    where = method.scenario or wanted.chaos_scenario
     ended = partial(HuntResult, bug.name, wanted.system, where, profile=method.profile, method=method.name)
     if bug.equivalent:
         return ended("equivalent", 0, 0.0, detail=bug.equivalent)
-    corpus, took, reaching = Corpus(method.profile), 0.0, []
+    corpus = Corpus(method.profile)
+    took = 0.0
+    reaching = []
     for played, seed in enumerate(method.seeds, 1):
-        profile, pairs = corpus.profile_for(seed), Pairs() if method.vary else None
+        profile = corpus.profile_for(seed)
+        pairs = Pairs() if method.vary else None
         found = _play(where, profile, seed, bug, pairs)
         corpus.add(profile, seed, pairs.pairs if pairs else ())
         took += found.cpu_seconds
@@ -159,7 +164,8 @@ def clean(scenario: str, profile: str, seed: int) -> HuntRun:
 
 
 def _play(scenario: str, profile: str, seed: int, bug: Mutation | None, pairs: Pairs | None) -> HuntRun:
-    loaded, began = _loaded(scenario).with_profile(profile or None), process_time()
+    loaded = _loaded(scenario).with_profile(profile or None)
+    began = process_time()
     with planted(bug) if bug is not None else nullcontext(Probe()) as probe:
         try:
             with Run.guarded(loaded, seed, observers=(pairs,) if pairs else ()) as running:

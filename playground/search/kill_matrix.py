@@ -16,7 +16,9 @@ BLOCKS = "█▓▒░ "
 WHY_NOT = {"never reached": "it was never reached", "no effect": "it had no effect", "unnoticed": "no check complained"}
 FEW_SEEDS = 20
 """Profiles are compared by the share of bugs that they catch within so many seeds."""
-NAMES, COLUMN, ROW = 370, 170, 18
+NAMES = 370
+COLUMN = 170
+ROW = 18
 
 
 def median_to_catch(costs: Iterable[tuple[float, bool]]) -> float | None:
@@ -45,7 +47,8 @@ def summary(hunts: Sequence[HuntResult]) -> str:
     """One sentence about the hunts with one method. Equivalent changes do not count."""
     found = [each for each in hunts if each.result != "equivalent"]
     caught = [each for each in found if each.result == "caught"]
-    soon, took = sum(each.seeds <= FEW_SEEDS for each in caught), sum(each.cpu_seconds for each in found)
+    soon = sum(each.seeds <= FEW_SEEDS for each in caught)
+    took = sum(each.cpu_seconds for each in found)
     what = "bugs caught" if len({each.name for each in found}) == len(found) else "searches found their bug"
     share = f", {soon} within {FEW_SEEDS} seeds" if soon < len(caught) else ""
     median = f"; {medians(found)}" if found[1:] and medians(found) else ""
@@ -54,8 +57,10 @@ def summary(hunts: Sequence[HuntResult]) -> str:
 
 def row(hunts: Sequence[HuntResult], width: int) -> str:
     """What came of the hunts for one bug."""
-    first, caught = hunts[0], sum(each.result == "caught" for each in hunts)
-    name, took = f"{first.name:<{width}}", f"{first.cpu_seconds:.1f} s"
+    first = hunts[0]
+    caught = sum(each.result == "caught" for each in hunts)
+    name = f"{first.name:<{width}}"
+    took = f"{first.cpu_seconds:.1f} s"
     if first.result == "equivalent":
         return f"= {name}  harmless here; `museum show` has the proof"
     if len(hunts) > 1:
@@ -103,12 +108,14 @@ def heat_lines(found: Sequence[HuntResult]) -> list[str]:
 
 def heat_map(found: Sequence[HuntResult]) -> str:
     """An SVG with a row for each bug and a column for each profile."""
-    bugs, profiles = _cells(found), [*dict.fromkeys(each.method for each in found)]
+    bugs = _cells(found)
+    profiles = [*dict.fromkeys(each.method for each in found)]
     parts = [_text(NAMES + COLUMN * column, 0, name) for column, name in enumerate(profiles)]
     for line, ((system, name), hunts) in enumerate(bugs.items(), 1):
         parts += [_text(0, line, system), _text(110, line, name)]
         for each in hunts:
-            x, heat = NAMES + COLUMN * profiles.index(each.method), _heat(each)
+            x = NAMES + COLUMN * profiles.index(each.method)
+            heat = _heat(each)
             parts.append(element("rect", x=x, y=line * ROW, width=COLUMN - 2, height=ROW - 1, fill=SHADES[heat]))
             parts.append(_text(x, line, _words(each), "#fff" if heat < 2 else "#000"))
     width, height = box = NAMES + COLUMN * len(profiles), ROW * (len(bugs) + 1)

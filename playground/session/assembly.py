@@ -129,7 +129,8 @@ def _client(spec: Spec, service: ServiceSpec, client: str, seed: int | str) -> F
         gateway = kind.load_adapter().gateway(client, spec.nodes, service.client_settings(client))
         return partial(_of_edition, gateway, spec.protocol_edition)
     servers = kind.machines.contacts(spec.members(service.name), service.settings) or spec.nodes
-    machine, work = kind.machines.client(client, servers, service.client_settings(client)), spec.work(service.name)
+    machine = kind.machines.client(client, servers, service.client_settings(client))
+    work = spec.work(service.name)
     machine = kind.machines.in_cluster(machine, service, spec, f"{seed}:{service.name}")
     if work is None or client in spec.gateways or client not in (work.clients or spec.clients):
         return machine

@@ -42,14 +42,16 @@ class Debugging:
         """These clear the terminal, as of a progress bar."""
         self.debugger: Any = None
         """That of the classes, which share this process. A program has its own."""
-        self._steps, self._streams = steps, (sys.stdout, sys.stderr)
+        self._steps = steps
+        self._streams = (sys.stdout, sys.stderr)
         self._heading = ""
 
     def take_stop(self, node: str) -> Stop | None:
         """The stop, if it is for this node. It is given only once."""
         if self.stop is None or self.stop.node != node:
             return None
-        stop, self.stop = self.stop, None
+        stop = self.stop
+        self.stop = None
         return stop
 
     @contextmanager
@@ -71,7 +73,8 @@ class Debugging:
                     import_module("readline")  # It gives `input` a history.
             if heading != self._heading:
                 print(f"── {visible(heading)}")
-            self.has_stopped, self._heading = True, heading
+            self.has_stopped = True
+            self._heading = heading
             if shown:
                 print(visible_lines(shown.expandtabs()))
             try:

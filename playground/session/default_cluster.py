@@ -24,7 +24,9 @@ from playground.session.workload import WorkloadSpec
 
 APPLICATION = ("app1", "app2")
 """The client machines of `showcase` that run the workloads. There are two, so each side of a partition can have one."""
-SLOW, START, LAST = 3, 200_000, 1_000
+SLOW = 3
+START = 200_000
+LAST = 1_000
 """For a system without a `Showing`: each client's requests per second, when they begin (us), and its place."""
 
 FOR_SCRIPTS, DASHBOARD, PRODUCTION, SCREEN = CLUSTERS = ("side-by-side", "dashboard", "production", "screen")

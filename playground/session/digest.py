@@ -24,7 +24,8 @@ class Digest:
 
     def __init__(self) -> None:
         self._hash = hashlib.sha256()
-        self._encode, self._buffer = Encoder().encode_into, bytearray()
+        self._encode = Encoder().encode_into
+        self._buffer = bytearray()
         self._batch: list[Observation] = []
 
     def observe(self, observation: Observation) -> None:
@@ -33,7 +34,8 @@ class Digest:
             self._flush()
 
     def _flush(self) -> None:
-        batch, self._batch = self._batch, []
+        batch = self._batch
+        self._batch = []
         for place, observation in enumerate(batch):
             if type(observation) is Turn:
                 for effect in observation.effects:

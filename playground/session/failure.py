@@ -32,7 +32,8 @@ class Crash(RunFailed):
 
     def __init__(self, error: Exception, recording: Recording) -> None:
         Exception.__init__(self, sentence(error, recording))
-        self.error, self.recording = error, recording
+        self.error = error
+        self.recording = recording
 
     @cached_property
     def again(self) -> str:  # type: ignore[override]

@@ -55,7 +55,9 @@ class PackedLines(Struct, frozen=True):
     @classmethod
     def of(cls, lines: Sequence[bytes], wanted: int = 0) -> PackedLines:
         """As many successive lines as fit, around the one at the place `wanted`. Each has its line ending."""
-        first, last, room = wanted, wanted, MOST_KEPT // 2
+        first = wanted
+        last = wanted
+        room = MOST_KEPT // 2
         while first > 0 and len(lines[first - 1]) <= room:
             first, room = first - 1, room - len(lines[first - 1])
         room += MOST_KEPT // 2

@@ -14,7 +14,9 @@ class Probe:
     """Sends one request at a time through `session`, and waits `retry` microseconds between two."""
 
     def __init__(self, session: Running, service: str, retry: int) -> None:
-        self._session, self._service, self._retry = session, service, retry
+        self._session = session
+        self._service = service
+        self._retry = retry
         self._request_id: int | None = None
         self.asked_at = self._due = 0
 
@@ -32,7 +34,8 @@ class Probe:
         session = self._session
         if self._request_id is None and self.is_due:
             self._request_id = session.do(f"{self._service}: {request}", "the settle phase").request_id
-            self.asked_at, self._due = session.world.now, session.world.now + self._retry
+            self.asked_at = session.world.now
+            self._due = session.world.now + self._retry
         outcome = session.outcome(self._request_id) if self._request_id is not None else None
         if outcome is not None:
             self._request_id = None

@@ -129,7 +129,8 @@ def in_our_spelling(spec: Spec, settings: Sequence[str]) -> list[str]:
     pairs = [(key_of(setting), value_of(setting.partition("=")[2])) for setting in settings]
     cluster = cluster_table(spec) | dict(pairs)
     spec = outline(spec, dict(pairs))
-    kept, readings = [], []
+    kept = []
+    readings = []
     for setting, (key, value) in zip(settings, pairs, strict=True):
         reading = read_setting(spec, key, value) if "=" in setting else None
         if reading:

@@ -35,7 +35,8 @@ def translate_products(root: Table, base: Spec | None = None) -> None:
         if names.service(word) != word and _heading("cluster", word).search(root.source):
             _rename_table(root, "cluster", word, names.service(word))
     for entry in list(_entries(cluster.values)):
-        key, value = names.key(entry.key), names.value(entry.key, entry.value)
+        key = names.key(entry.key)
+        value = names.value(entry.key, entry.value)
         if (key, value) != (entry.key, entry.value):
             _remove(cluster.values, entry.parts)
             _put(cluster, key, value)
@@ -159,7 +160,8 @@ def _place(cluster: Table, entry: _Entry) -> tuple[Table, str]:
 
 def _remove(values: dict[str, Any], parts: tuple[str, ...]) -> None:
     """Take a value out, with the tables that it leaves empty."""
-    first, rest = parts[0], parts[1:]
+    first = parts[0]
+    rest = parts[1:]
     if rest:
         _remove(values[first], rest)
     if not rest or not values[first]:

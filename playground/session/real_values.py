@@ -39,7 +39,8 @@ def type_of(kind: str, path: str) -> Any:
 
 def read_ours(kind: str, path: str, value: Any) -> Any:
     """The field for a value in one of our tables. Raises BadInput with what follows the name in a sentence."""
-    machines, name = system_of(kind).machines, path.removeprefix(CLIENT)
+    machines = system_of(kind).machines
+    name = path.removeprefix(CLIENT)
     table = Table({name: value}, "")
     try:
         if path.startswith(CLIENT):

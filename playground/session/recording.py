@@ -222,7 +222,8 @@ def _must_be_readable(found: Any, where: str) -> None:
     """Raise BadInput if the file has another format or a newer version."""
     if not isinstance(found, dict):
         return
-    form, version = found.get("format", FORMAT), found.get("version", VERSION)
+    form = found.get("format", FORMAT)
+    version = found.get("version", VERSION)
     if form != FORMAT:
         raise BadInput(f'{where} is not a recording of the playground: its format is {written(form)}, not "{FORMAT}"')
     if type(version) is not int or version > VERSION:
@@ -298,7 +299,8 @@ def _with_workloads(recording: Recording, outline: _Services, where: str) -> Rec
 
 def must_be_possible(spec: Spec, where: str) -> None:
     """Raise BadInput if no scenario could have such a cluster."""
-    cluster, workload = Table(cluster_table(spec), where), Table(workload_table(spec), where)
+    cluster = Table(cluster_table(spec), where)
+    workload = Table(workload_table(spec), where)
     told = read_spec(cluster)
     if workload.values:
         told = with_workloads(told, workload)

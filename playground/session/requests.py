@@ -31,7 +31,9 @@ class Answers:
     def copy(self) -> Answers:
         """A copy for a forked session."""
         other = Answers()
-        other.requests, other._ended, other._open = dict(self.requests), dict(self._ended), dict(self._open)
+        other.requests = dict(self.requests)
+        other._ended = dict(self._ended)
+        other._open = dict(self._open)
         other._places = dict(self._places)
         return other
 

@@ -126,7 +126,8 @@ class Session:
 
     def choose_like(self, other: Session) -> None:
         """Let selectors choose from now on as they would in `other`. A replay has only names, so it draws nothing."""
-        self._rng, self._names = other._rng, other._names
+        self._rng = other._rng
+        self._names = other._names
 
     def system(self, service: str) -> System:
         return system_of(next(listed.kind for listed in self.spec.services if listed.name == service))
@@ -299,7 +300,8 @@ class Session:
     def remark(self, request_id: int) -> str:
         """What a completed request has to report, such as whether a file came back unchanged; usually nothing."""
         self.answers.look(self.world)
-        ask, outcome = self.answers.requests.get(request_id), self.answers.outcome(request_id)
+        ask = self.answers.requests.get(request_id)
+        outcome = self.answers.outcome(request_id)
         row = request_of(type(ask.request)) if ask is not None else None
         if ask is None or outcome is None or row is None or row.returned is None:
             return ""
@@ -316,7 +318,8 @@ class Session:
     def fork(self) -> Session:
         """A copy that continues from the same state with the same random choices, without the observers."""
         other = copy(self)
-        other.interventions, other._names = list(self.interventions), dict(self._names)
+        other.interventions = list(self.interventions)
+        other._names = dict(self._names)
         other.answers = self.answers.copy()
         kept = (self.world, self._rng, self.timelines, self.ledgers)
         other.world, other._rng, other.timelines, other.ledgers = pickle.loads(pickle.dumps(kept))

@@ -210,7 +210,8 @@ def why_unmodelled(key: str, spec: Spec) -> str:
 
 def _unmodelled(name: str, kind: str) -> Iterator[tuple[str, str]]:
     """The system's patterns that match the name, each with its advice."""
-    spelling, names = spelling_of(kind), _without_prefixes(name, kind)
+    spelling = spelling_of(kind)
+    names = _without_prefixes(name, kind)
     for patterns, advice in (*spelling.instead.items(), (spelling.unmodelled, "")):
         for pattern in patterns.split():
             if any(fnmatchcase(each, plain(pattern)) for each in names):

@@ -42,7 +42,8 @@ LONGEST_NAME = 40
 
 def read_spec(table: Table) -> Spec:
     """Read a cluster from a scenario's table [cluster]. Raises BadInput."""
-    nodes, clients = read_names(table, "nodes", "n", 5, NODES), read_names(table, "clients", "c", 1, CLIENTS)
+    nodes = read_names(table, "nodes", "n", 5, NODES)
+    clients = read_names(table, "clients", "c", 1, CLIENTS)
     if shared := [name for name in nodes if name in clients]:
         raise table.wrong("clients", f"{shared[0]} cannot be a node and a client")
     services = tuple(_service(table, name, nodes, clients) for name in _services(table))
@@ -99,7 +100,8 @@ def _without_tables_of_services(cluster: Table, spec: Spec) -> Table:
 
 
 def _with_zones(spec: Spec, table: Table, network: Table) -> Spec:
-    zones, is_aware = read_zones(table, spec.nodes), table.flag("zone_aware", True)
+    zones = read_zones(table, spec.nodes)
+    is_aware = table.flag("zone_aware", True)
     usual = zone_edition_in(writer_of(table.source), spec)
     edition = table.whole("zone_edition", usual, Range(editions.FIRST, editions.LATEST_ZONES))
     spec = msgspec.structs.replace(spec, zones=zones, zone_aware=is_aware, zone_edition=edition)
@@ -244,7 +246,8 @@ def _service(cluster: Table, name: str, nodes: tuple[str, ...], names: tuple[str
     settings = table.settings(kind.machines.settings, kind.machines.ranges, usual)
     kind.machines.validate(table, settings, nodes)
     kind.machines.validate(clients, client, nodes)
-    settings, client = kind.user_code.locate(table, settings, nodes), kind.user_code.locate(clients, client, nodes)
+    settings = kind.user_code.locate(table, settings, nodes)
+    client = kind.user_code.locate(clients, client, nodes)
     return ServiceSpec(name, word, settings, client, special, members)
 
 
@@ -274,7 +277,8 @@ def _presets(table: Table, nodes: tuple[str, ...], services: tuple[ServiceSpec, 
             entry = table.table(node)
             terms = _terms(entry)
             current = entry.whole("current_term", max(terms, default=0), Range(max(terms, default=0), TERM.most))
-            commands, service = entry.texts("commands", ()), entry.one_of("service", tuple(kinds), services[0].name)
+            commands = entry.texts("commands", ())
+            service = entry.one_of("service", tuple(kinds), services[0].name)
             if len(commands) > len(terms):
                 raise entry.wrong("commands", f'each of the {len(commands)} "commands" needs one of the "terms"')
             presets.append(PresetSpec(node, current, terms, commands, "" if service == services[0].name else service))

@@ -38,7 +38,8 @@ def title_of(spec: Spec, service: str) -> str:
 
 def timelines_of(world: World, spec: Spec) -> dict[str, Timeline]:
     """A timeline for each service, from the present state on. The caller attaches them."""
-    found, patience = {}, patience_on(spec.network.slowest)
+    found = {}
+    patience = patience_on(spec.network.slowest)
     for each in spec.services:
         kind = state_of(system_of(each.kind))
         timeline: type[Timeline] = getattr(kind, "timeline_class", Timeline)

@@ -41,7 +41,8 @@ def timings_in_words(spec: Spec) -> Iterator[str]:
     for service in spec.services:
         if (timings := system_of(service.kind).real_timings) is None:
             continue
-        product, (own, real) = timings.product, _failover_times(service)
+        product = timings.product
+        (own, real) = _failover_times(service)
         noticed = f"a silent server is noticed after {write_duration(own)}"
         if own < real:
             remedy = "use --real-timings"

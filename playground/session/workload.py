@@ -168,7 +168,8 @@ class KvOperations(Operations):
                 self._last[key] = value
                 return kv.Put(key, value)
             case "cas":
-                old, self._last[key] = self._last.get(key), value
+                old = self._last.get(key)
+                self._last[key] = value
                 return kv.CompareAndSet(key, old, value)
             case "append":
                 return kv.Append(f"a{key}", f"{value} ")
@@ -254,7 +255,8 @@ class Workload(WallClock):
     def _begin_life(self, saved: Saved) -> Save:
         """Use a random generator and values that differ from those of the last life. The life's number is saved before
         anything else happens, because names based on it must never repeat."""
-        last, load = saved.cell(NEXT), saved.cell(LOAD)
+        last = saved.cell(NEXT)
+        load = saved.cell(LOAD)
         self.load = load.factor if isinstance(load, Load) else 1.0
         self._life = last.number + 1 if isinstance(last, Life) else 1
         self._rng = RandomStream(self._seed, "workload", self._name, self._life)

@@ -83,7 +83,8 @@ class Backlog(Protocol):
         """By group: the most records that were unread at one moment."""
 
 
-NEVER_READ, READ_TWICE = "never_read", "read_twice"
+NEVER_READ = "never_read"
+READ_TWICE = "read_twice"
 """The kinds of `Misread`, by the names of their figures."""
 
 

@@ -70,7 +70,8 @@ class ElectionNarrator(Narrator):
 
     def _is_yet_to_be_followed(self, state: ElectionState) -> bool:
         """Whether an old leader has only regained its links. It may step down before enough servers follow it."""
-        leader, everyone = state.leader, state.everyone
+        leader = state.leader
+        everyone = state.everyone
         if self._is_led or self._leader_told != (leader, everyone[leader].aim):
             return False
         following = [name for name in state.reached(leader) if leader in (name, everyone[name].leader)]
@@ -94,7 +95,8 @@ class ElectionNarrator(Narrator):
 
         A count of other voters than the story has named last would seem wrong, so such voters are named instead.
         """
-        told, views = self._members[0], {name: own for name, own in state.everyone.items() if self.servers.runs(name)}
+        told = self._members[0]
+        views = {name: own for name, own in state.everyone.items() if self.servers.runs(name)}
         if told and len(state.quorums) == 1 and all(sorted(own.voters) != sorted(told) for own in views.values()):
             for name, own in views.items():
                 if name in own.voters:
@@ -106,7 +108,9 @@ class ElectionNarrator(Narrator):
 
     def _tell_step_downs(self, state: ElectionState, turn: Turn | None) -> None:
         """Tell of each leader that has stepped down, with the reason that it knows. A restart is no stepping down."""
-        everyone, noun, node = state.everyone, state.term_noun, self.world.node
+        everyone = state.everyone
+        noun = state.term_noun
+        node = self.world.node
         for name, (term, booted_at) in self._crowned.items():
             own = everyone.get(name)
             if own is None or own.role == LEADER or node(name).booted_at != booted_at:
@@ -126,7 +130,8 @@ class ElectionNarrator(Narrator):
         self._crowned = {name: (everyone[name].aim, node(name).booted_at) for name in leading}
 
     def _tell_winner(self, state: ElectionState) -> None:
-        everyone, leader = state.everyone, state.leader
+        everyone = state.everyone
+        leader = state.leader
         own = everyone[leader]
         if self._leader_told != (leader, own.aim):
             tally = f"{own.votes} of {len(own.voters)} {state.vote_noun}s"
@@ -134,13 +139,17 @@ class ElectionNarrator(Narrator):
             self._away |= {name: None for name in own.voters if not self.servers.talk(leader, name)}
         elif not self._is_led:
             self.say(f"{leader} reaches a {state.quorum_noun} again.", (leader,), is_outcome=True)
-        self._leader_told, self._is_led, self._has_quorum = (leader, own.aim), True, True
+        self._leader_told = (leader, own.aim)
+        self._is_led = True
+        self._has_quorum = True
         self._rounds = []
 
     def _tell_absent(self, state: ElectionState) -> None:
         """Tell of voters that the leader has lost, and of those that are back once all of them have caught up."""
-        everyone, leader = state.everyone, state.leader
-        own, present = everyone[leader], state.reached(leader)
+        everyone = state.everyone
+        leader = state.leader
+        own = everyone[leader]
+        present = state.reached(leader)
         missing = [name for name in own.voters if name not in present]
         new = [name for name in missing if self._away.get(name, 0) is not None]
         if new and not state.lack_of_room:
@@ -158,22 +167,26 @@ class ElectionNarrator(Narrator):
         if back and all(name in done and name not in state.behind for name in back):
             text = f"{they(list(back), 'follows', 'follow')} {leader} and {'has' if len(back) == 1 else 'have'}"
             self.say(f"{text} caught up.", (*back, leader), is_outcome=True)
-            back, self._is_hopeless_told = {}, False
+            back = {}
+            self._is_hopeless_told = False
         self._away = {**dict.fromkeys(missing), **back}
 
     def _tell_vacancy(self, state: ElectionState) -> None:
-        old, eligible = self._leader_told[0], state.eligible
+        old = self._leader_told[0]
+        eligible = state.eligible
         if self._has_quorum and not eligible:
             self.say(f"The {state.quorum_noun} is lost.", (), Health.DOWN)  # The status has the count.
         elif self._is_led and old in state.voters and old not in eligible:
             trouble = self.servers.trouble(old)
             cause = f"cut off from the {state.quorum_noun}" if trouble == CUT_OFF else trouble
             self.say(f"The leader {old} is {cause}, and writes need a working one.", (old,), Health.DOWN)
-        self._is_led, self._has_quorum = False, bool(eligible)
+        self._is_led = False
+        self._has_quorum = bool(eligible)
 
     def _tell_campaign(self, state: ElectionState, turn: Turn) -> None:
         name = turn.node
-        own, reached = state.everyone[name], state.reached(name)
+        own = state.everyone[name]
+        reached = state.reached(name)
         if spare(own.to_win, reached) < 0:
             self._tell_hopeless(state, name, reached)
         elif not state.leader and not self._rounds:
@@ -195,7 +208,8 @@ class ElectionNarrator(Narrator):
         self._is_hopeless_told = True
 
     def _tell_first_round(self, state: ElectionState, turn: Turn) -> None:
-        name, own = turn.node, state.everyone[turn.node]
+        name = turn.node
+        own = state.everyone[turn.node]
         calls = "tries to start an election" if own.role == ASKING else "calls an election"
         if not self._leader_told[0] and own.aim <= 1:
             self.say(f"{name} calls the first election.", (name,), Health.DEGRADED)
@@ -223,8 +237,10 @@ class ElectionNarrator(Narrator):
 
     def _tell_members(self, state: ElectionState) -> None:
         """Tell of new learners, of a finished change of the voters, and of new machines that are neither."""
-        own, leader = state.everyone[state.leader], state.leader
-        (voters, learners), now = self._members, self.world.now
+        own = state.everyone[state.leader]
+        leader = state.leader
+        (voters, learners) = self._members
+        now = self.world.now
         copying = tuple(name for name in own.learners if name in learners or self.servers.talk(leader, name))
         if new := [name for name in copying if voters and name not in learners]:
             text = f"{they(new, 'copies', 'copy')} the log from {leader} and cannot vote yet."

@@ -21,7 +21,11 @@ from playground.status.words import lasting, they
 Quorums = tuple[tuple[tuple[str, ...], int], ...]
 """Groups of servers, each with how many of them are needed. There are two while the members change."""
 
-FOLLOWER, ASKING, CANDIDATE, ELECTED, LEADER = "follower", "asking", "candidate", "elected", "leader"
+FOLLOWER = "follower"
+ASKING = "asking"
+CANDIDATE = "candidate"
+ELECTED = "elected"
+LEADER = "leader"
 """`ASKING` is before a campaign, as in a pre-vote. `ELECTED` is after it, while the leader cannot serve yet."""
 
 FAR_OFF = 60_000_000
@@ -110,7 +114,8 @@ class ElectionState(ServiceState):
 
     def as_leader(self, name: str) -> Leader:
         """The leadership of `name`. It works if it reaches a quorum of voters that know no newer term."""
-        own, members = self._voter_of(name), self.members
+        own = self._voter_of(name)
+        members = self.members
         loyal = [voter for voter in self.servers.reached(name, own.voters) if (members[voter].term or 0) <= own.aim]
         return Leader(name, own.aim, f"{self.term_noun} {own.aim}", spare(own.to_commit, loyal) >= 0)
 
@@ -202,7 +207,8 @@ class ElectionState(ServiceState):
         if not full or not possible_leaders:
             return ""
         for name in possible_leaders:
-            own, able = self.everyone[name], [voter for voter in self.reached(name) if voter not in full]
+            own = self.everyone[name]
+            able = [voter for voter in self.reached(name) if voter not in full]
             if spare(own.to_commit if self.leader else own.to_win, able) >= 0:
                 return ""
         return self.servers.full_disks(full)
@@ -245,7 +251,8 @@ class ElectionState(ServiceState):
 
     def _led(self) -> Status:
         """The status while a leader works. Of several troubles, the first one below is told."""
-        own, present = self.everyone[self.leader], self.reached(self.leader)
+        own = self.everyone[self.leader]
+        present = self.reached(self.leader)
         missing = [name for name in own.voters if name not in present]
         if full := self.servers.full_disks(present):
             return Status(Health.DEGRADED, "disk full", f"{self._leads}; {full}.")

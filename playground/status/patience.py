@@ -11,7 +11,8 @@ PATIENCE = 100_000
 HOPS = 15
 """On a slower network, it is one that takes as long as this many messages in a row."""
 
-LONG, VERY_LONG = 3, 10
+LONG = 3
+VERY_LONG = 10
 """So many times the patience: trouble that is worth a sentence, and a wait that no retry explains."""
 
 PAUSE = 5

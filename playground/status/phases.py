@@ -11,7 +11,8 @@ SHORTEST = 1_000_000
 """A cause that holds for less time is a passing state, such as an election between two leaders."""
 LEAST_SHARE = 0.1
 """A cause that explains less of the trouble is not worth its words."""
-MOST_TOLD, MOST_KEPT = 3, 50
+MOST_TOLD = 3
+MOST_KEPT = 50
 
 CauseT = TypeVar("CauseT", bound=Hashable)
 

@@ -38,7 +38,10 @@ class Seat:
             self.longest_gap = max(self.longest_gap, at - self.since)
         if leader and self.last not in ("", leader):
             self.changes += 1
-        self.leader, self.last, self.since, self.why = leader, leader or self.last, at, ""
+        self.leader = leader
+        self.last = leader or self.last
+        self.since = at
+        self.why = ""
 
     def time_vacant(self, now: int) -> int:
         """The total time without a leader."""

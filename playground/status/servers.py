@@ -14,7 +14,9 @@ from playground.status.words import listed, they
 SMALL = 32
 """In a cluster of more servers, it takes too long to examine every link at each look."""
 
-CUT_OFF, PARTLY_CUT_OFF, SPLIT = "cut off", "partly cut off", "network is split"
+CUT_OFF = "cut off"
+PARTLY_CUT_OFF = "partly cut off"
+SPLIT = "network is split"
 
 
 def hindrance(node: Node) -> str:
@@ -67,7 +69,9 @@ class Servers:
     """The servers of `service`: its machines on all nodes but the `clients`."""
 
     def __init__(self, world: World, service: str, clients: Sequence[str]) -> None:
-        self.world, self.service, self.clients = world, service, clients
+        self.world = world
+        self.service = service
+        self.clients = clients
 
     def __contains__(self, name: object) -> bool:
         return name not in self.clients
@@ -123,7 +127,8 @@ class Servers:
 
     def sides(self, among: Sequence[str]) -> list[list[str]]:
         """The nodes of `among` that run, in groups that can `talk` directly or through each other; largest first."""
-        left, found = [name for name in among if self.runs(name)], []
+        left = [name for name in among if self.runs(name)]
+        found = []
         while left:
             side = [left.pop(0)]
             for name in side:  # The list grows while it is walked.
@@ -167,11 +172,14 @@ class Servers:
         unheard = [name for name in among if self.runs(name) and not self.hears(listener, name)]
         # Name both groups if no link between them works, and otherwise only the larger one.
         if deaf and unheard and not any(self.hears(one, other) for one in deaf for other in unheard):
-            listeners, speakers = deaf, unheard
+            listeners = deaf
+            speakers = unheard
         elif len(deaf) > len(unheard):
-            listeners, speakers = deaf, [speaker]
+            listeners = deaf
+            speakers = [speaker]
         else:
-            listeners, speakers = [listener], unheard
+            listeners = [listener]
+            speakers = unheard
         is_mutual = not any(self.hears(other, one) for one in listeners for other in speakers)
         return f"{listed(listeners)} cannot {'talk to' if is_mutual else 'hear'} {listed(speakers or [speaker])}"
 

@@ -100,8 +100,10 @@ class ServiceState:
     """How the reasons of `Failed` begin that are proper answers, such as that a key does not exist."""
 
     def __init__(self, timeline: Past) -> None:
-        self.timeline, self.servers = timeline, timeline.servers
-        self.world, self.service = timeline.servers.world, timeline.servers.service
+        self.timeline = timeline
+        self.servers = timeline.servers
+        self.world = timeline.servers.world
+        self.service = timeline.servers.service
         self.settings: Any = timeline.spec.settings
 
     @classmethod
@@ -120,7 +122,8 @@ class ServiceState:
     def member(cls, machine: Any) -> Member | None:
         """What a machine of the service is; None if it is no server."""
         view = machine.view()
-        role, term = getattr(view, "role", None), getattr(view, "term", None)
+        role = getattr(view, "role", None)
+        term = getattr(view, "term", None)
         return Member(role, term if isinstance(term, int) else None, leads=role == "leader")
 
     @classmethod
@@ -154,7 +157,8 @@ class ServiceState:
     @cached_property
     def members(self) -> dict[str, Member]:
         """The servers whose machines exist, also those that are paused."""
-        found, clients = self.members_in(self.world, self.service), self.servers.clients
+        found = self.members_in(self.world, self.service)
+        clients = self.servers.clients
         return {name: member for name, member in found.items() if name not in clients}
 
     def in_role(self, role: str) -> tuple[str, ...]:
@@ -357,7 +361,8 @@ class ServiceState:
     @property
     def status(self) -> Status:
         """The health of the servers, and its reason. The monitor lowers it if clients are stuck."""
-        servers, names = self.servers, self.servers.names
+        servers = self.servers
+        names = self.servers.names
         missing = servers.missing(names)
         if len(missing) == len(names):
             return Status(Health.DOWN, "no server runs", "No server is running.")

@@ -28,8 +28,10 @@ class Narrator:
     """Whether to tell the end of a move only once the new holders are at work. A program looks at them at once."""
 
     def __init__(self, timeline: Timeline, tell: Callable[[Line], None]) -> None:
-        self.timeline, self.servers = timeline, timeline.servers
-        self.world, self.service = timeline.servers.world, timeline.servers.service
+        self.timeline = timeline
+        self.servers = timeline.servers
+        self.world = timeline.servers.world
+        self.service = timeline.servers.service
         self.settings: Any = timeline.spec.settings
         self.timer_set: dict[str, int] = {}
         self.is_expecting = False
@@ -41,7 +43,8 @@ class Narrator:
 
     def narrate(self, state: Any, turn: Turn | None) -> None:
         """`say` what has changed since the last call. `turn` has a note of `cues`; None is a routine look."""
-        leader, known = state.leader, self._known_leader
+        leader = state.leader
+        known = self._known_leader
         if leader and leader != known:
             self.say_elected(f"{leader} takes over from {known}." if known else f"{leader} leads.", leader)
             self._known_leader = leader

@@ -21,7 +21,8 @@ from playground.status.values import Health
 MAX_LEADERSHIPS = MAX_EPISODES = 200
 MAX_CHANGES = 1_000
 """The most changes of health. Beyond that, the older half becomes coarser."""
-SAMPLES, SAMPLE_GAP = 40, 50_000
+SAMPLES = 40
+SAMPLE_GAP = 50_000
 """How many samples of the progress are kept, and the least time between two."""
 
 
@@ -45,7 +46,10 @@ class Timeline:
     """
 
     def __init__(self, kind: type[ServiceState], servers: Servers, spec: Any, patience: int = PATIENCE) -> None:
-        self.kind, self.servers, self.spec, self.patience = kind, servers, spec, patience
+        self.kind = kind
+        self.servers = servers
+        self.spec = spec
+        self.patience = patience
         self.leaderships: deque[Leadership] = deque(maxlen=MAX_LEADERSHIPS)
         """A leadership lasts until its server steps down, goes down or is replaced, even while it cannot commit."""
         self.elected: list[Leadership] = []
@@ -69,7 +73,9 @@ class Timeline:
         self._marks: dict[str, object] = {}
         self._disturbed_at: int | None = None
         """The instant of a fault whose effect has not been seen yet."""
-        self._nodes, self._service, self._mark = servers.world.nodes, servers.service, kind.mark
+        self._nodes = servers.world.nodes
+        self._service = servers.service
+        self._mark = kind.mark
 
     def state(self) -> ServiceState:
         return self.kind(self)
@@ -153,9 +159,11 @@ class Timeline:
         """Bring the leaders up to date. A loss counts from the fault that caused it."""
         if not self.kind.has_leaders:
             return
-        state, now = self.state(), self.servers.world.now
+        state = self.state()
+        now = self.servers.world.now
         lost_at = now if self._disturbed_at is None else self._disturbed_at
-        self._disturbed_at, self.memory = None, state.memory
+        self._disturbed_at = None
+        self.memory = state.memory
         self._follow_leaders(state, now)
         self.seat.give(state.leader, now if state.leader else lost_at)
         if not state.leader:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-LESSON, SCENARIO = True, False
+LESSON = True
+SCENARIO = False
 
 
 class FirstStep(NamedTuple):

@@ -42,7 +42,8 @@ def read_markers(
     given = dict(cluster)
     where, base = _base(file, given.pop("scenario", None))
     node = _node(file, given.pop("node", ""))
-    own_seed, limit = given.pop("seed", base.get("seed", 1)), read_duration(str(given.pop("limit", LIMIT)))
+    own_seed = given.pop("seed", base.get("seed", 1))
+    limit = read_duration(str(given.pop("limit", LIMIT)))
     expect = {key: value for key, value in base.get("expect", {}).items() if key == "settle"}
     tables = {"title": file.name, "seed": own_seed if seed is None else seed}
     if use := given.pop("use", base.get("use")):

@@ -41,7 +41,8 @@ class Attempt(NamedTuple):
     observed: bool = False
 
 
-ATTEMPT, TRIAL = pytest.StashKey[Attempt](), pytest.StashKey[Trial]()
+ATTEMPT = pytest.StashKey[Attempt]()
+TRIAL = pytest.StashKey[Trial]()
 FAILED = pytest.StashKey[dict[str, int]]()
 """By test, without its seed: the seed under which it has failed."""
 HAS_RUN = pytest.StashKey[bool]()
@@ -71,7 +72,8 @@ def _trial(item: pytest.Function, seed: int | None) -> Trial:
     settings: dict[str, Any] = {}
     for marker in reversed(list(item.iter_markers("cluster"))):
         settings |= dict(zip(("scenario",), marker.args, strict=False), **marker.kwargs)
-    chaos, path = item.get_closest_marker("chaos"), item.config.option.chaos_schedule
+    chaos = item.get_closest_marker("chaos")
+    path = item.config.option.chaos_schedule
     scenario, limit = read_markers(item.path, item.originalname, settings, chaos.kwargs if chaos else None, seed)
     given = _read_schedule(item.config.invocation_params.dir / path) if path and chaos else None
     return Trial(scenario, limit, *item.stash.get(ATTEMPT, Attempt(given)))
@@ -149,7 +151,8 @@ class LastFailure:
     """Explains a test that pytest-rerunfailures gives up on. That plugin reports an attempt after its teardown."""
 
     def __init__(self, item: pytest.Function, following: pytest.Item | None) -> None:
-        self._item, self._following = item, following
+        self._item = item
+        self._following = following
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
@@ -189,15 +192,19 @@ class Inquest:
     """Finds out how little of its fault schedule the `first` trial of a test needs to fail in the same way."""
 
     def __init__(self, item: pytest.Function, following: pytest.Item | None, first: Trial) -> None:
-        self._item, self._following, self._first = item, following, first
+        self._item = item
+        self._following = following
+        self._first = first
         self._end = time.monotonic() + item.config.option.chaos_shrink
         self._repeat = f"pytest {as_argument(item.config.cwd_relative_nodeid(item.nodeid))}"
         self._repeat += f" --chaos-seed {first.scenario.seed}"
 
     def lines(self) -> Iterator[str]:
         """The section of the report."""
-        first, given = self._first, self._item.config.option.chaos_schedule
-        chaos, swarm_draw = first.scenario.chaos, first.scenario.swarm_draw
+        first = self._first
+        given = self._item.config.option.chaos_schedule
+        chaos = first.scenario.chaos
+        swarm_draw = first.scenario.swarm_draw
         if advice := list(other_plugins.advice_on_error(first.error)):
             yield from advice
             return
@@ -225,7 +232,9 @@ class Inquest:
         """Run the test again. Returns the trial if it fails in the same way."""
         self._item.stash[ATTEMPT] = Attempt(schedule, observed)
         option = self._item.config.option
-        style, option.tbstyle = option.tbstyle, "native"  # Nobody reads these tracebacks, and pytest's own take long.
+        # Nobody reads these tracebacks, and pytest's own take long.
+        style = option.tbstyle
+        option.tbstyle = "native"
         try:
             runtestprotocol(self._item, log=False, nextitem=self._following)
         finally:
@@ -236,7 +245,8 @@ class Inquest:
 
     def _shrunk(self) -> Schedule:
         """Leave out all faults, then each half, each quarter and so on, until no single one can go."""
-        best, before = self._first.schedule, None
+        best = self._first.schedule
+        before = None
 
         def count() -> int:
             return len(best)
@@ -262,7 +272,8 @@ class Inquest:
 
     def _write(self, trial: Trial, schedule: Schedule | None) -> Iterator[str]:
         name = re.sub(r"\W+", "-", self._item.name)[:100].strip("-")
-        stem, repeat = self._folder() / f"{name}-{zlib.crc32(self._item.nodeid.encode()):08x}", self._repeat
+        stem = self._folder() / f"{name}-{zlib.crc32(self._item.nodeid.encode()):08x}"
+        repeat = self._repeat
         here = self._item.config.invocation_params.dir
         shown = stem.relative_to(here) if stem.is_relative_to(here) else stem
         stem.parent.mkdir(parents=True, exist_ok=True)

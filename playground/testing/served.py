@@ -59,7 +59,8 @@ def _checked(
         for name, value in served.environment().items():
             patch.setenv(name, value)
         yield served
-        is_ours_to_check, result = served.result is None, served.finish()
+        is_ours_to_check = served.result is None
+        result = served.finish()
         result = decided(result, _evidence(served, result, bool(given.get("chaos"))))
         if is_ours_to_check and result.verdict != "pass":
             failed = [f"{each.name}: {each.printable}" for each in result.checks if each.verdict != "pass"]

@@ -61,7 +61,8 @@ class Trial:
     def __init__(
         self, scenario: Scenario, limit: int, schedule: Schedule | None = None, observed: bool = False
     ) -> None:
-        self.scenario, self._limit = _drawn(scenario), limit
+        self.scenario = _drawn(scenario)
+        self._limit = limit
         self.fresh = partial(Trial, scenario, limit, schedule, observed)
         """Makes another trial with the same arguments."""
         self.observed = None
@@ -91,7 +92,8 @@ class Trial:
         """Raises what the test or one of its tasks raises, or ChecksFailed."""
         __tracebackhide__ = True
         warn_of_unseeded_tasks()
-        seed, numbers = self.scenario.seed, random.getstate()
+        seed = self.scenario.seed
+        numbers = random.getstate()
         random.seed(seed)
         if self.observed is not None:
             instruments = (*instruments, _Lookout(self.observed.graph))
@@ -101,7 +103,8 @@ class Trial:
             self.running.play()
         except BaseException as error:
             places = ((each.filename, each.lineno) for each in traceback.extract_tb(error.__traceback__))
-            self.error, self.failure = error, (type(error), *places)
+            self.error = error
+            self.failure = (type(error), *places)
             raise without_our_frames(error) from error.__cause__
         finally:
             random.setstate(numbers)
@@ -125,7 +128,9 @@ class Trial:
 
     async def _inject_faults(self) -> None:
         """Inject the faults. Healing is no part of the schedule, or shrinking would find a dead cluster stuck."""
-        host, session, chaos = self.cluster.host, self.running.session, self.scenario.chaos
+        host = self.cluster.host
+        session = self.running.session
+        chaos = self.scenario.chaos
         while (at := self._script.next_at()) is not None:
             await host.sleep(at - host.now)
             before = len(session.interventions)
@@ -155,7 +160,8 @@ class Trial:
 
     def _result(self) -> RunResult:
         """The verdict, in which the test's exception is a check."""
-        result, now = self.running.result(), self.cluster.world.now
+        result = self.running.result()
+        now = self.cluster.world.now
         checks = tuple(each for each in result.checks if each.name != STEPS)
         if self.error is None:
             return replace(result, checks=checks)
@@ -168,7 +174,8 @@ class _Lookout(trio.abc.Instrument):
     """Shows the graph what a task's faults have done. A task for this would change the order of the others."""
 
     def __init__(self, graph: Graph) -> None:
-        self._graph, self._faults = graph, 0
+        self._graph = graph
+        self._faults = 0
 
     def after_task_step(self, task: trio.lowlevel.Task) -> None:
         if len(self._graph.faults) > self._faults:

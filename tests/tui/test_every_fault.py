@@ -66,9 +66,7 @@ def test_every_kind_of_fault_declares_what_it_touches():
         assert kind.TOUCH.is_by_chance == ("probability" in kind.__struct_fields__)
 
 
-@pytest.mark.parametrize(
-    "described", ON_LINKS, ids=lambda each: each.name
-)
+@pytest.mark.parametrize("described", ON_LINKS, ids=lambda each: each.name)
 def test_a_link_shows_its_readers_the_harm_that_its_fault_declares(described):
     fault = described.samples[0]
     link = Link(fault.source, fault.target, faults.Constant(1_000), 1)

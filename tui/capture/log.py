@@ -135,7 +135,8 @@ class ScreenLog(EventLog):
 
     def _selection(self, text: str) -> Selection:
         """As `--only` on the command line, except that names and `-words` need no commas between them."""
-        nodes, words = {node for node, _ in self.last_turns}, []
+        nodes = {node for node, _ in self.last_turns}
+        words = []
         for part in text.split(","):
             names = [each for each in part.split() if each in nodes or each in self.services or each[0] == "-"]
             words += [*names, " ".join(each for each in part.split() if each not in names)]

@@ -93,7 +93,8 @@ def rows_of(entries: Iterable[Entry], opened: Mapping[Path, bool], above: Path =
     Any other entry shows just its main children and those that the last turn changed, unless it starts open.
     """
     for entry in entries:
-        path, parts = (*above, entry.name), _parts(entry.value)
+        path = (*above, entry.name)
+        parts = _parts(entry.value)
         is_open = opened.get(path, entry.starts_open)
         words = _words(entry.value) if entry.words is None else entry.words
         if entry.main and not is_open:
@@ -190,7 +191,8 @@ def _words(value: object, depth: int = 2) -> str:
 
 def machine_tree(world: World, log: ScreenLog, name: str, service: str, before: Record | None) -> list[Entry]:
     """The top entries for the machine of `service` on the node `name`. `before` is its view before its last turn."""
-    node, view = world.node(name), world.view(name, service)
+    node = world.node(name)
+    view = world.view(name, service)
     own: list[Entry] = []
     others: list[Entry] = []
     for due, packet in (*world.in_flight(), *((None, packet) for packet in world.held)):
@@ -233,7 +235,8 @@ def _condition(world: World, node: Node) -> Iterator[Entry]:
 
 
 def _troubles(world: World, node: Node) -> Iterator[str]:
-    disk, link = node.disk, world.network.link
+    disk = node.disk
+    link = world.network.link
     wrong = {
         f"{len(node.inbox)} in the node's inbox": node.inbox,
         f"clock {signed(node.clock.offset(world.now))}": node.clock.ppm or node.clock.offset(world.now),
@@ -281,9 +284,11 @@ def message_entry(log: ScreenLog, packet: Arrival, left: int | None, is_own: boo
     """`left` is the time until it arrives; None while it is held."""
     number = f"#{packet.number}"
     if left is None:
-        when, commands = "held", {"now": f"release {number}", "drop": f"drop {number}"}
+        when = "held"
+        commands = {"now": f"release {number}", "drop": f"drop {number}"}
     else:
-        when, commands = f"in {duration(left)}", {"now": f"deliver {number}", "later": f"delay {number} 10ms"}
+        when = f"in {duration(left)}"
+        commands = {"now": f"deliver {number}", "later": f"delay {number} 10ms"}
         commands |= {verb: f"{verb} {number}" for verb in ("double", "drop", "hold")}
     what = f"{packet.source} → {packet.target}  {log.message_words(packet.service, packet.message)}"
     what = what if is_own else f"{packet.service} {what}"
@@ -300,7 +305,8 @@ def _timers(node: Node, service: str, now: int) -> Iterator[Entry]:
 
 
 def _disk(node: Node, service: str) -> Entry:
-    saved, file = node.disk.durable.saved(service), node.disk.files.get(service)
+    saved = node.disk.durable.saved(service)
+    file = node.disk.files.get(service)
     synced = [Entry(cell.name, cell.value) for cell in saved.cells]
     synced += [Entry(each.name, dict(enumerate(each.records, each.first))) for each in saved.journals]
     unsynced = [*file.unsynced, *file.blocked] if file is not None else []

@@ -27,7 +27,9 @@ class Background:
     """Real seconds for which a question may hold up the screen, so that a quick answer comes at once."""
 
     def __init__(self, screen: Screen[Any], playback: Playback, voice: Voice) -> None:
-        self._screen, self._playback, self._voice = screen, playback, voice
+        self._screen = screen
+        self._playback = playback
+        self._voice = voice
         self.job: Job[Any] | None = None
         self._timer: Timer | None = None
 
@@ -38,7 +40,8 @@ class Background:
         job = Job(work)
         if job.has_ended(within=self.patience):
             return then(job.result())
-        progress, asked_at = Progress(doing, job, self._playback.run.end), self._moment()
+        progress = Progress(doing, job, self._playback.run.end)
+        asked_at = self._moment()
 
         def look() -> None:
             if self.job is not job:
@@ -54,7 +57,8 @@ class Background:
                 self._voice.say("")
                 self._voice.attempt(lambda: self._voice.say(then(job.result())))
 
-        self.job, self._timer = job, self._screen.set_interval(INTERVAL, look)
+        self.job = job
+        self._timer = self._screen.set_interval(INTERVAL, look)
         self._say(f"{progress.update()}. Esc cancels.")
         return f"{doing} ..."
 

@@ -18,8 +18,11 @@ class BreakpointControl:
     def __init__(
         self, playback: Playback, selection: Selection, voice: Voice, menus: Menus, console: ConsoleControl,
     ) -> None:  # fmt: skip
-        self._playback, self._selection, self._voice = playback, selection, voice
-        self._menus, self._console = menus, console
+        self._playback = playback
+        self._selection = selection
+        self._voice = voice
+        self._menus = menus
+        self._console = console
         console.readers.append(verbs(**{"break": self._break, "unbreak": self._unbreak, "continue": self._continue}))
         playback.before_new_run.append(self._pass_on)
 
@@ -47,7 +50,8 @@ class BreakpointControl:
         if not run.breakpoints.all:
             raise BadInput('there is no breakpoint to run to: type "help break"')
         self._playback.refuse_if_held()
-        run.paused, run.seeking = False, True
+        run.paused = False
+        run.seeking = True
         self._voice.say("")
         self._playback.go_or_stand()
         return "running to the next breakpoint"
@@ -58,7 +62,8 @@ class BreakpointControl:
 
     def action_breakpoints(self) -> None:
         """Open the menu that lists, deletes and sets breakpoints."""
-        run, service = self._playback.run, self._selection.service
+        run = self._playback.run
+        service = self._selection.service
         choices = [
             Choice(str(number) if number < 10 else " ", f"delete: break {point}", f"unbreak {number}")
             for number, point in run.breakpoints.all.items()

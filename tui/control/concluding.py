@@ -25,7 +25,9 @@ class Concluding:
     """Call `look` before each picture."""
 
     def __init__(self, screen: MessagePump, playback: Playback, voice: Voice) -> None:
-        self._screen, self._playback, self._voice = screen, playback, voice
+        self._screen = screen
+        self._playback = playback
+        self._voice = voice
         self._has_begun = False
 
     def look(self) -> None:

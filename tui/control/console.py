@@ -47,8 +47,14 @@ class ConsoleControl:
         keys: Mapping[str, str],
         refocus: Callable[[], None],
     ) -> None:
-        self._screen, self._mounts, self._playback, self._voice = screen, mounts, playback, voice
-        self._selection, self.transcript, self.keys, self._refocus = selection, transcript, dict(keys), refocus
+        self._screen = screen
+        self._mounts = mounts
+        self._playback = playback
+        self._voice = voice
+        self._selection = selection
+        self.transcript = transcript
+        self.keys = dict(keys)
+        self._refocus = refocus
         self.forms: list[Form] = []
         """Further lines that the `readers` take, for help and hints."""
         self.readers: list[Reader] = [verbs(help=self._help, status=self._status, wait=self._wait)]
@@ -72,7 +78,8 @@ class ConsoleControl:
         from tui.input.completion import completions, instrument_completions, travel_completions
 
         run = self._playback.run
-        spec, world = run.session.spec, run.session.world
+        spec = run.session.spec
+        world = run.session.world
         own = travel_completions(text, run.branches) + instrument_completions(text, spec, world)
         return completions(text, spec, world) + own
 

@@ -44,12 +44,15 @@ class Controls:
     def __init__(
         self, screen: Screen[Any], run: LiveRun, config: Config, heading: str, paint: Callable[[bool], None]
     ) -> None:
-        self.screen, self.config, self.heading = screen, config, heading
+        self.screen = screen
+        self.config = config
+        self.heading = heading
         self.keys = rebound(config.keys)
         self.key_names = {key.action: key.shown for key in self.keys}
         self.status = StatusLine(lambda: self.view.show_message())
         transcript = Transcript()
-        self.mounts, self.menus = Mounts(screen), Menus(screen, SETS[config.glyphs])
+        self.mounts = Mounts(screen)
+        self.menus = Menus(screen, SETS[config.glyphs])
         self.voice = voice = Voice(self.status, transcript, paint)
         self.playback = playback = Playback(run, config, voice, self.key_names)
         self.selection = selection = Selection(playback, voice)

@@ -17,8 +17,10 @@ class Faults:
     """Nodes and single links. `Partitions` and `Growth` have the keys for the rest."""
 
     def __init__(self, playback: Playback, selection: Selection, voice: Voice, menus: Menus) -> None:
-        self._playback, self._selection = playback, selection
-        self._voice, self._menus = voice, menus
+        self._playback = playback
+        self._selection = selection
+        self._voice = voice
+        self._menus = menus
         self.refusals = dict(key_commands.SYSTEM_KEYS)
         """By action: what is said if no system has it."""
 
@@ -30,7 +32,8 @@ class Faults:
 
     def action_freeze(self) -> None:
         """Pause the selected node, or resume it."""
-        world, node = self._playback.run.session.world, self._selection.node
+        world = self._playback.run.session.world
+        node = self._selection.node
         self._voice.attempt(lambda: self._playback.act(key_commands.pause_or_resume(world, node)))
 
     def action_elect(self) -> None:
@@ -54,7 +57,8 @@ class Faults:
 
     def command_for(self, action: str) -> str:
         """What one of `Display.actions` would do to the selected node. Raises CannotNow."""
-        run, service = self._playback.run, self._selection.able(action)
+        run = self._playback.run
+        service = self._selection.able(action)
         if not service:
             raise CannotNow(self.refusals[action])
         session = run.session
@@ -79,7 +83,8 @@ class Faults:
         self._choose_link(lambda source, target: self._playback.act(f"cut {source} -- {target}"))
 
     def _choose_link(self, then: Callable[[str, str], None]) -> None:
-        source, session = self._selection.node, self._playback.run.session
+        source = self._selection.node
+        session = self._playback.run.session
         others = key_commands.other_ends(session.world, source, self._selection.numbered)
         self._menus.open(f"cut a link from {source}", others, lambda other: then(source, other.command))
 

@@ -37,7 +37,10 @@ class FollowControl:
         jobs: Jobs,
         console: ConsoleControl,
     ) -> None:
-        self._playback, self._selection, self._voice, self._travel = playback, selection, voice, travel
+        self._playback = playback
+        self._selection = selection
+        self._voice = voice
+        self._travel = travel
         self._jobs = jobs
         self._console = console
         self._value = FIRST_VALUE - 1
@@ -121,9 +124,11 @@ class FollowControl:
         servers = [node for step in followed.steps for node in step.nodes if node not in run.session.spec.clients]
         timeline = run.session.timelines[followed.service]
         if timeline.leader in servers and not timeline.shards:
-            self._at_leader, self._selection.node = following, timeline.leader
+            self._at_leader = following
+            self._selection.node = timeline.leader
         elif servers and following is not self._aimed:
-            self._aimed, self._selection.node = following, servers[0]
+            self._aimed = following
+            self._selection.node = servers[0]
 
     def action_pause(self) -> None:
         """Show the next step, without the wait for it if time runs. After the last step, stop following."""
@@ -195,7 +200,8 @@ class FollowControl:
         self._voice.attempt(self._repeat)
 
     def _repeat(self) -> None:
-        run, selected = self._playback.run, self._selection.service
+        run = self._playback.run
+        selected = self._selection.service
         run.arrive()
         following = run.following
         if following is None or following.follower is None:
@@ -252,7 +258,8 @@ class FollowControl:
         return present if is_ahead else None
 
     def _replays_another_action(self) -> bool:
-        present, story = self._way_back(), self._playback.run.story
+        present = self._way_back()
+        story = self._playback.run.story
         left = story.left if isinstance(story, Remembered) else ()
         return present is not None and any(not each.is_request and each.at <= present.at for each in left)
 

@@ -20,7 +20,9 @@ class Growth:
     """Each key gives commands of the language, so it is recorded and can be typed."""
 
     def __init__(self, playback: Playback, selection: Selection, voice: Voice) -> None:
-        self._playback, self._selection, self._voice = playback, selection, voice
+        self._playback = playback
+        self._selection = selection
+        self._voice = voice
 
     def action_grow(self) -> None:
         """Add a machine to every service that can hand it a share. Otherwise the system's own key decides."""
@@ -47,7 +49,8 @@ class Growth:
 
     def action_remove_consumer(self) -> None:
         """Let the selected consumer leave its group, or else the last one."""
-        session, node = self._playback.run.session, self._selection.node
+        session = self._playback.run.session
+        node = self._selection.node
         name = node if any(each.name == node for each in actions.consumers(session)) else ""
         self._do(lambda session: actions.remove_consumer(session, name))
 

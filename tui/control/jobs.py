@@ -19,7 +19,9 @@ class Jobs:
     """Runs jobs beside the screen."""
 
     def __init__(self, screen: DOMNode, playback: Playback, voice: Voice) -> None:
-        self._screen, self._playback, self._voice = screen, playback, voice
+        self._screen = screen
+        self._playback = playback
+        self._voice = voice
 
     def work_out(self, doing: str, work: Callable[[], T], then: Callable[[T], str]) -> str:
         """Do `work`, which must leave the shown run alone, and pass its result to `then`. Returns what that says.
@@ -28,7 +30,8 @@ class Jobs:
         """
         from tui.dialogs.waiting import Waiting
 
-        app, voice = self._screen.app, self._voice
+        app = self._screen.app
+        voice = self._voice
         if any(isinstance(each, Waiting) for each in app.screen_stack):
             raise CannotNow("an earlier question is still being answered")
         job = Job(work)

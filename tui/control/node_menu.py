@@ -25,8 +25,12 @@ class NodeMenu:
         self, playback: Playback, selection: Selection, faults: Faults, menus: Menus, keys: Mapping[str, str],
         perform: Callable[[str], object],
     ) -> None:  # fmt: skip
-        self._playback, self._selection, self._faults = playback, selection, faults
-        self._menus, self._keys, self._perform = menus, keys, perform
+        self._playback = playback
+        self._selection = selection
+        self._faults = faults
+        self._menus = menus
+        self._keys = keys
+        self._perform = perform
 
     def action_node_menu(self, at: Offset | None = None) -> None:
         choices = tuple(Choice(self._keys[action], label, action) for action, label in self._possible())
@@ -48,7 +52,8 @@ class NodeMenu:
 
     def _possible(self) -> Iterator[tuple[str, str]]:
         """Each action with its line, which begins with the label of its key, or with the opposite."""
-        session, name = self._playback.run.session, self._selection.node
+        session = self._playback.run.session
+        name = self._selection.node
         node = session.world.node(name)
         yield "kill", f"Kill {name}" if node.up else f"Restart {name}"
         if node.up:
@@ -64,7 +69,8 @@ class NodeMenu:
 
     def _label(self, action: str, line: str) -> str:
         """For a key whose meaning depends on the system, and which would give the command `line`."""
-        run, service = self._playback.run, self._selection.able(action)
+        run = self._playback.run
+        service = self._selection.able(action)
         title = run.monitor.title(service)
         name = self._selection.node
         if action == "elect":

@@ -23,8 +23,13 @@ class Partitions:
         self, screen: DOMNode, playback: Playback, selection: Selection, touring: Touring, config: Config,
         type_in: Callable[[str], None], faults: Faults,
     ) -> None:  # fmt: skip
-        self._screen, self._playback, self._selection, self._touring = screen, playback, selection, touring
-        self._glyphs, self._type_in, self._faults = SETS[config.glyphs], type_in, faults
+        self._screen = screen
+        self._playback = playback
+        self._selection = selection
+        self._touring = touring
+        self._glyphs = SETS[config.glyphs]
+        self._type_in = type_in
+        self._faults = faults
 
     def action_partition(self) -> None:
         """Open the choice of a partition. In the tour, the leader already stands in the minority."""
@@ -33,8 +38,10 @@ class Partitions:
         from tui.dashboard.sides import Sides, classic_choices, groups_of, leader_minority
         from tui.dialogs.partition import PartitionWindow
 
-        session, service = self._playback.run.session, self._selection.able("elect") or self._selection.service
-        machines, leader = machines_of(session), session.timelines[service].leader
+        session = self._playback.run.session
+        service = self._selection.able("elect") or self._selection.service
+        machines = machines_of(session)
+        leader = session.timelines[service].leader
         servers, clients = (tuple(n for n in machines if (n in session.spec.clients) == each) for each in (False, True))
 
         def label(side: tuple[str, ...]) -> str:

@@ -44,7 +44,9 @@ class Playback:
         self.waits_for_dialogs = True
         """Whether time stands while a window is open. It cannot if real clients use the cluster."""
         self._is_covered = False
-        self._config, self._voice, self._keys = config, voice, keys
+        self._config = config
+        self._voice = voice
+        self._keys = keys
         self._timer: Timer | None = None
         self._driver: Driver | None = None
 
@@ -120,7 +122,8 @@ class Playback:
         from playground.runs.advice.situation import Situation
         from playground.runs.narration.console import answer_to
 
-        run, spare = self.run, idle_clients(self.run.session)
+        run = self.run
+        spare = idle_clients(self.run.session)
         run.arrive()
         run.settle()
         machines = [name for name in run.session.world.names if name not in spare]
@@ -171,7 +174,8 @@ class Playback:
         from tui.live.stepping import change_sentence, step_to_next
 
         self.refuse_if_held()
-        run, service = self.run, self.selected_service()
+        run = self.run
+        service = self.selected_service()
         latest = run.log.changes.latest
         has_changed = step_to_next(run, lambda: latest.get(service))
         what = change_sentence(run, latest[service]) if has_changed else "Nothing has changed."

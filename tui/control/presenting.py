@@ -15,7 +15,10 @@ class Presenting:
     """Nothing here changes a history. Call `look` before each picture."""
 
     def __init__(self, playback: Playback, travel: Travel, voice: Voice, keys: Mapping[str, str]) -> None:
-        self._playback, self._travel, self._voice, self._keys = playback, travel, voice, keys
+        self._playback = playback
+        self._travel = travel
+        self._voice = voice
+        self._keys = keys
         self.is_on = False
         """Whether time stops at each outcome."""
         self._announced: object = None
@@ -26,7 +29,8 @@ class Presenting:
     def _pass_on(self, run: LiveRun) -> None:
         """A run with real clients goes on out of sight, and must not stop there."""
         old = self._playback.run
-        old.stops.at_outcomes, run.stops.at_outcomes = False, self.is_on
+        old.stops.at_outcomes = False
+        run.stops.at_outcomes = self.is_on
         if run.finale is not None and run.finale.branch is run.branches.current:
             run.stops.instants.append(run.finale.at)
 
@@ -57,7 +61,8 @@ class Presenting:
             raise CannotNow("A lesson stops by itself, at each page.")
         self.turn(not self.is_on)
         if self.is_on:
-            on, back = self._key("pause"), self._key("jump_back")
+            on = self._key("pause")
+            back = self._key("jump_back")
             self._voice.say(f"Time now stops at each outcome. {on}: go on. {back}: one outcome back.")
         else:
             self._voice.say("Time no longer stops at outcomes.")

@@ -12,7 +12,8 @@ class Selection:
     """Keys act on `node`, in `service`."""
 
     def __init__(self, playback: Playback, voice: Voice) -> None:
-        self._playback, self._voice = playback, voice
+        self._playback = playback
+        self._voice = voice
         spec = playback.run.session.spec
         self.node = spec.nodes[0]
         self.service = spec.services[0].name
@@ -35,7 +36,8 @@ class Selection:
     def select(self, node: str) -> None:
         """Select a node. A name that is no node of the cluster changes nothing."""
         if node in self._playback.run.session.world.names:
-            self.node, self.is_on_node = node, True
+            self.node = node
+            self.is_on_node = True
             self._voice.paint()
 
     def select_leader(self) -> None:
@@ -69,7 +71,8 @@ class Selection:
         """Select the node to the left."""
         self._select_by(-1)
 
-    action_forth, action_back = action_select_next, action_select_previous
+    action_forth = action_select_next
+    action_back = action_select_previous
 
     def _select_by(self, distance: int) -> None:
         session = self._playback.run.session
@@ -95,7 +98,8 @@ class Selection:
 
     def pick_service(self, service: str) -> None:
         """Select a service, and show it."""
-        self.service, self.is_on_node = service, False
+        self.service = service
+        self.is_on_node = False
         self._voice.paint()
 
     def action_previous_service(self) -> None:
@@ -130,7 +134,8 @@ class Selection:
         """The item of each service that the latest request or click has chosen."""
         for name, log in run.log.services.items():
             if log.times_asked != self._times_asked.get(name, 0):
-                self._times_asked[name], self.chosen[name] = log.times_asked, log.asked
+                self._times_asked[name] = log.times_asked
+                self.chosen[name] = log.asked
         return dict(self.chosen)
 
     def choose(self, item: str, run: LiveRun) -> None:

@@ -37,8 +37,11 @@ class Touring:
     def __init__(
         self, screen: DOMNode, playback: Playback, selection: Selection, voice: Voice, keys: Mapping[str, str]
     ) -> None:
-        self._screen, self._playback, self._selection = screen, playback, selection
-        self._voice, self._keys = voice, keys
+        self._screen = screen
+        self._playback = playback
+        self._selection = selection
+        self._voice = voice
+        self._keys = keys
         self.line = CoachLine(id="coach")
         self.tour: Tour | None = None
         self._left: Tour | None = None
@@ -64,8 +67,11 @@ class Touring:
         service = next((name for name, display in run.log.displays.items() if ELECTING in display.actions), "")
         if not (service and self._selection.able("grow") and consumers(run.session)):
             return False
-        self.tour, self._left = self._left or Tour(service, self._keys), None
-        self._commands, self._subject, self._tile = len(run.session.interventions), "", ""
+        self.tour = self._left or Tour(service, self._keys)
+        self._left = None
+        self._commands = len(run.session.interventions)
+        self._subject = ""
+        self._tile = ""
         self._screen.add_class("coached")
         return True
 
@@ -87,7 +93,8 @@ class Touring:
 
     def aim(self, view: Viewpoint) -> None:
         """Show and select what the tour speaks of."""
-        tour, run = self.tour, self._playback.run
+        tour = self.tour
+        run = self._playback.run
         if tour is None:
             if self._is_aiming:
                 view.spotlight = Spotlight()
@@ -134,7 +141,8 @@ class Touring:
 
     def action_pause(self) -> None:
         """Go on from a result, if the tour asks for this key."""
-        tour, run = self.tour, self._playback.run
+        tour = self.tour
+        run = self._playback.run
         if tour is None or not (tour.is_at_result and tour.step.action == "pause") or self._was_elsewhere:
             raise SkipAction
         tour.go_on(run)
@@ -144,14 +152,17 @@ class Touring:
 
     def _let_time_run(self) -> None:
         """End the tour's own stop. One that the user has made, or a followed request, stays."""
-        run, held, self._holds_time = self._playback.run, self._holds_time, False
+        run = self._playback.run
+        held = self._holds_time
+        self._holds_time = False
         if held and run.following is None and not run.closed:
             run.paused = False
             self._screen.call_next(self._playback.go_or_stand)
 
     def follow(self) -> None:
         """Catch up with the user and the run, select the node that a new step is about, and show the step."""
-        tour, run = self.tour, self._playback.run
+        tour = self.tour
+        run = self._playback.run
         if tour is None:
             return
         self._catch_up(tour, run)
@@ -170,7 +181,8 @@ class Touring:
 
     def _catch_up(self, tour: Tour, run: LiveRun) -> None:
         self._holds_time &= run.paused
-        new, self._commands = run.session.interventions[self._commands :], len(run.session.interventions)
+        new = run.session.interventions[self._commands :]
+        self._commands = len(run.session.interventions)
         new = [each for each in new if (each.at, each.text) not in self._known]
         self._known.update((each.at, each.text) for each in new)
         for command in new:
@@ -183,7 +195,8 @@ class Touring:
 
     def _ways(self, tour: Tour, run: LiveRun) -> str:
         """How to go on, and how to leave. A window and the console keep the keys to themselves."""
-        out, leave = self._keys["out"].capitalize(), f"{self._keys['tutor']}: leave the tour."
+        out = self._keys["out"].capitalize()
+        leave = f"{self._keys['tutor']}: leave the tour."
         if self._screen.has_class("typing") and not run.is_covered:
             return f"{out}: close the console. Then {leave}"
         way_on = tour.way_on(run, self._selection.node)

@@ -37,7 +37,11 @@ class Travel:
     """Nothing here changes a history, so nothing here is recorded."""
 
     def __init__(self, playback: Playback, selection: Selection, voice: Voice, jobs: Jobs, menus: Menus) -> None:
-        self._playback, self._selection, self._voice, self._jobs, self._menus = playback, selection, voice, jobs, menus
+        self._playback = playback
+        self._selection = selection
+        self._voice = voice
+        self._jobs = jobs
+        self._menus = menus
         self.verbs: dict[str, Callable[[str], str]] = {
             "setting": self._setting,
             "go": self._go,
@@ -139,7 +143,8 @@ class Travel:
         if unit not in UNITS:
             raise BadInput(f"write go {way} {'|'.join(UNITS)}")
         self._refuse_in_a_lesson()
-        run, self.unit = self._run, unit
+        run = self._run
+        self.unit = unit
         nothing = f"No {unit} is known {'after' if way == 'next' else 'before'} this moment."
         if (way, unit) == ("previous", "fault"):
             if acted_at := given_at(run, run.monitor.episode.acted_at):
@@ -193,13 +198,16 @@ class Travel:
 
     def _setting(self, text: str) -> str:
         self._refuse_in_a_lesson()
-        run, settings = self._run, [each for each in text.split() if each != "--as-decided"]
-        as_decided, service = "--as-decided" in text.split(), self._selection.service
+        run = self._run
+        settings = [each for each in text.split() if each != "--as-decided"]
+        as_decided = "--as-decided" in text.split()
+        service = self._selection.service
         remake = partial(run.branches.with_settings, run.session, settings or [""], as_decided, service)
         return self._jobs.work_out("playing the run with that setting", remake, partial(self.go_to_moment, run.now))
 
     def _go(self, place: str) -> str:
-        run, bookmarks = self._run, self._run.branches.bookmarks
+        run = self._run
+        bookmarks = self._run.branches.bookmarks
         if place in bookmarks:
             branch, at = bookmarks[place]
             return self.go_to_moment(at, branch)

@@ -20,7 +20,8 @@ class StatusLine:
 
     def say(self, text: str, style: str = "$text") -> None:
         """Show a message, or why a key cannot act."""
-        self.plain, self.times_said = text, self.times_said + 1
+        self.plain = text
+        self.times_said = self.times_said + 1
         self.is_warning = style in ("$text-warning", "$text-error")
         self._listener()
 
@@ -29,7 +30,9 @@ class Voice:
     """`paint` shows the world as it is now. With False, it updates only what moves."""
 
     def __init__(self, status: StatusLine, transcript: Transcript, paint: Callable[[bool], None]) -> None:
-        self._status, self._transcript, self._paint = status, transcript, paint
+        self._status = status
+        self._transcript = transcript
+        self._paint = paint
 
     def paint(self, everything: bool = True) -> None:
         """Show the world as it is now."""

@@ -128,19 +128,24 @@ def _window(entries: list[_Entry], width: int, height: int) -> tuple[int, int]:
         if 0 <= place < len(entries) and place in (first - 1, last):
             rows = len(_rows(entries[place], width))
             if rows <= height or place == middle:
-                height, first, last = height - rows, min(first, place), max(last, place + 1)
+                height = height - rows
+                first = min(first, place)
+                last = max(last, place + 1)
     return first, last
 
 
 def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     """The steps that act, and of those that wait only the one that waits now. Under each stands what came of it."""
     run = picture.run
-    scenario, script = run.branches.scenario, run.branches.current.script
+    scenario = run.branches.scenario
+    script = run.branches.current.script
     if scenario is None or script is None:
         return [_Entry(0, "This branch has left the scenario. The cluster is yours.", True)]
     ended = [at for at in script.ended_at if at <= run.now] if run.now else []
     outcomes = _outcomes(run.monitor.story) if most_outcomes and scenario.chaos is None else []
-    entries, number, has_next = [_Entry(0, each, True) for each in _background(scenario)], 0, not run.now
+    entries = [_Entry(0, each, True) for each in _background(scenario)]
+    number = 0
+    has_next = not run.now
     foreseen = run.finale.opening.nodes if run.finale is not None and not run.branches.current.typed else {}
     told = captions_so_far(scenario.lines, script, run.session, foreseen)
     times = [ended[each.place] for each in told if each.acts and each.place < len(ended)]
@@ -150,7 +155,8 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     typed = [each.at for place, each in enumerate(run.session.interventions) if place in run.branches.current.typed]
     for caption in told:
         is_done = caption.place < len(ended)
-        is_next, has_next = not is_done and not has_next, has_next or not is_done
+        is_next = not is_done and not has_next
+        has_next = has_next or not is_done
         number += 1 if caption.acts else 0
         if caption.acts or is_next:
             has_acted = is_done and caption.acts
@@ -210,7 +216,8 @@ def _overtaker(session: Session, requests: Sequence[int | None], times: Sequence
 
     Requests of one instant belong together. A read counts until the answer has arrived, or else it would look stale.
     """
-    last, under_way = 0, max(times[step], end - LAST_HOPS * typical(session.spec.network.latency))
+    last = 0
+    under_way = max(times[step], end - LAST_HOPS * typical(session.spec.network.latency))
     for each in (each for each in range(step + 1, len(times)) if times[each] < end):
         ask = session.answers.requests.get(requests[each] or 0)
         is_before = times[each] <= under_way and not (ask and times[each] == times[step])
@@ -221,14 +228,16 @@ def _overtaker(session: Session, requests: Sequence[int | None], times: Sequence
 
 def _background(scenario: Scenario) -> list[str]:
     """What is meant to go on beside the steps. The user may kill a client, or change the load."""
-    spec, found = scenario.spec, []
+    spec = scenario.spec
+    found = []
     works = [work for each in spec.services if (work := spec.work(each.name)) is not None]
     if rates := {each.rate if each.kind == "open" else 0 for each in works}:
         busy = [name for name in spec.clients if any(name in (each.clients or spec.clients) for each in works)]
         who = "each client sends" if len(busy) == len(spec.clients) > 1 else they(busy, "sends", "each send")
         how_many = f"{max(rates):g} requests a second" if len(rates) == 1 and all(rates) else "requests"
         is_alike = len(works) == len(spec.services) > 1 and len({each.clients for each in works}) == 1
-        start, ends = min(each.start for each in works), [each.until for each in works]
+        start = min(each.start for each in works)
+        ends = [each.until for each in works]
         until = f", until {lasting(max(ends))} at the latest" if all(ends) else ""  # The steps may end before.
         when = (f" from {lasting(start)} on" if start else "") + until
         found.append(f"The plan: {who} {how_many}{' to each service' if is_alike else ''}{when}.")

@@ -33,7 +33,8 @@ from tui.live.live import LiveRun
 LOSS = 0.6
 """Seconds for which a lost message is shown: half of them on its way, half where it ended."""
 
-READABLE, MOST_WORDS = 6, 40
+READABLE = 6
+MOST_WORDS = 40
 """A message has words if it is on its way for so many frames, and is among the first so many."""
 
 LONGEST_FRAME = 0.1
@@ -79,7 +80,8 @@ class Board:
 
     def film(self, run: LiveRun, view: Viewpoint, clock: float) -> Picture:
         """The next picture of a live screen. `clock` is the real time in seconds."""
-        seconds, self._clock = min(LONGEST_FRAME, clock - self._clock), clock
+        seconds = min(LONGEST_FRAME, clock - self._clock)
+        self._clock = clock
         return self.take(run, view, None if run.standing else seconds)
 
     def take(self, run: LiveRun, view: Viewpoint, seconds: float | None = None) -> Picture:
@@ -161,12 +163,15 @@ class Board:
         return [*self._flights(run, service), *others]
 
     def _flights(self, run: LiveRun, service: str) -> list[Flight]:
-        world, display = run.session.world, run.log.displays[service]
-        kind, flights = display.kind, list[Flight]()
+        world = run.session.world
+        display = run.log.displays[service]
+        kind = display.kind
+        flights = list[Flight]()
         names = cache(partial(ShortNames, run, service))
         for due, each in world.in_flight():
             if each.service == service and each.source != each.target:
-                message, lasts = each.message, due - each.sent or 1
+                message = each.message
+                lasts = due - each.sent or 1
                 is_readable = lasts >= READABLE * self._time.stride and not display.is_quiet(message)
                 words = display.words(message) if is_readable and len(flights) < MOST_WORDS else ""
                 words = words and names().in_text(words)

@@ -41,7 +41,8 @@ class Shown(Struct, frozen=True):
 def visible(place: EventPlace, size: tuple[int, int], has_tags: bool) -> tuple[Shown, ...]:
     """The rows in sight in a box of this size, from top to bottom."""
     width, height = size
-    rows, lines = max(0, height - 2), place.shown.lines
+    rows = max(0, height - 2)
+    lines = place.shown.lines
     if place.is_following and height < ROOM_FOR_REPEATS and not place.shown.filter:
         lines = folded(lines, rows)
     return rows_of(lines[: len(lines) - place.back], width - 3, rows, place.picked, has_tags)
@@ -93,7 +94,8 @@ def whole(line: Happening) -> str:
 def _parts(line: Happening, width: int, picked: bool, tag: str, is_tall: bool) -> list[str]:
     """The text in rows. Important and selected events are shown in full, others only if two rows can be spared."""
     text = whole(line) if picked else in_all(sentence(line))
-    room, more = width - INDENT - len(tag), repeats(line)
+    room = width - INDENT - len(tag)
+    more = repeats(line)
     is_spared = is_tall and room < cell_len(text + more) < room + width - INDENT
     if line.sort not in LOUD and not picked and not is_spared:
         return [clip(text, room - len(more)) + more]
@@ -104,8 +106,10 @@ def _parts(line: Happening, width: int, picked: bool, tag: str, is_tall: bool) -
 
 def draw_events(canvas: Canvas, picture: Picture) -> None:
     """A box with the latest events, or with those to which the user has scrolled."""
-    view, place = picture.view, picture.view.events
-    shown, has_tags = place.shown, len(picture.run.log.services) > 1
+    view = picture.view
+    place = picture.view.events
+    shown = place.shown
+    has_tags = len(picture.run.log.services) > 1
     whose = f"events of {picture.called(shown.service)}" if shown.service else "events"
     title = f'events with "{shown.filter}"' if shown.filter else whose
     draw_box(canvas, title, "" if place.is_following else canvas.colors.gold, view.focus == "events")
@@ -135,7 +139,9 @@ def _hints(place: EventPlace, keys: Mapping[str, str]) -> Iterator[str]:
 
 def _draw_row(row: Canvas, picture: Picture, shown: Shown, tag: str) -> None:
     """The time, the sort, the sentence, and its source if the log has the focus and there is room."""
-    line, colors, look = shown.line, row.colors, row.look
+    line = shown.line
+    colors = row.colors
+    look = row.look
     is_picked = line.number == picture.view.events.picked
     if is_picked:
         row.ground = look.tint(row.ground, colors.sky, 0.22)

@@ -50,7 +50,8 @@ def _row(row: Canvas, step: Step, text: str, indent: int, is_first: bool, is_new
 
 
 def _hints(picture: Picture, followed: Followed) -> list[str]:
-    keys, run = picture.view.keys, picture.run
+    keys = picture.view.keys
+    run = picture.run
     if not keys or run.is_held:
         return []
     present = run.following.present if run.following is not None else None

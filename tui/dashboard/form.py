@@ -44,8 +44,11 @@ class Form:
     def __init__(
         self, present: WhatIf, title: Callable[[str], str], shown: Collection[str], has_faults: bool = False
     ) -> None:
-        self._present, self.title, self.has_faults = present, title, has_faults
-        self._base, self.before = spec_of(present.base), spec_of(present.applied())
+        self._present = present
+        self.title = title
+        self.has_faults = has_faults
+        self._base = spec_of(present.base)
+        self.before = spec_of(present.applied())
         self.fields = tuple(each for each in fields_of(self.before, self._base) if each.service in ("", *shown))
         self.is_scenario = isinstance(present.base, Scenario)
         steps = present.base.lines if isinstance(present.base, Scenario) else ()
@@ -99,12 +102,15 @@ class Form:
     # ------------------------------------------------------------ editing
 
     def select(self, place: int) -> None:
-        self.selected, self._is_typing = place % len(self.fields), False
+        self.selected = place % len(self.fields)
+        self._is_typing = False
 
     def step(self, by: int) -> None:
         """Give the selected field its next value, or the one before."""
-        field, self._is_typing = self.fields[self.selected], False
-        value, choices = self.value(field), field.choices
+        field = self.fields[self.selected]
+        self._is_typing = False
+        value = self.value(field)
+        choices = field.choices
         if choices:
             place = choices.index(str(value)) + by if value in choices else 0
             self._enter(choices[max(0, min(len(choices) - 1, place))])
@@ -137,7 +143,8 @@ class Form:
         try:
             self._refuse_more_than_machines()
             self.result = self._without_needless(self._present.with_further(self._settings()))
-            self._shown, self.refusal = spec_of(self.result.applied(WHERE)), ""
+            self._shown = spec_of(self.result.applied(WHERE))
+            self.refusal = ""
         except BadInput as error:
             self.refusal = _sentence(str(error).removeprefix(f"{WHERE}: "))
 
@@ -186,7 +193,8 @@ def _sentence(text: str) -> str:
 
 def draw_form(canvas: Canvas, form: Form) -> None:
     """The fields scroll if they must."""
-    colors, rows = canvas.colors, max(1, canvas.height - AROUND)
+    colors = canvas.colors
+    rows = max(1, canvas.height - AROUND)
     draw_box(canvas, "what if", colors.sky, is_selected=True)
     first = max(0, min(form.selected - rows // 2, len(form.fields) - rows))
     for y, place in enumerate(range(first, min(len(form.fields), first + rows)), 1):
@@ -225,8 +233,11 @@ def _draw_actions(row: Canvas, form: Form) -> None:
 
 
 def _draw_field(row: Canvas, form: Form, place: int, names_service: bool) -> None:
-    colors, field, is_selected = row.colors, form.fields[place], place == form.selected
-    value, before = form.value(field), field.value_in(form.before)
+    colors = row.colors
+    field = form.fields[place]
+    is_selected = place == form.selected
+    value = form.value(field)
+    before = field.value_in(form.before)
     if is_selected:
         row.ground = row.look.tint(row.ground, colors.sky, 0.22)
         row.text(0, 0, row.look.glyphs.pointer.ljust(row.width), colors.bright)

@@ -19,9 +19,12 @@ ROOM_FOR_BOTH = 90
 
 def draw_header(canvas: Canvas, picture: Picture) -> None:
     """The health of the services is left to their tiles and tabs."""
-    run, colors, glyphs = picture.run, canvas.colors, canvas.look.glyphs
+    run = picture.run
+    colors = canvas.colors
+    glyphs = canvas.look.glyphs
     end = _draw_clock(canvas, picture)
-    left, verdict = canvas.part(0, 0, end - 2, 1), run.verdict
+    left = canvas.part(0, 0, end - 2, 1)
+    verdict = run.verdict
     x = left.text(1, 0, f"{glyphs.logo} ", colors.gold, bold=True)
     conclusion = picture.conclusion
     if conclusion is not None and not (run.is_at_the_end or conclusion.harm):
@@ -37,19 +40,28 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
             ink(colors.ink, colors.vermilion, True),
         )
         return
-    sign, color, words = "", "", ""
+    sign = ""
+    color = ""
+    words = ""
     is_calm = _is_calm(canvas, picture)
     # If a check is expected to fail, that may take the whole run.
     checks = "" if is_calm or run.expects_failure else _passing(verdict.watched)
     if conclusion is not None and (run.is_at_the_end or not _harm(picture)):
         words, tone = conclusion.sentence
         checks = ""
-        sign, color = SIGNS[tone], tone_color(canvas, tone)
+        sign = SIGNS[tone]
+        color = tone_color(canvas, tone)
         words = "see the result below" if picture.view.telling == RESULT else words  # The result says it once.
     elif run.is_at_the_end:
-        sign, color, words, checks = "…", colors.sky, "checking", ""
+        sign = "…"
+        color = colors.sky
+        words = "checking"
+        checks = ""
     elif harm := _harm(picture):
-        sign, color, words, checks = SIGNS["bad"], colors.vermilion, harm, ""
+        sign = SIGNS["bad"]
+        color = colors.vermilion
+        words = harm
+        checks = ""
     words, checks = ("", "") if "status" in picture.view.hidden else (words, checks)
     title = picture.view.title or "cluster playground"
     reserved = len(spans[-2]) if spans and not picture.view.title else 0
@@ -69,7 +81,9 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
 
 def _draw_clock(canvas: Canvas, picture: Picture) -> int:
     """The time and the pace, at the right end. Returns the column where they begin."""
-    run, colors, glyphs = picture.run, canvas.colors, canvas.look.glyphs
+    run = picture.run
+    colors = canvas.colors
+    glyphs = canvas.look.glyphs
     icon, color = (glyphs.paused, colors.gold) if run.standing else (glyphs.playing.strip(), colors.text)
     end = canvas.right(0, f"{icon} {_shortened(picture.view.pace, canvas.width // 2)} ", color, bold=True)
     return canvas.part(0, 0, end, 1).right(0, f"{run.now / 1e6:.2f} s   ", colors.text)

@@ -2,13 +2,22 @@
 
 from __future__ import annotations
 
-HEADER, MACHINES, ABOUT, STORY = "header", "machines", "about", "story"
-TABS, NODE, CHARTS, EVENTS, DIAGRAM = "tabs", "node", "charts", "events", "diagram"
+HEADER = "header"
+MACHINES = "machines"
+ABOUT = "about"
+STORY = "story"
+TABS = "tabs"
+NODE = "node"
+CHARTS = "charts"
+EVENTS = "events"
+DIAGRAM = "diagram"
 
 TILE = "tile"
 """As `Viewpoint.zoom`: the tile of the selected service."""
 
-REQUEST, OPENING, RESULT = "request", "opening", "result"
+REQUEST = "request"
+OPENING = "opening"
+RESULT = "result"
 """As `Viewpoint.telling`."""
 
 BESIDE = 100

@@ -20,7 +20,8 @@ from tui.drawing.theme import ink
 from tui.frame.link_words import broken_links
 from tui.tiles.member import WALL
 
-WIDEST, COMFORTABLE = 19, 7
+WIDEST = 19
+COMFORTABLE = 7
 """Columns for one server: the most, and the fewest with which there is room for the names of all clients."""
 
 PADDED = 3
@@ -106,7 +107,9 @@ def draw_machines(canvas: Canvas, picture: Picture) -> None:
 
 def _groups(picture: Picture, width: int, troubled: Collection[str]) -> list[Group]:
     """Clients are named where it matters which is which, as far as there is room. `troubled` have a broken link."""
-    topology, view, session = picture.topology, picture.view, picture.run.session
+    topology = picture.topology
+    view = picture.view
+    session = picture.run.session
     groups = [Group(side) for side in topology.sides]
     if topology.is_split:
         state = voting(session, sorted(view.tiles, key=lambda name: name != view.service))
@@ -172,7 +175,8 @@ def _set_apart(canvas: Canvas, group: Group, picture: Picture) -> Canvas:
 
 def _sides(canvas: Canvas, groups: list[Group], spacing: Spacing, picture: Picture) -> dict[str, range]:
     """Draw the sides and the walls between them. Returns the columns of each machine that is named."""
-    topology, colors = picture.topology, canvas.colors
+    topology = picture.topology
+    colors = canvas.colors
     is_open = not (topology.stranded or any(side.clients for side in topology.sides))
     effect = "nothing crosses" if not topology.shared else "clients can cross" if is_open else "some clients pass"
     columns: dict[str, range] = {}
@@ -240,7 +244,9 @@ def _zones(canvas: Canvas, group: Group, edges: list[int], zoning: Zoning) -> No
     first = 0
     for zone, servers in groupby(group.side.servers, partial(zone_in, zoning)):
         after = first + len(list(servers))
-        left, right, first = edges[first], edges[after], after
+        left = edges[first]
+        right = edges[after]
+        first = after
         if zone:
             words = next((each for each in (f" zone {zone} ", f" {zone} ") if len(each) <= right - left - 2), zone)
             y, ends = (canvas.height - 1, "└┘") if group.label else (0, "┌┐")

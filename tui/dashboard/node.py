@@ -18,11 +18,14 @@ NAME = 22
 
 def draw_node(canvas: Canvas, picture: Picture) -> None:
     """The cursor stays in sight."""
-    view, run, place = picture.view, picture.run, picture.view.inspector
+    view = picture.view
+    run = picture.run
+    place = picture.view.inspector
     end = draw_box(canvas, f"{view.node} in {picture.called(view.service)}", is_selected=True)
     tree = machine_tree(run.session.world, run.log, view.node, view.service, place.before)
     place.show(list(without(rows_of(tree, place.opened), view.hidden)))
-    room, rows = canvas.height - 2, place.rows
+    room = canvas.height - 2
+    rows = place.rows
     place.first = max(0, place.cursor + 1 - room, min(place.first, place.cursor, len(rows) - room))
     column = min(canvas.width // 2, max(NAME, *(len(_name(row)) + 2 for row in rows)))
     names = ShortNames(run, view.service)

@@ -72,7 +72,8 @@ class NodePlace(Struct):
 
     def show(self, rows: list[Row]) -> None:
         """The cursor stays on its entry, or goes to what contained it."""
-        path, self.rows = self.row.path if self.row else (), rows
+        path = self.row.path if self.row else ()
+        self.rows = rows
         same = [at for at, row in enumerate(rows) if row.path == path[: len(row.path)]]
         self.select(min(same, key=lambda at: (-len(rows[at].path), abs(at - self.cursor)), default=self.cursor))
 
@@ -263,7 +264,9 @@ class Picture(Struct, frozen=True):
 
 def machines_of(session: Session) -> dict[str, Machine]:
     """The servers, each with the number of its colour, then the clients that have something to do."""
-    world, clients, idle = session.world, session.spec.clients, idle_clients(session)
+    world = session.world
+    clients = session.spec.clients
+    idle = idle_clients(session)
     hues = {name: hue for hue, name in enumerate(name for name in world.names if name not in clients)}
     names = (*hues, *(name for name in clients if name not in idle))
     return {name: Machine(name, hues.get(name), world.node(name).up, world.node(name).paused) for name in names}
@@ -324,7 +327,8 @@ def _color_of(canvas: Canvas, outcome: Outcome) -> str:
 
 def draw_box(canvas: Canvas, title: str, color: str = "", is_selected: bool = False) -> int:
     """Draw a border around the canvas, with a title. Returns the column after the title."""
-    colors, glyphs = canvas.colors, canvas.look.glyphs
+    colors = canvas.colors
+    glyphs = canvas.look.glyphs
     line = mix(colors.line, color or colors.dim, 0.9 if is_selected else 0.55 if color else 0.0)
     border = glyphs.selected if is_selected and glyphs.braille else glyphs.panel
     canvas.page.box(canvas.left, canvas.top, canvas.width, canvas.height, border, ink(line, canvas.ground))
@@ -349,7 +353,8 @@ def draw_hint(canvas: Canvas, y: int, *hints: str, after: int = 12, color: str =
 
 def draw_scrolled(canvas: Canvas, whole: Canvas, rows: int, view: Viewpoint, part: str) -> None:
     """Show as much of the first `rows` rows of `whole` as fits inside the canvas's border, from where the user is."""
-    room, first = canvas.height - 2, 0
+    room = canvas.height - 2
+    first = 0
     if view.focus == part:
         first = view.scrolled = max(0, min(view.scrolled, rows - room))
     canvas.part(2, 1, canvas.width - 4, room).copy(whole, 0, first)

@@ -19,7 +19,8 @@ def quoted(
     happens to be under way is seldom the one that is meant. A repetition is not quoted, and a message to a dead
     machine only if there is no other.
     """
-    display, moving = run.log.displays[service], flights()
+    display = run.log.displays[service]
+    moving = flights()
     held = [
         Flight(each.source, each.target, display.kind(each.message), 0.5, number=each.number, message=each.message)
         for each in run.session.world.held

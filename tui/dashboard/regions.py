@@ -162,7 +162,8 @@ def _story_rows(height: int, telling: int, above: int) -> int:
 
 def _stacked(width: int, height: int, rows: dict[str, int], rest: str) -> dict[str, Region]:
     """The parts from top to bottom. `rest` gets the rows that the others leave."""
-    found, y = {}, 0
+    found = {}
+    y = 0
     for name, count in (rows | {rest: max(0, height - sum(rows.values()))}).items():
         found[name] = Region(0, y, width, count)
         y += count

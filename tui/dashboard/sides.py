@@ -113,7 +113,8 @@ class Sides:
 
     def _reunions(self, session: Session) -> Iterator[str]:
         """A new partition replaces the last one, but a wall that `isolate` or `cut` has made must be healed."""
-        groups, link = groups_of(self.present) if self.present else [], session.world.network.link
+        groups = groups_of(self.present) if self.present else []
+        link = session.world.network.link
         for side, pair in product(self.parts, combinations(groups, 2)):
             left, right = ([name for name in (*side.servers, *side.clients) if name in group] for group in pair)
             if any(link(one, other).cut or link(other, one).cut for one, other in product(left, right)):
@@ -145,7 +146,8 @@ def leader_minority(session: Session, leader: str) -> set[str]:
     Servers that are down go with the leader first, since the majority has no use for them.
     """
     state = _led_by(session, leader)
-    servers, across = state.servers.names, {leader}
+    servers = state.servers.names
+    across = {leader}
     last_first = servers[::-1]
     for name in sorted(last_first, key=state.servers.runs):
         rest = [each for each in servers if each not in across and each != name]
@@ -179,7 +181,8 @@ def classic_choices(session: Session, selected: str, leader: str) -> tuple[Choic
 
 def draw_sides(canvas: Canvas, sides: Sides) -> None:
     """Draw the sides above the list of choices."""
-    colors, parts = canvas.colors, sides.parts
+    colors = canvas.colors
+    parts = sides.parts
     edges = _edges(parts, canvas.width)
     draw_box(canvas, "partition the network", colors.sky, is_selected=True)
     for place, side in enumerate(parts):
@@ -217,7 +220,8 @@ def _side(canvas: Canvas, sides: Sides, side: Side, label: str) -> None:
     if side.servers and sides.is_partition:
         canvas.fitted(0, 0, label, canvas.colors.bright, bold=True)
     for y, names in ((1, side.servers), (3, side.clients)):
-        x, pad = 0, " " if sum(len(name) + 3 for name in names) <= canvas.width else ""
+        x = 0
+        pad = " " if sum(len(name) + 3 for name in names) <= canvas.width else ""
         for name in names:
             end = canvas.chip(x, y, name, pad, pad)
             canvas.centred((x + end) // 2, y + 1, sides.digits.get(name, ""), canvas.colors.gold, bold=True)

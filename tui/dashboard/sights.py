@@ -88,7 +88,8 @@ def moving_keys(now: Situation) -> Sight | None:
 
 def cut_link(now: Situation) -> Sight | None:
     """After one link was cut, in the service that elects its leader."""
-    state, leader = now.state, now.state.leader
+    state = now.state
+    leader = now.state.leader
     if not leader or not state.servers.cuts(state.voters):
         return None
     apart = _apart(state)
@@ -103,7 +104,8 @@ def cut_link(now: Situation) -> Sight | None:
 
 def partition(now: Situation) -> Sight | None:
     """After a partition, in the service that elects its leader."""
-    state, leader = now.state, now.state.leader
+    state = now.state
+    leader = now.state.leader
     if len(state.servers.sides(state.voters)) < 2:
         return None
     if not leader and state.status.episode:

@@ -19,7 +19,8 @@ LEFT = 8
 """Columns for the border and the names."""
 MOST_LINES = 600
 """Of more messages, only a sample is drawn."""
-BRAILLE, DOTS = 0x2800, ((0x01, 0x08), (0x02, 0x10), (0x04, 0x20), (0x40, 0x80))
+BRAILLE = 0x2800
+DOTS = ((0x01, 0x08), (0x02, 0x10), (0x04, 0x20), (0x40, 0x80))
 
 
 class Plot:
@@ -28,8 +29,10 @@ class Plot:
     def __init__(self, diagram: Diagram, size: tuple[int, int]) -> None:
         self.diagram = diagram
         self.width, self.height = size
-        self.right, self.bottom = self.width - 2, self.height - 3
-        rows, room = diagram.rows, max(1, self.bottom - 2)
+        self.right = self.width - 2
+        self.bottom = self.height - 3
+        rows = diagram.rows
+        room = max(1, self.bottom - 2)
         pitch = room / max(1, len(rows) - 1)
         self.is_tight = pitch < 2
         """Whether some rows have no free line between them."""
@@ -53,7 +56,8 @@ class Plot:
         at, row = self.diagram.end_of(flight)
         x, y = self.x(flight.at), self.y(self.diagram.rows.index(flight.sender.node))
         across, down = max(1e-9, self.x(at) - x), self.y(row) - y
-        first, last = max(0.0, (LEFT - x) / across), min(1.0, (self.right - x) / across)
+        first = max(0.0, (LEFT - x) / across)
+        last = min(1.0, (self.right - x) / across)
         steps = int(4 * max(across, abs(down)) * (last - first))
         shares = (first + (last - first) * step / steps for step in range(steps))
         return ((x + across * share, y + down * share) for share in shares)
@@ -61,7 +65,9 @@ class Plot:
 
 def draw_diagram(canvas: Canvas, plot: Plot) -> None:
     """Fill the canvas, which has the size of the plot."""
-    diagram, look, colors = plot.diagram, canvas.look, canvas.colors
+    diagram = plot.diagram
+    look = canvas.look
+    colors = canvas.colors
     title = " · ".join(filter(None, ("space-time", diagram.only)))
     flights = [each for each in diagram.flights if each.sender.node != each.target]
     stride = len(flights) // MOST_LINES + 1
@@ -119,7 +125,8 @@ def _bands(plot: Plot, look: Look) -> Iterator[tuple[int, range, str, str, Style
         for since, until, state in plot.diagram.bands(node) if plot.holds(LEFT, int(plot.y(row))) else ():
             stroke, color = ("·", colors.vermilion) if state in (DOWN, PAUSED) else ("─", colors.grey)
             if state.startswith("lead"):
-                stroke, color = look.glyphs.bar_full, colors.gold
+                stroke = look.glyphs.bar_full
+                color = colors.gold
             yield (
                 int(plot.y(row)),
                 range(int(plot.x(since)), int(plot.x(until)) + 1),
@@ -151,13 +158,15 @@ def _name_bands(canvas: Canvas, plot: Plot) -> None:
 
 def _points(canvas: Canvas, plot: Plot, kinds: list[str]) -> None:
     """A letter for an arrival, a dot for a turn with a remark, and the words of each fault."""
-    look, colors = canvas.look, canvas.colors
+    look = canvas.look
+    colors = canvas.colors
     points = sorted(plot.diagram.points, key=lambda each: bool(each.notes))
     on_top = {plot.cell(each): place for place, each in enumerate(points)}
     for place in sorted(on_top.values()):
         x, y = plot.cell(each := points[place])
         if each.turn is None:
-            text, color = f"│{each.command} ", colors.vermilion
+            text = f"│{each.command} "
+            color = colors.vermilion
         elif plot.holds(x, y):
             kind = each.received.kind if each.received else ""
             text = "•" if each.notes else _letter(kinds.index(kind)) if kind in kinds else "+"

@@ -22,7 +22,8 @@ HASHES = str.maketrans("+-|@", "####")
 MOST_LIT = 3
 """A key that stands in more places, as in every entry of a log, is not lit: that would point nowhere."""
 
-REACH, LENGTH = 2, 3
+REACH = 2
+LENGTH = 3
 """An arrow stands at most so many columns from its thing, and is at most so long."""
 
 
@@ -79,7 +80,8 @@ def _dimmed(style: Style, ground: str) -> Style:
 
 def _frame(canvas: Canvas) -> None:
     """Double the tile's border, and leave the words in it."""
-    lines, last = DOUBLE if canvas.look.glyphs.braille else HASHES, canvas.height - 1
+    lines = DOUBLE if canvas.look.glyphs.braille else HASHES
+    last = canvas.height - 1
     for y, row in enumerate(canvas.page.chars):
         for x in range(canvas.width) if y in (0, last) else (0, -1):
             row[x] = row[x].translate(lines)
@@ -103,5 +105,6 @@ def _is_empty(canvas: Canvas, x: int, y: int) -> bool:
     """The dots of a line may be covered, but not the margin of a machine's name."""
     if not 0 < x < canvas.width - 1:
         return False
-    char, behind = canvas.page.chars[y][x], canvas.page.styles[y][x].bgcolor
+    char = canvas.page.chars[y][x]
+    behind = canvas.page.styles[y][x].bgcolor
     return (char in " ·." or "⠀" <= char <= "⣿") and behind is not None and behind.name == canvas.ground

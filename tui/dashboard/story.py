@@ -22,7 +22,8 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
     view = picture.view
     if "story" in view.hidden:
         return
-    is_boxed, taken = canvas.height > 3, len(_message(canvas, view))
+    is_boxed = canvas.height > 3
+    taken = len(_message(canvas, view))
     inner = canvas.part(1, 0, canvas.width - 2, canvas.height - taken)
     if is_boxed:
         draw_box(canvas, "what happened", is_selected=view.focus == "story")
@@ -46,7 +47,8 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
 
 def draw_message(canvas: Canvas, view: Viewpoint) -> None:
     """The answer to the latest key is in the lower border, or takes the last rows where there is no border."""
-    message, color = _message(canvas, view), canvas.colors.gold if view.is_refusal else canvas.colors.sky
+    message = _message(canvas, view)
+    color = canvas.colors.gold if view.is_refusal else canvas.colors.sky
     for y, text in enumerate(message, canvas.height - len(message)):
         canvas.text(1 if canvas.height > 3 else 0, y, f" {text} ", color, True)
 
@@ -72,7 +74,8 @@ def _subject(picture: Picture, line: Line) -> str:
 
 
 def _line(row: Canvas, picture: Picture, line: Line, texts: list[str], when: int, who: int) -> None:
-    colors, is_selected = row.colors, line == picture.view.line
+    colors = row.colors
+    is_selected = line == picture.view.line
     if is_selected:
         row.ground = row.look.tint(row.ground, colors.sky, 0.22)
         for y in range(row.height):

@@ -34,7 +34,8 @@ def draw_tabs(canvas: Canvas, picture: Picture) -> None:
     left = max(least, canvas.width - _width(picture, [*sides, elsewhere], is_tight) - len(_more(left_out)))
     if picture.view.is_lesson or not picture.view.shows_several:  # Tiles side by side have their own titles.
         _services(canvas.part(0, 0, left - 1 if is_one_row else canvas.width, 1), picture)
-    x, canvas = left if is_one_row else 0, canvas.part(0, canvas.height - 1, canvas.width, 1)
+    x = left if is_one_row else 0
+    canvas = canvas.part(0, canvas.height - 1, canvas.width, 1)
     for place, side in enumerate(sides):
         if place:
             x = canvas.sign(x + 1, 0, "╳", canvas.colors.vermilion, WALL) + 1
@@ -93,7 +94,9 @@ def _machines(canvas: Canvas, x: int, picture: Picture, names: Names, is_tight: 
 
 
 def _services(canvas: Canvas, picture: Picture) -> None:
-    monitor, selected, colors = picture.run.monitor, picture.view.service, canvas.colors
+    monitor = picture.run.monitor
+    selected = picture.view.service
+    colors = canvas.colors
     names_key = len(monitor.services) > 1 and not picture.view.is_upright  # On a phone, the tabs are tapped.
     key = picture.view.keys.get("service") if names_key else None
     hint = f"  {key}: next" if key else ""
@@ -103,7 +106,8 @@ def _services(canvas: Canvas, picture: Picture) -> None:
         names.remove(min(spare, key=lambda name: list(Sign).index(picture.outcome(name).sign)))
     x = 1
     for name in names:
-        (sign, color), start = outcome_badge(canvas, picture, name), x
+        (sign, color) = outcome_badge(canvas, picture, name)
+        start = x
         ground = canvas.look.tint(canvas.ground, colors.sky, 0.22) if name == selected else canvas.ground
         x = canvas.put(x, 0, " " if "status" in picture.view.hidden else f" {sign} ", ink(color, ground, bold=True))
         style = ink(colors.bright, ground, bold=True, underline=True) if name == selected else ink(colors.dim, ground)

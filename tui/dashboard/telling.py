@@ -26,11 +26,13 @@ STEPS_ROWS = 9
 def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> None:
     """Set `view.telling` and `view.telling_rows`. A user who selects lines of the story gets the story."""
     finale = run.finale
-    view.telling, view.telling_rows = "", 0
+    view.telling = ""
+    view.telling_rows = 0
     if view.focus == layout.STORY:
         return
     if run.following is not None and run.following.shown:
-        view.telling, view.telling_rows = REQUEST, min(STEPS_ROWS, max(3, height // 4 + 1))
+        view.telling = REQUEST
+        view.telling_rows = min(STEPS_ROWS, max(3, height // 4 + 1))
     elif (
         finale is not None
         and run.now == finale.opening.at
@@ -51,7 +53,8 @@ def _is_bare_script(run: LiveRun) -> bool:
 
 def draw_telling(canvas: Canvas, picture: Picture) -> None:
     """The answer to the latest key is in the lower border, whatever is told."""
-    telling, finale = picture.view.telling, picture.run.finale
+    telling = picture.view.telling
+    finale = picture.run.finale
     if picture.view.staging is not None:  # The caption does the telling.
         draw_message(canvas, picture.view)
         return

@@ -154,7 +154,8 @@ def _real_clients(picture: Picture, service: str) -> dict[str, list[str]]:
 
 def _connected(canvas: Canvas, clients: dict[str, list[str]]) -> None:
     """As many clients as fit, with their servers if there is room for all of those."""
-    colors, x = canvas.colors, 0
+    colors = canvas.colors
+    x = 0
     with_servers = sum(len(" ".join((name, *servers))) + 4 for name, servers in clients.items()) <= canvas.width
     for place, (name, servers) in enumerate(clients.items()):
         left = len(clients) - place

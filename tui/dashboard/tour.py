@@ -19,7 +19,8 @@ from tui.live.live import LiveRun
 AT_MOST = 8_000_000
 """After so long the tour goes on without a result, because other faults keep the service busy (us)."""
 
-ELECTING, GROWING = "elect", "grow"
+ELECTING = "elect"
+GROWING = "grow"
 """The parts that Raft and the ring play in the tour. A service is known by having a key for this action."""
 SHARDED = "sharded"
 """The part of the broker, which is known by having a leader for each shard."""
@@ -225,7 +226,8 @@ class Tour:
             self._skip_needless(run)
 
     def _sight(self, run: LiveRun) -> Sight:
-        step, waited = self._shown, run.now - self._since
+        step = self._shown
+        waited = run.now - self._since
         if step.sight is None:
             is_busy = any(run.monitor.status(name).episode for name in run.watched)
             return Sight("Each tile says how its system recovers.", is_final=waited >= NOTICED and not is_busy)
@@ -266,7 +268,9 @@ class Tour:
 
     def way_on(self, run: LiveRun, selected: str) -> str:
         """The key that leads on from here, and what it does."""
-        keys, step, subject = self._keys, self.step, self.subject(run)
+        keys = self._keys
+        step = self.step
+        subject = self.subject(run)
         if run.is_covered:
             return IN_WINDOW[step.action] if self._has_window else f"{keys['out']}: close the window."
         if run.following is not None:

@@ -30,7 +30,9 @@ class FormWindow(Window):
         ask: Callable[[WhatIf, Question], None],
     ) -> None:
         super().__init__(WIDTH, glyphs)
-        self.form, self._start, self._ask = form, start, ask
+        self.form = form
+        self._start = start
+        self._ask = ask
 
     def draw(self, canvas: Canvas) -> int:
         draw_form(canvas, self.form)

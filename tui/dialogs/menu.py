@@ -17,7 +17,8 @@ from tui.drawing.wrapping import wrap
 from tui.input.key_commands import Choice
 from tui.widgets.part import PartScrolled
 
-NARROWEST, WIDEST = 40, 78
+NARROWEST = 40
+WIDEST = 78
 AROUND = 8
 """Columns of a row besides its label: the borders, the pointer, a key of one letter, and the gaps."""
 JUMPS = {"pagedown": 10, "pageup": -10, "home": -100_000, "end": 100_000}

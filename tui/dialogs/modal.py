@@ -40,7 +40,8 @@ class Modal(ModalScreen[T], SteadyScreen[T]):
 
     def render_lines(self, crop: Region) -> list[Strip]:
         """The screen below, dimmed. Textual's own way takes 50 ms, whenever a single cell down there has changed."""
-        stack, shade = self.app.screen_stack, self.styles.background
+        stack = self.app.screen_stack
+        shade = self.styles.background
         if self.BLANK or self not in stack[1:]:
             return super().render_lines(crop)
         below = stack[stack.index(self) - 1]._compositor.render_strips()
@@ -91,7 +92,8 @@ class Lines(OptionList):
 
     def turn(self, pages: int) -> None:
         """Scroll by whole pages, and mark the first line that begins in sight. At either end, mark that end."""
-        rows, top = self.scrollable_content_region.height, int(self.scroll_y)
+        rows = self.scrollable_content_region.height
+        top = int(self.scroll_y)
         if not rows or not self._lines:
             return
         wanted = max(0, min(int(self.max_scroll_y), top + pages * rows))

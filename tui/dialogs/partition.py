@@ -22,7 +22,9 @@ class PartitionWindow(Window):
         then: Callable[[Choice | None], None],
     ) -> None:  # fmt: skip
         super().__init__(WIDTH, glyphs, machines)
-        self.sides, self._cut, self._then = sides, cut, then
+        self.sides = sides
+        self._cut = cut
+        self._then = then
 
     def draw(self, canvas: Canvas) -> int:
         sides = self.sides
@@ -31,7 +33,8 @@ class PartitionWindow(Window):
 
     def press(self, key: str) -> None:
         """A digit moves a machine, and a choice's own key takes that choice."""
-        sides, key = self.sides, key.lower()
+        sides = self.sides
+        key = key.lower()
         found = next((choice for choice in sides.choices if choice.key == key), None)
         if key == "enter":
             found = Choice("", "", self._cut()) if sides.is_changed else sides.choices[sides.marked]

@@ -15,7 +15,10 @@ class Progress:
     """`doing` names the work, and `end` is the length of the run that it plays again (us)."""
 
     def __init__(self, doing: str, job: Job[Any], end: int = 0) -> None:
-        self._doing, self._job, self._end, self._began = doing[:1].upper() + doing[1:], job, end, monotonic()
+        self._doing = doing[:1].upper() + doing[1:]
+        self._job = job
+        self._end = end
+        self._began = monotonic()
         self._share = 0.0
         self.words = ""
         """What `update` has returned last."""

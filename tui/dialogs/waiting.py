@@ -26,7 +26,8 @@ class Waiting(Modal[None]):
     def __init__(self, doing: str, job: Job[Any], then: Callable[[], None]) -> None:
         super().__init__()
         self.job = job
-        self._then, self._progress = then, Progress(doing, job)
+        self._then = then
+        self._progress = Progress(doing, job)
         self._box = Static(self._progress.update(), id="waiting", markup=False)
         self._box.border_subtitle = "Esc cancels"
 

@@ -61,11 +61,16 @@ class Canvas:
     __slots__ = ("colors", "ground", "height", "left", "look", "machines", "marks", "page", "top", "width")
 
     def __init__(self, page: Paper, look: Look, machines: Mapping[str, Machine], ground: str = "") -> None:
-        self.page, self.look, self.machines = page, look, machines
+        self.page = page
+        self.look = look
+        self.machines = machines
         self.colors = look.palette
         self.ground = ground or look.palette.panel
         self.marks = Marks()
-        self.left, self.top, self.width, self.height = 0, 0, page.width, page.height
+        self.left = 0
+        self.top = 0
+        self.width = page.width
+        self.height = page.height
 
     @classmethod
     def blank(cls, width: int, height: int, look: Look, machines: Mapping[str, Machine], ground: str = "") -> Canvas:
@@ -77,7 +82,9 @@ class Canvas:
         """A canvas for a rectangle inside this one."""
         other = Canvas(self.page, self.look, self.machines, self.ground)
         x, y = max(0, x), max(0, y)
-        other.marks, other.left, other.top = self.marks, self.left + x, self.top + y
+        other.marks = self.marks
+        other.left = self.left + x
+        other.top = self.top + y
         other.width, other.height = max(0, min(width, self.width - x)), max(0, min(height, self.height - y))
         return other
 
@@ -85,7 +92,9 @@ class Canvas:
         """Cover this canvas with one of the same size that has a page of its own, and take over its marks."""
         if self.width and self.height:
             self.page.paste(other.page, self.left, self.top)
-        left, top, marks = self.left, self.top, self.marks
+        left = self.left
+        top = self.top
+        marks = self.marks
         marks.targets += [Target(x + left, y + top, width, *what) for x, y, width, *what in other.marks.targets]
         marks.legend |= other.marks.legend
         marks.items += other.marks.items
@@ -93,7 +102,8 @@ class Canvas:
     def copy(self, other: Canvas, x: int = 0, y: int = 0) -> None:
         """Fill this canvas from a whole other one, beginning at its cell `x`, `y`. Targets and signs come along."""
         width = max(0, min(self.width, other.width - x))
-        here, there = slice(self.left, self.left + width), slice(x, x + width)
+        here = slice(self.left, self.left + width)
+        there = slice(x, x + width)
         for row in range(min(self.height, other.height - y)):
             self.page.chars[self.top + row][here] = other.page.chars[y + row][there]
             self.page.styles[self.top + row][here] = other.page.styles[y + row][there]
@@ -182,13 +192,17 @@ class Canvas:
 
     def chip(self, x: int, y: int, name: str, sign: str = " ", end: str = " ") -> int:
         """Write a machine's name on its colour, between `sign` and `end`. If it is down, a cross replaces `sign`."""
-        colors, glyphs, machine = self.colors, self.look.glyphs, self.machines.get(name)
+        colors = self.colors
+        glyphs = self.look.glyphs
+        machine = self.machines.get(name)
         style = ink(colors.ink, self.color_of(name), bold=True)
         if not self.is_up(name):
-            sign, style = glyphs.roles[Role.DOWN], ink(colors.vermilion, mix(self.ground, colors.grey, 0.22), True)
+            sign = glyphs.roles[Role.DOWN]
+            style = ink(colors.vermilion, mix(self.ground, colors.grey, 0.22), True)
             self.explain(sign, colors.vermilion, "a node that is down")
         elif machine is not None and machine.paused:
-            sign, style = glyphs.frozen, ink(self.color_of(name), mix(self.ground, colors.grey, 0.22), True)
+            sign = glyphs.frozen
+            style = ink(self.color_of(name), mix(self.ground, colors.grey, 0.22), True)
             self.explain(sign, colors.text, "a node whose process is paused")
         behind = self.put(x, y, f"{sign}{self.whole(x + len(sign), name)}{end}", style)
         self.target(x, y, behind - x, "node", name)
@@ -208,7 +222,8 @@ class Canvas:
 
     def bar(self, x: int, y: int, width: int, share: float, color: str) -> int:
         """Draw a thin bar of which `share` is full."""
-        glyphs, exact = self.look.glyphs, max(0.0, min(1.0, share)) * width
+        glyphs = self.look.glyphs
+        exact = max(0.0, min(1.0, share)) * width
         full = glyphs.bar_full * int(exact) + (glyphs.bar_half if exact % 1 > 0.4 else "")
         x = self.text(x, y, full, color)
         return self.text(x, y, glyphs.bar_rest * (width - len(full)), mix(self.ground, color, 0.25))

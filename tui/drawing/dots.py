@@ -49,7 +49,8 @@ class Dots:
             self._cells.pop((column, y), None)
 
     def draw(self, canvas: Canvas) -> None:
-        braille, page = canvas.look.glyphs.braille, canvas.page
+        braille = canvas.look.glyphs.braille
+        page = canvas.page
         for (x, y), (bits, color) in self._cells.items():
             if x < canvas.width and y < canvas.height:
                 page.chars[canvas.top + y][canvas.left + x] = chr(BRAILLE + bits) if braille else "."

@@ -29,7 +29,8 @@ class Flow:
         """Begin a new row, unless this one is empty. If it is wrapped, the rest begins in the column `indent`."""
         if self.x:
             self.x, self.y = 0, self.y + 1
-        self._indent, self._top = indent, self.y
+        self._indent = indent
+        self._top = self.y
         return self
 
     def gap(self, needed: int = 1) -> Flow:
@@ -73,7 +74,9 @@ class Flow:
             self.x, self.y = self._indent, self.y + 1
 
     def _word(self, word: str, color: str, bold: bool) -> None:
-        canvas, name = self.canvas, word.rstrip(PUNCTUATION).removesuffix("'s")
+        canvas = self.canvas
+        name = word.rstrip(PUNCTUATION).removesuffix("'s")
         if name in canvas.machines and len(name) > 1:  # One letter, such as "A", can be an ordinary word.
-            self.x, word = canvas.name(self.x, self.y, name), word[len(name) :]
+            self.x = canvas.name(self.x, self.y, name)
+            word = word[len(name) :]
         self.x = canvas.text(self.x, self.y, clip(word, canvas.width - self.x), color, bold) + 1

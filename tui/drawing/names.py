@@ -40,7 +40,8 @@ def color_values(page: Paper, ground: str, labels: tuple[str, ...] = ()) -> None
     for chars, styles in page.rows():
         text = "".join(chars)
         for value in COLORED_VALUE.finditer(text) if len(text) == len(chars) else ():
-            (start, end), style = value.span(), styles[value.start()]
+            (start, end) = value.span()
+            style = styles[value.start()]
             if style.bgcolor is not None and style.bgcolor.name not in (ground, *labels):
                 while start and styles[start - 1] is style:
                     start -= 1

@@ -44,9 +44,11 @@ class Paper:
         if _is_narrow(text):
             behind = x + len(text)
             if x < 0 or behind > end:
-                text, x = text[max(0, -x) : max(0, end - x)], max(0, x)
+                text = text[max(0, -x) : max(0, end - x)]
+                x = max(0, x)
             cells = slice(x, x + len(text))
-            self.chars[y][cells], self.styles[y][cells] = text, [style] * len(text)
+            self.chars[y][cells] = text
+            self.styles[y][cells] = [style] * len(text)
             return behind
         for char in text:
             x = self._char(x, y, char, style, end)

@@ -116,7 +116,8 @@ def _side_by_side(items: Sequence[Sequence[Strip]], width: int) -> list[Strip]:
 
 @lru_cache(maxsize=256)
 def typeset(passage: Passage, width: int, inks: Inks) -> tuple[Strip, ...]:
-    console, text = _console(inks), BREAKS.sub(BREAK, visible_lines(passage.text))
+    console = _console(inks)
+    text = BREAKS.sub(BREAK, visible_lines(passage.text))
     if passage.tone == "prose" and text.count("[") <= MOST_BRACKETS:
         parts: list[tuple[Text, RenderableType]] = [(Text(), _Prose(text, hyperlinks=False))]
     elif passage.tone == "code":

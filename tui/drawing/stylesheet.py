@@ -49,7 +49,8 @@ class _Rules:
 
     def match(self, node: DOMNode) -> tuple[frozenset[str], tuple[int, ...]]:
         """The node's key in `outcomes`."""
-        names, path = frozenset(node._selector_names), node.css_path_nodes
+        names = frozenset(node._selector_names)
+        path = node.css_path_nodes
         if names not in self._candidates:
             rules = (rule for rule in self.rules if rule.selector_names & names)
             self._candidates[names] = [_candidate(each.selectors) for rule in rules for each in rule.selector_set]
@@ -98,14 +99,17 @@ class QuickStylesheet(Stylesheet):
 
     def parse(self) -> None:
         self._parsed = _parsed(self._parser, tuple(self.source.items()))
-        self._rules, self._rules_map, self._require_parse = self._parsed.rules, None, False
+        self._rules = self._parsed.rules
+        self._rules_map = None
+        self._require_parse = False
 
     reparse = parse
 
     def apply(self, node: DOMNode, *, animate: bool = False, cache: object = None) -> None:
         if self._require_parse:
             self.parse()
-        outcomes, key = self._parsed.outcomes, self._parsed.match(node)
+        outcomes = self._parsed.outcomes
+        key = self._parsed.match(node)
         if (outcome := outcomes.get(key)) is None:
             before = self._given.get(node)
             super().apply(node, animate=animate)
@@ -119,7 +123,8 @@ class QuickStylesheet(Stylesheet):
 
     def replace_rules(self, node: DOMNode, rules: RulesMap, animate: bool = False) -> None:  # type: ignore[override]
         """Textual leaves out `animate` for a new node and for a new theme. Then every property is set."""
-        old, new = self._given.get(node, {}), cast(dict[str, Any], rules)
+        old = self._given.get(node, {})
+        new = cast(dict[str, Any], rules)
         self._given[node] = new
         if not animate:
             super().replace_rules(node, rules)

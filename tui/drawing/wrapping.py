@@ -15,7 +15,8 @@ WORD = re.compile(r"\S*\d (?:ms|s|kB|MB)\b\S*|\S+")
 @lru_cache(maxsize=512)
 def wrap(text: str, width: int) -> tuple[str, ...]:
     """Rows of at most `width` cells. Unlike `textwrap`, it knows that a Chinese character takes two."""
-    width, rows = max(2, width), list[str]()
+    width = max(2, width)
+    rows = list[str]()
     for word in WORD.findall(text):
         if rows and cell_len(rows[-1]) + 1 + cell_len(word) <= width:
             rows[-1] += f" {word}"

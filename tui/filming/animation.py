@@ -31,19 +31,23 @@ from tui.filming.shapes import HEIGHT, LEVEL, WIDTH, outline
 from tui.input.keys import KEYS
 from tui.live.following import FIRST_VALUE, Following
 
-COLUMNS, ROWS = 120, 36
+COLUMNS = 120
+ROWS = 36
 BOARD = Size(COLUMNS, ROWS - 2)
 """Below it are two rows of words."""
 SLICE = 40
 """Columns that change together: the width of a tile."""
 
-FRAME, KEPT, SHOWN = 1 / 30, 12, 0.25
+FRAME = 1 / 30
+KEPT = 12
+SHOWN = 0.25
 """The run goes on in frames of a screen. Every twelfth is kept and shown for a quarter of a second."""
 
 READING = 16
 """Where the tour waits for the user, it is shown as so many pictures."""
 
-HELD, GLANCE = 8, 50
+HELD = 8
+GLANCE = 50
 """A step of the followed write is shown as so many pictures. The next one is looked for at this interval (us)."""
 
 START = 500_000
@@ -58,14 +62,20 @@ STYLE = (
 
 def pictures() -> Iterator[Paper]:
     """A followed write, and then the screens of the tour's faults."""
-    run, board, keys = Replay(showcase(), 1), Board(), {key.action: key.shown for key in KEYS}
+    run = Replay(showcase(), 1)
+    board = Board()
+    keys = {key.action: key.shown for key in KEYS}
     run.session.run_until(START)
     run.watched = tuple(each.name for each in run.session.spec.services[:3])
     service = next(name for name in run.watched if "elect" in run.log.displays[name].actions)
-    tour, view, frames, waited = Tour(service, keys), Viewpoint(run.watched, service=service, keys=keys), 0, 0
+    tour = Tour(service, keys)
+    view = Viewpoint(run.watched, service=service, keys=keys)
+    frames = 0
+    waited = 0
     yield from _followed_write(run, board, view)
     while tour.step.action != "what_if":
-        view.node, view.pace = tour.subject(run) or view.node, run.pace_words()
+        view.node = tour.subject(run) or view.node
+        view.pace = run.pace_words()
         view.spotlight = tour.spotlight(run)
         view.service = tour.service(run)
         taken = board.take(run, view, FRAME)
@@ -75,7 +85,8 @@ def pictures() -> Iterator[Paper]:
             continue
         if frames % KEPT == 0:
             yield _page(paint_board(taken, BOARD, LOOK), _caption(run, tour, view.node))
-        frames, waited = frames + 1, waited + 1 if tour.phase is Phase.ASKING else 0
+        frames = frames + 1
+        waited = waited + 1 if tour.phase is Phase.ASKING else 0
         if waited > READING * KEPT:
             _go_on(run, tour, service, view.node)
         run.play(FRAME)
@@ -100,7 +111,8 @@ def _followed_write(run: Replay, board: Board, view: Viewpoint) -> Iterator[Pape
     """One write to the service in view. Each of its steps stands long enough to be read."""
     run.following = following = Following(run.session)
     run.do(sample(run.session, view.service, True, FIRST_VALUE))
-    view.zoom, words = TILE, f"Press {view.keys['follow_write']} to follow one write, step by step."
+    view.zoom = TILE
+    words = f"Press {view.keys['follow_write']} to follow one write, step by step."
     while not following.is_over:
         following.look()
         if following.has_unseen:
@@ -115,7 +127,8 @@ def _followed_write(run: Replay, board: Board, view: Viewpoint) -> Iterator[Pape
 
 def _go_on(run: Replay, tour: Tour, service: str, node: str) -> None:
     """Press the key that the tour waits for."""
-    action, state = tour.step.action, run.session.state(service)
+    action = tour.step.action
+    state = run.session.state(service)
     if action == "pause":
         tour.go_on(run)
         return
@@ -136,7 +149,9 @@ def _name(color: Color | None) -> str:
 
 def row_as_svg(row: Row) -> tuple[Svg, ...]:
     """One row in SVG: backgrounds, then shapes with a path for each colour, then text."""
-    grounds, texts, x = [], [], 0
+    grounds = []
+    texts = []
+    x = 0
     for ground, cells in groupby(_name(style.bgcolor) for style in row[1]):
         count = len(list(cells))
         grounds.append(element("path", fill=ground, d=f"M{x * WIDTH} 0h{count * WIDTH}v{HEIGHT}H{x * WIDTH}"))
@@ -146,12 +161,14 @@ def row_as_svg(row: Row) -> tuple[Svg, ...]:
     for (style, shape), run in groupby(
         zip(*row, strict=True), lambda cell: (cell[1], cell[0] if outline(cell[0]) else "")
     ):
-        text, color = "".join(char for char, _ in run), _name(style.color)
+        text = "".join(char for char, _ in run)
+        color = _name(style.color)
         if shape:
             places = [(x, len(text))] if shape in LEVEL else [(x + each, 1) for each in range(len(text))]
             shapes[color] = shapes.get(color, "") + "".join(f"M{at * WIDTH} 0{outline(shape, n)}" for at, n in places)
         elif words := text.strip():
-            left, weight = (x + text.index(words)) * WIDTH, "b" if style.bold else None
+            left = (x + text.index(words)) * WIDTH
+            weight = "b" if style.bold else None
             texts.append(element("text", words, x=left, y=15, fill=color, textLength=len(words) * WIDTH, class_=weight))
         x += len(text)
     return *grounds, *(element("path", fill=color, d=path) for color, path in shapes.items()), *texts

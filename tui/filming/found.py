@@ -51,7 +51,8 @@ class Film:
 
     def __init__(self, told: Told, recording: Recording) -> None:
         self._stage: Stage = import_module(f"tui.systems.{OWN_CODE}.film").Stage(told, recording)
-        self.machines, self._steps = self._stage.machines, len(told.steps)
+        self.machines = self._stage.machines
+        self._steps = len(told.steps)
         self.end = self._steps + 1
         self.title = f"{self._stage.title} fails {visible(told.check)}"
         self.story = [Paragraph(0, "", f"{counted(len(recording.spec.nodes), 'server')} start.")]
@@ -102,7 +103,8 @@ class Film:
         """The current line stays in sight. If the end has no room for all steps, it shows those that the facts name."""
         if canvas.height < 3:
             return
-        inner, colors = canvas.part(1, 1, canvas.width - 3, canvas.height - 2), canvas.colors
+        inner = canvas.part(1, 1, canvas.width - 3, canvas.height - 2)
+        colors = canvas.colors
         rows = list(self._rows(self.story, inner.width))
         marked = self.cited if place == self.end else [place]
         is_excerpt = place == self.end and len(rows) > inner.height
@@ -112,7 +114,8 @@ class Film:
         own = [at for at, (paragraph, _, _) in enumerate(rows) if paragraph.place == min(place, self._steps)]
         first = max(0, min(own[0], own[-1] + 1 - inner.height * 3 // 4, len(rows) - inner.height))
         for y, (paragraph, label, text) in enumerate(rows[first : first + inner.height]):
-            row, is_marked = inner.part(0, y, inner.width, 1), paragraph.place in marked
+            row = inner.part(0, y, inner.width, 1)
+            is_marked = paragraph.place in marked
             accent = colors.vermilion if place == self.end else colors.gold
             if is_marked:
                 row.ground = mix(row.ground, accent, 0.16)
@@ -134,7 +137,9 @@ class Film:
 
 def film_page(film: Film, title: str | None) -> str:
     """The HTML of a page with the same film. Each row of a picture is stored once, however many steps have it."""
-    look, rows, pictures = Look(), dict[tuple[Svg, ...], int](), []
+    look = Look()
+    rows = dict[tuple[Svg, ...], int]()
+    pictures = []
     for place in range(film.end):
         canvas = Canvas.blank(*ON_A_PAGE, look, film.machines)
         film.draw_picture(canvas, place)

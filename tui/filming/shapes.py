@@ -10,7 +10,8 @@ from functools import lru_cache
 
 from tui.drawing.dots import BITS, BRAILLE
 
-WIDTH, HEIGHT = 10, 20
+WIDTH = 10
+HEIGHT = 20
 """The size of a cell, in the units of an outline."""
 
 Box = tuple[float, float, float, float]
@@ -38,10 +39,13 @@ def outline(char: str, count: int = 1) -> str:
     """The outline of a character; empty if a font should draw it. Only those in `LEVEL` may have a `count`."""
     if char in OTHERS:
         return OTHERS[char]
-    path, left, top = "", 0.0, 0.0
+    path = ""
+    left = 0.0
+    top = 0.0
     for x, y, width, height in _boxes(char):
         path += f"m{x - left:g} {y - top:g}h{width * count:g}v{height:g}h-{width * count:g}z"
-        left, top = x, y
+        left = x
+        top = y
     return path
 
 

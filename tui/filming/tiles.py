@@ -28,9 +28,11 @@ from tui.filming.shapes import outline
 
 FRAME = 0.125
 """Seconds between two pictures of an episode, when the page plays."""
-CALM_FRAME, LONGEST_HOLD = 0.25, 1.0
+CALM_FRAME = 0.25
+LONGEST_HOLD = 1.0
 
-CALM_PICTURES, SHORTEST_CALM = 60, 50_000
+CALM_PICTURES = 60
+SHORTEST_CALM = 50_000
 """Calm has so many pictures in the time of the whole run, but they are at least this far apart (us)."""
 
 BYTES_PER_TILE = 1_500
@@ -45,14 +47,17 @@ STRIPS = (100, 4), (56, 4)
 ONE_KEY = 64, 21
 """The tile with a lesson's picture of one key, whose servers stand side by side."""
 
-IN_DARK, IN_LIGHT = Look(DARK), Look(LIGHT)
+IN_DARK = Look(DARK)
+IN_LIGHT = Look(LIGHT)
 
 
 class _Reel:
     """The pictures of one part: their instants, and for each the rows that differ from the one before."""
 
     def __init__(self, part: str, size: tuple[int, int], service: str = "") -> None:
-        self.part, self.size, self.service = part, size, service
+        self.part = part
+        self.size = size
+        self.service = service
         self.painted_at = -1
         self.page: Paper | None = None
         self.pictures: list[tuple[int, str, list[tuple[int, int]]]] = []
@@ -73,9 +78,12 @@ class TileCamera:
         self._run = Replay(recording.spec, recording.seed, observers)
         self._run.stop_checking()
         self.session = self._run.session
-        self._since, self._span, self._most = since, max(1, recording.until - since), most
+        self._since = since
+        self._span = max(1, recording.until - since)
+        self._most = most
         services = self._run.watched
-        self._view, self._board = Viewpoint(services, hidden=hidden, replicas=replicas), Board()
+        self._view = Viewpoint(services, hidden=hidden, replicas=replicas)
+        self._board = Board()
         size = (48, 21) if len(services) < 3 else (40, 21)
         if replicas is not None:
             size = ONE_KEY
@@ -88,7 +96,8 @@ class TileCamera:
         self._beats: list[tuple[int, float]] = []
         """The instants of the pictures, each with the seconds until the next one."""
         self._painted = self._bytes = 0
-        self._due, self._glance = since, since
+        self._due = since
+        self._glance = since
         self._known: object = None
 
     def run_until(self, until: int) -> None:
@@ -101,9 +110,11 @@ class TileCamera:
         self.session.run_until(until)  # Something may be due at the present instant.
 
     def _look(self) -> None:
-        run, now = self._run, self._run.now
+        run = self._run
+        now = self._run.now
         news = run.monitor.told, len(self.session.interventions), run.log.marks[-1] if run.log.marks else None
-        is_news, is_due = news != self._known, now >= self._due
+        is_news = news != self._known
+        is_due = now >= self._due
         if not (is_news or is_due or now >= self._glance):
             return
         self._glance = now + run.stride
@@ -117,7 +128,8 @@ class TileCamera:
 
     def _plan(self) -> None:
         """Choose the instant of the next picture."""
-        run, seconds = self._run, FRAME
+        run = self._run
+        seconds = FRAME
         while not (speed := run.tempo(FRAME).speed):
             seconds += FRAME
         is_lively = any(each.latest.episode for each in run.monitor.services.values())
@@ -134,8 +146,10 @@ class TileCamera:
                 self._paint(reel, picture)
 
     def _paint(self, reel: _Reel, picture: Picture) -> None:
-        before, page = reel.page, paint_part(reel.part, picture, reel.size, IN_DARK).page
-        reel.page, reel.painted_at = page, self._run.now
+        before = reel.page
+        page = paint_part(reel.part, picture, reel.size, IN_DARK).page
+        reel.page = page
+        reel.painted_at = self._run.now
         self._painted += bool(reel.service)
         changed = [
             y for y, row in enumerate(page.rows()) if before is None or row != (before.chars[y], before.styles[y])
@@ -146,7 +160,8 @@ class TileCamera:
 
     def _row(self, reel: _Reel, page: Paper, y: int) -> int:
         """The number of a row, which is its text followed by pairs of an ink and a count of cells."""
-        runs, x = [], 0
+        runs = []
+        x = 0
         for _, cells in groupby(page.styles[y], id):
             if page.styles[y][x] not in self._inks:
                 self._learn_inks(reel, page)
@@ -171,7 +186,8 @@ class TileCamera:
     def packed(self) -> dict[str, Any]:
         """The pictures as JSON, with one of the present instant as the last."""
         self._take(everything=True)
-        run, chars = self._run, sorted({char for row in self._rows for char in str(row[0])})
+        run = self._run
+        chars = sorted({char for row in self._rows for char in str(row[0])})
         told = list(lines_of(run, run.watched))[::-1]
         return {
             "tiles": [self._packed(each) for each in self._tiles],

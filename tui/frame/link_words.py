@@ -16,7 +16,8 @@ from playground.status.words import MOST_NAMES, listed
 
 def badge_of(there: Link, back: Link) -> str:
     """The state of a link in a few characters. If the two directions differ, each is named: `n1→n2 +20 ms`."""
-    first, second = disorder(there), disorder(back)
+    first = disorder(there)
+    second = disorder(back)
     if first == second:
         return first
     return " ".join(f"{link.source}→{link.target} {words}" for link, words in ((there, first), (back, second)) if words)

@@ -182,7 +182,8 @@ class Scene:
 
     def _edition(self) -> int:
         """A number that grows whenever `recent` values must be taken again."""
-        memory, world = self.memory, self.world
+        memory = self.memory
+        world = self.world
         # A picture may be painted again after a node was added, so its servers can differ from the world's.
         nodes = (self.moment.servers, [(node.up, node.paused) for node in world.nodes.values()], self.topology)
         news = _without_times(self.sentence)  # A table must not contradict the sentence below it.
@@ -192,7 +193,9 @@ class Scene:
         moment = world.turns, world.now, len(self.session.interventions)  # A wiped disk takes no turn.
         if wanted != memory.taken_for or (is_due and memory.taken_of != moment):
             memory.edition += 1
-            memory.taken_for, memory.taken_of, memory.taken_at = wanted, moment, self.time.seconds
+            memory.taken_for = wanted
+            memory.taken_of = moment
+            memory.taken_at = self.time.seconds
         return memory.edition
 
 

@@ -90,7 +90,8 @@ def left_after_healing(world: World, keys: Mapping[str, str]) -> str:
 
 def link_choices(source: str, target: str) -> tuple[Choice, ...]:
     """What can be done to the link between two nodes."""
-    both, one_way = f"{source} -- {target}", f"{source} -> {target}"
+    both = f"{source} -- {target}"
+    one_way = f"{source} -> {target}"
     return (
         Choice("c", "Cut it: nothing passes", f"cut {both}"),
         Choice("o", f"Cut it one way: from {source} to {target}", f"cut {one_way}"),
@@ -146,7 +147,8 @@ def other_ends(world: World, source: str, numbered: Sequence[str]) -> tuple[Choi
 
 def _trouble(world: World, source: str, target: str) -> str:
     """What is blocked between two nodes, in words."""
-    there, back = world.network.blocked(source, target), world.network.blocked(target, source)
+    there = world.network.blocked(source, target)
+    back = world.network.blocked(target, source)
     if there != back:
         return f"   {source} -> {target} is cut" if there else f"   {target} -> {source} is cut"
     return "   nothing passes" if there else ""

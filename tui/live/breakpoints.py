@@ -31,7 +31,8 @@ class Breakpoint(Struct):
 
     def look(self, session: Session, violations: int) -> str:
         """Why it is hit now; empty if it is not. Raises BadInput if the condition names what does not exist."""
-        before, self.last = self.last, self._value(session, violations)
+        before = self.last
+        self.last = self._value(session, violations)
         if before == self.last:
             return ""
         if self.condition is None:
@@ -85,7 +86,8 @@ class Breakpoints:
 
     def look(self, session: Session, violations: int) -> str:
         """Which breakpoints are hit since the last look, and why; empty if none is."""
-        self.looked_at, hits = session.world.now, []
+        self.looked_at = session.world.now
+        hits = []
         for number, point in self.all.items():
             with suppress(BadInput):  # A node that it names may not exist yet at this moment.
                 if why := point.look(session, violations):

@@ -31,7 +31,8 @@ class Finale(Struct):
 
     def notice(self, branches: Branches, now: int, monitor: Monitor) -> bool:
         """Call this after the script has acted. Returns whether that was its end."""
-        script, scenario = branches.current.script, branches.scenario
+        script = branches.current.script
+        scenario = branches.scenario
         if self.branch is not None or script is None or scenario is None or script.next_at() is not None or not now:
             return False
         from playground.runs.reports.on_screen.ending import Ending  # The checkers are slow to import.

@@ -20,7 +20,8 @@ FIRST_VALUE = 5
 CROSSING = 0.9
 """Real seconds in which a followed message crosses a link."""
 
-ATTENTION, DOUBLING = 1.4, 0.2
+ATTENTION = 1.4
+DOUBLING = 0.2
 """After this many real seconds without news, the speed doubles in each further `DOUBLING`, up to `FASTEST`."""
 FASTEST = 1.0
 WATCHING = 2.0
@@ -71,7 +72,8 @@ class Following(Walk):
     def again(self, session: Session, monitor: Monitor | None = None) -> Following:
         """Follows the same in another copy of the run, which has not reached its beginning yet."""
         assert self.follower is not None, "Only what has begun is followed again."
-        began, commands = self.follower.began, self._session.interventions[self.number : self.number + 1]
+        began = self.follower.began
+        commands = self._session.interventions[self.number : self.number + 1]
         has_number = not self.service or any(each.at == began for each in commands)
         other = Following(session, self.number if has_number else None, self.service, began, monitor)
         other.count = self.count
@@ -110,12 +112,15 @@ class Following(Walk):
         labels = {(len(self.follower.steps), each.label) for each in self.follower.carriers()}
         if labels <= self._seen:
             return False
-        self._seen, self._waited = self._seen | labels, 0.0
+        self._seen = self._seen | labels
+        self._waited = 0.0
         return True
 
     def show_next(self) -> None:
         """Show one more step. The loss of the write comes with the step that causes it, which takes its ticks away."""
-        self.shown, self._waited, self.most_shown = self.shown + 1, 0.0, None
+        self.shown = self.shown + 1
+        self._waited = 0.0
+        self.most_shown = None
         self._is_hurried = False
         if self.follower is not None and self.follower.is_lost and self.shown + 1 == len(self.follower.steps):
             self.shown += 1
@@ -132,7 +137,8 @@ class Following(Walk):
         """Show the steps that a jump in time has passed."""
         self.look()
         told = len(self.follower.steps) if self.follower is not None else 0
-        self.shown, self._waited = min(told, self.most_shown or told), 0.0
+        self.shown = min(told, self.most_shown or told)
+        self._waited = 0.0
 
     def distance(self, seconds: float) -> int:
         """How far the world may run in a frame of this length (us)."""

@@ -21,7 +21,8 @@ class LastTurn:
 
     def __init__(self, world: World, node: str, service: str, before: Record | None = None) -> None:
         self.before = before
-        self._world, self._after = world, world.view(node, service)
+        self._world = world
+        self._after = world.view(node, service)
         world.add_observer(Watch(self._observe, service, (node,)))
 
     def _observe(self, seen: Observation) -> None:
@@ -35,7 +36,8 @@ class LastTurn:
 
 def view_before(run: LiveRun, node: str, service: str) -> Record | None:
     """The machine's view before its last turn; None if it had none, or if finding it would take too long."""
-    turn, session = run.log.last_turns.get((node, service)), run.session
+    turn = run.log.last_turns.get((node, service))
+    session = run.session
     if turn is None or not turn.at:
         return None
     keyframe = run.branches.keyframes.before(turn.at - 1, session.interventions)

@@ -82,7 +82,8 @@ class Taught:
         """The log and the checkers must see the earlier pages too, which are played before there is a run."""
         self.log = ScreenLog.of(spec)
         session = Session(spec, seed, (self.log,))
-        self.log.world, self.watchers = session.world, watching(session, None)
+        self.log.world = session.world
+        self.watchers = watching(session, None)
         self.monitor = Monitor(session.world, spec, self.watchers)
         self.monitor.follow(session)
         self.experiment = Experiment(session, self.monitor, Phrases(self.sitting.lesson.language))
@@ -123,12 +124,15 @@ class LessonRun(LiveRun):
     """The current scene of a lesson. The reader's commands go through its player."""
 
     def __init__(self, taught: Taught, pace: Pace) -> None:
-        self.taught, self.scene = taught, taught.player.scene
+        self.taught = taught
+        self.scene = taught.player.scene
         taught.on_screen = self.scene
         for checker in taught.watchers:
             self.scene.session.world.remove_observer(checker.observe)  # A live run attaches them itself.
         super().__init__(self.scene.session, taught.log, pace, watchers=taught.watchers, monitor=taught.monitor)
-        self.story, self.actor, taught.walk = taught, "step", None
+        self.story = taught
+        self.actor = "step"
+        taught.walk = None
         self.own_pace = pace
         """The reader's, which returns after a run that was hurried."""
         self._leisure = LEISURE
@@ -158,8 +162,10 @@ class LessonRun(LiveRun):
 
     def go_on(self) -> None:
         """Let the player go on. If that starts a run with a walk, stop at its first step."""
-        player, self.paused = self.taught.player, False
-        service, page = walked_service(player.lesson, player.number), player.number
+        player = self.taught.player
+        self.paused = False
+        service = walked_service(player.lesson, player.number)
+        page = player.number
         if service is None or player.is_explaining:
             player.advance()
             return
@@ -256,19 +262,22 @@ class LessonRun(LiveRun):
 
     def keep_pace(self) -> None:
         """The reader has chosen the speed, so the current run does not quicken."""
-        self.own_pace, self._leisure = self.pace, UNLIMITED
+        self.own_pace = self.pace
+        self._leisure = UNLIMITED
 
     def relax(self) -> None:
         """Return to the reader's pace, unless something is running."""
         if not self.is_playing:
-            self.pace, self._leisure = self.own_pace, LEISURE
+            self.pace = self.own_pace
+            self._leisure = LEISURE
 
     def advance(self, seconds: float) -> None:
         self.relax()
         if self.is_playing and not self.paused:
             self._leisure -= seconds
             if self._leisure < 0:
-                self.pace, self._leisure = self.pace.faster(), QUICKENING
+                self.pace = self.pace.faster()
+                self._leisure = QUICKENING
         super().advance(seconds)
 
     def as_of(self, at: int, commands: int | None = None) -> LessonRun:
@@ -276,10 +285,12 @@ class LessonRun(LiveRun):
 
         It has only the first `commands`, if that is given.
         """
-        past, session = copy(self), self.session
+        past = copy(self)
+        session = self.session
         past.log = ScreenLog.of(session.spec)
         past.session = Session(session.spec, session.seed, (past.log,))
-        past.log.world, past.watchers = past.session.world, watching(past.session, None)
+        past.log.world = past.session.world
+        past.watchers = watching(past.session, None)
         past.monitor = Monitor(past.session.world, session.spec, past.watchers)
         past.monitor.follow(past.session)
         past.readings = Readings(past.monitor, past.session.world)

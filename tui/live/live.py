@@ -58,7 +58,8 @@ QUICK_REPLAY = 0.11
 """Real seconds of the world's work between two keyframes, where there is time for them. Going back repeats it."""
 FEWEST_TURNS = 500
 """Between two keyframes. A slow-motion run spends its time between turns, and needs none for that."""
-LONG_JUMP, LANDING = 3_000_000, 350_000
+LONG_JUMP = 3_000_000
+LANDING = 350_000
 """A jump has time for few keyframes. A long one keeps one this far before its goal, for questions asked there (us)."""
 UNPICKLABLE = (PicklingError, TypeError, AttributeError)
 """What pickling another package's watcher may raise. Going back then starts at time 0."""
@@ -87,7 +88,8 @@ class LiveRun:
         """`watchers` and `monitor` are those that have watched the session so far, if it is not a new one. A run that
         `defers_host` shows its first picture sooner, and its world must be run directly until `catch_up`."""
         self.session = session
-        self.log, log.world = log, session.world
+        self.log = log
+        log.world = session.world
         """The run's event log. It has observed the session from the start."""
         self.watchers = watching(session, watchers)
         """They report at once if an invariant of a system is broken."""
@@ -110,7 +112,8 @@ class LiveRun:
         """Real seconds: in all, and of the world's work."""
         self._keeping: Iterator[bool] | None = None
         self._landing_at: int | None = None
-        self.pace, self.paused = pace, paused
+        self.pace = pace
+        self.paused = paused
         self.stops = Stops()
         self.rushing_to: int | None = None
         """Run as fast as possible up to this instant, then pause."""
@@ -229,7 +232,8 @@ class LiveRun:
         known = self.branches.current.interventions if self.is_past else self.session.interventions
         last = self.branches.keyframes.before(self.end, known)
         if self.session.world.turns >= (last.turns if last is not None else 0) + FEWEST_TURNS:
-            self._keeping, self._time_until_keyframe = self._keyframe_steps(), 0.0
+            self._keeping = self._keyframe_steps()
+            self._time_until_keyframe = 0.0
             self._continue_keyframe(self._keeping)
 
     def _continue_keyframe(self, steps: Iterator[bool]) -> None:
@@ -237,7 +241,8 @@ class LiveRun:
         try:
             self._keeping = steps if next(steps, False) else None
         except UNPICKLABLE:
-            self._keeping, self._work_until_keyframe = None, inf
+            self._keeping = None
+            self._work_until_keyframe = inf
             return
         self._time_until_keyframe += TIME_PER_KEYFRAME * (perf_counter() - began)
         self._work_until_keyframe = min(QUICK_REPLAY, self._time_until_keyframe)
@@ -247,7 +252,8 @@ class LiveRun:
 
         It is given up if a command changes the world between two steps.
         """
-        draft, moment = Draft((Display, Happening), self._contents), progress_of(self.session)
+        draft = Draft((Display, Happening), self._contents)
+        moment = progress_of(self.session)
         for part in (*parts_of(self.session.world, self.watchers), self.log):
             draft.write(part)
             if part is self.session.world:
@@ -302,7 +308,8 @@ class LiveRun:
             self._time_until_keyframe -= seconds
         self._frame_began_at = world.now
         if self.rushing_to is not None and world.now >= self.rushing_to:
-            self.rushing_to, self.paused = None, True
+            self.rushing_to = None
+            self.paused = True
         if not self._breaking and self.breakpoints.looked_at != world.now:
             self.breakpoints.look(self.session, self.violation_count)  # What a jump has passed is no hit.
         self._breaking = bool(self.breakpoints.all) and self.rushing_to is None
@@ -399,7 +406,8 @@ class LiveRun:
 
     def _run_slice(self, seconds: float, is_jump: bool) -> bool:
         """Returns whether the world has reached its horizon."""
-        before, began = self.now, perf_counter()
+        before = self.now
+        began = perf_counter()
         is_at_horizon = self.pump.run(seconds)
         took = perf_counter() - began
         self._stride.learn(self.now - before, took, is_jump=is_jump)
@@ -423,7 +431,9 @@ class LiveRun:
         if (self.story and self.story.holds()) or (self._hurrying and self._is_overtaken()):
             self._goal = self.horizon
         if self._breaking and (hit := self.breakpoints.look(self.session, self.violation_count)):
-            self.hit, self.paused, self._goal = hit, True, self.horizon
+            self.hit = hit
+            self.paused = True
+            self._goal = self.horizon
         before = self.horizon
         self._raise_horizon(self._next_horizon())
         return self.horizon > before or (self._due is not None and self._due <= before)
@@ -431,7 +441,8 @@ class LiveRun:
     def _stop(self) -> None:
         """Pause here, unless the run is on its way to a given instant."""
         if not self._is_jumping:
-            self.paused, self._goal = True, self.horizon
+            self.paused = True
+            self._goal = self.horizon
 
     def _stop_at_the_end(self) -> None:
         """The end of a scenario stops a rush too, or else nobody would see its result."""
@@ -510,7 +521,9 @@ class LiveRun:
         return False
 
     def _begin_jump(self, at: int) -> None:
-        self._goal, self._hurrying, self._breaking = max(at, self.horizon), False, False
+        self._goal = max(at, self.horizon)
+        self._hurrying = False
+        self._breaking = False
         self._is_jumping = True
         if at - self.now >= LONG_JUMP:
             self._landing_at = at - LANDING
@@ -540,7 +553,8 @@ class LiveRun:
         """End a rush with at most `within` (us) to go. A longer one leaves the past, where a command would branch."""
         if (goal := self.rushing_to) is not None and goal - self.now <= within:
             self.run_to(goal)
-            self.rushing_to, self.paused = None, True
+            self.rushing_to = None
+            self.paused = True
         elif goal is not None and self.is_past:
             self.run_to(min(goal, self.end))
             self.rush_to(goal)

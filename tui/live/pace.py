@@ -99,10 +99,16 @@ class Shortfall:
     def note(self, wanted: float, reached: float, seconds: float) -> None:
         """A frame of this length has run at the speed `reached`."""
         if wanted != self._wanted:
-            self._wanted, self._reached, self._virtual, self._real = wanted, wanted, 0.0, 0.0
-        self._virtual, self._real = self._virtual + reached * seconds, self._real + seconds
+            self._wanted = wanted
+            self._reached = wanted
+            self._virtual = 0.0
+            self._real = 0.0
+        self._virtual = self._virtual + reached * seconds
+        self._real = self._real + seconds
         if self._real >= 1:
-            self._reached, self._virtual, self._real = self._virtual / self._real, 0.0, 0.0
+            self._reached = self._virtual / self._real
+            self._virtual = 0.0
+            self._real = 0.0
 
     def speed(self, wanted: float) -> float:
         """The speed to show: the wanted one, unless that is missed by more than a quarter."""

@@ -30,7 +30,8 @@ WAIT = 1.0
 
 It may follow a `HOLD`, and the two together must stay under two seconds.
 """
-DRAINING, FASTEST = 0.1, 4.0
+DRAINING = 0.1
+FASTEST = 4.0
 
 MOVE = 5.0
 """Real seconds in which data moves, as in a rebalance, as far as the speeds `MOVING` and `FASTEST` allow."""
@@ -42,7 +43,8 @@ HOLD = 0.8
 LINGERING = 5.0
 """Real seconds after an action in which several services get their waits and holds. That is enough for one election."""
 
-ATTENTION, DOUBLING = 2.8, 0.3
+ATTENTION = 2.8
+DOUBLING = 0.3
 """After this many real seconds of slow motion without news, the speed doubles in each further `DOUBLING`.
 
 Some exchanges have thousands of messages, and some never come to an end.
@@ -77,7 +79,9 @@ class Attention:
     """The speed that suits one service, from how long the viewer has already watched it do the same thing."""
 
     def __init__(self, title: str, slow: float, calm: float) -> None:
-        self._title, self._slow, self._calm = title, slow, calm
+        self._title = title
+        self._slow = slow
+        self._calm = calm
         self.exchange = ""
         """What the messages under way are part of; empty if there are none."""
         self.exchange_until = 0
@@ -149,7 +153,8 @@ class Pacer:
     """Call `decide` once per frame, and `is_overtaken` after each `stride` of virtual time within the frame."""
 
     def __init__(self, monitor: Monitor, world: World) -> None:
-        self._monitor, self._world = monitor, world
+        self._monitor = monitor
+        self._world = world
         self.readings = Readings(monitor, world)
         self._latency = max(1, typical(world.network.usual))
         self._slow = min(1.0, max(0.001, self._latency / 1e6 / CROSSING))
@@ -168,7 +173,9 @@ class Pacer:
 
     def skip(self) -> None:
         """Do not dwell on what has happened so far. The user has done it, or has jumped over it."""
-        self._read, self._holding, self._idled = self._monitor.told, 0.0, 0.0
+        self._read = self._monitor.told
+        self._holding = 0.0
+        self._idled = 0.0
         self._told = {}
         self._lingered = 0.0
         for attention in self._attention.values():
@@ -257,7 +264,8 @@ class Pacer:
 
     def _listen(self, busy: Sequence[str], with_details: bool) -> bool:
         """Find out which of these services have messages of an episode under way. Returns whether one has begun to."""
-        now, has_begun = self._world.now, False
+        now = self._world.now
+        has_begun = False
         for attention in self._attention.values():
             if attention.exchange_until <= now or attention.slow_speed >= self._calm:
                 attention.exchange = ""
@@ -267,7 +275,8 @@ class Pacer:
                 attention = unheard.pop(packet.service)
                 has_begun = has_begun or not attention.exchange
                 # The exchange goes on while an answer waits for a disk.
-                attention.exchange, attention.exchange_until = noun, now + self._latency
+                attention.exchange = noun
+                attention.exchange_until = now + self._latency
         return has_begun
 
     def _idle(self, awaits_step: bool) -> Tempo:

@@ -46,6 +46,7 @@ class ClassFile:
                 trial.run_until(each.at)
                 with suppress(BadInput):
                     trial.do(each.text)
-            branch.interventions, branch.seen = tuple(trial.interventions), Chronicle()
+            branch.interventions = tuple(trial.interventions)
+            branch.seen = Chronicle()
         # Leaving the run notes its commands in the branch once more.
         run.session.interventions = list(run.branches.current.interventions)

@@ -127,17 +127,20 @@ def _remember(run: LiveRun, recording: Recording) -> None:
     branch = run.branches.current
     branch.interventions = tuple(replace(each, reason="") for each in recording.interventions)
     branch.end = recording.until
-    run.story, run.paused = Remembered(run.session, branch), True
+    run.story = Remembered(run.session, branch)
+    run.paused = True
     run.actor = "step"  # Whoever gave the saved commands, it was not the user just now.
 
 
 def loaded(saved: Recording | Scenario, pace: Pace) -> LiveRun:
     """A recording or a saved session at its last moment, or any other scenario at its first. It pauses there."""
     if isinstance(saved, Recording):
-        run, end = fresh(saved.spec, saved.seed, pace), saved.until
+        run = fresh(saved.spec, saved.seed, pace)
+        end = saved.until
         _remember(run, saved)
     else:
-        run, end = staged(saved, saved.seed, pace), _saved_at(saved)
+        run = staged(saved, saved.seed, pace)
+        end = _saved_at(saved)
     run.rush_to(end)
     return run
 
@@ -193,8 +196,11 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
     else:
         near = latest - NEAR
         other = _restored(keyframe, branch, near if NEAR < near - keyframe.at < DIRECT else keyframe.at, run.pace)
-    other.branches, other.story = branches, Remembered(other.session, branch)
-    other.patience, other.watched, other.actor = run.patience, run.watched, run.actor
+    other.branches = branches
+    other.story = Remembered(other.session, branch)
+    other.patience = run.patience
+    other.watched = run.watched
+    other.actor = run.actor
     other.awaited = run.awaited if branch is left and at >= run.now else {}
     other.finale = run.finale
     other.following = following.again(other.session, other.monitor) if following is not None and began <= at else None

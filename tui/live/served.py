@@ -30,7 +30,9 @@ class PlainPump(Pump):
     """Runs a world and its scenario without Trio. A thread has room for one Trio run, and the copy needs it."""
 
     def __init__(self, checked_run: Run, clock: SteppingClock) -> None:
-        self._checked_run, self.clock, self.outcome = checked_run, clock, None
+        self._checked_run = checked_run
+        self.clock = clock
+        self.outcome = None
 
     def run(self, budget: float = inf) -> bool:
         self._checked_run.play_to(self.clock.horizon or 0)
@@ -75,7 +77,8 @@ class ServedRun(LiveRun):
             self.actor = "chaos"
 
     def _serve_to(self, at: int) -> None:
-        self._goal, self._hurrying = at, False
+        self._goal = at
+        self._hurrying = False
         self._breaking = self._breaking and self.is_shown  # The breakpoints are those of the run on the screen.
         self.work(inf)
 

@@ -57,7 +57,8 @@ class Ending:
         self.leave = None
 
     def _heard(self, number: int) -> None:
-        again, self.number = self.number != 0, self.number or number
+        again = self.number != 0
+        self.number = self.number or number
         if self.leave is None:
             raise SystemExit(self.code)
         _alarm(PATIENCE)

@@ -22,7 +22,8 @@ class Stops:
 
     def is_reached(self, story: Sequence[Line], services: Container[str], now: int) -> bool:
         """Whether a stop has come since the last call. What a command causes at once is none: the user is watching."""
-        before, self._looked_at = self._looked_at, now
+        before = self._looked_at
+        self._looked_at = now
         if before is None or before == now:
             return False
         if now in self.instants:

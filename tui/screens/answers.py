@@ -51,7 +51,9 @@ class Answers:
     """About `run`, which is the current one of `branches` up to the moment shown, and about its `service`."""
 
     def __init__(self, run: Recording, branches: Branches, service: str, past: Past = NO_PAST) -> None:
-        self._run, self._branches, self._service = run, branches, service
+        self._run = run
+        self._branches = branches
+        self._service = service
         self._past = past
 
     def _traced(self, since: int, until: int, service: str, ask: Callable[[Graph], Explanation]) -> Explanation:
@@ -68,7 +70,8 @@ class Answers:
         return partial(Causes, graph=answer.graph, answer=answer), answer.heading
 
     def _explanation(self, subject: str) -> Explanation:
-        run, service = self._run, self._service
+        run = self._run
+        service = self._service
         now = run.until
         if (asked := ROLE.match(subject)) and (held := self._past.roles.get((asked[1], asked[2]))):
             return self._traced(held.since, held.since, asked[2], partial(of_role, node=asked[1], service=asked[2]))
@@ -106,7 +109,8 @@ class Answers:
 
         The table is about the services that are `shown`, the selected one first.
         """
-        branches, seed = self._branches, self._run.seed
+        branches = self._branches
+        seed = self._run.seed
         ours = branches.current
         sides = [Side(ours.name, ours.recording(seed), ours.keyframes, ours)]
         if name in branches.names:

@@ -116,7 +116,8 @@ class Causes(Sheet):
     # ------------------------------------------------------------ drawing
 
     def draw_header(self, header: Canvas) -> None:
-        stretch, colors = self.diagram, header.colors
+        stretch = self.diagram
+        colors = header.colors
         service = title_of(stretch.graph.recording.spec, self._service)
         title = "A violation" if self._proof else "Why?" if self.answer else f"Messages in {service}"
         x = header.text(1, 0, f"{header.look.glyphs.logo} ", colors.gold)
@@ -160,7 +161,8 @@ class Causes(Sheet):
 
     def _clocks(self, row: Row) -> str:
         """The logical clocks of the row's turn; for a message, of the turn that sent it."""
-        point, stretch = row.point, self.diagram
+        point = row.point
+        stretch = self.diagram
         graph = stretch.graph
         if point is None or point.turn is None or not row.nodes:
             return ""
@@ -192,7 +194,8 @@ class Causes(Sheet):
     # ------------------------------------------------------------ keys and the mouse
 
     def press(self, key: str) -> None:
-        had_help, self._shows_help = self._shows_help, False
+        had_help = self._shows_help
+        self._shows_help = False
         match key:
             case _ if self._is_typing:
                 self._type(key)
@@ -271,7 +274,9 @@ class Causes(Sheet):
         by = -1 if key in ("pageup", "home") else 1
         pages = 1 + len(self.rows.diagram.rows) if key in ("home", "end") else 1
         has_moved = self.rows.turn_page(by * pages)
-        since, until, now = self.diagram.since, self.diagram.until, self.controls.run.now
+        since = self.diagram.since
+        until = self.diagram.until
+        now = self.controls.run.now
         if has_moved or self.answer is not None or (since <= 0 if by < 0 else until >= now):
             return
         if key == "home":
@@ -325,7 +330,8 @@ class Causes(Sheet):
 
     def _go_there(self, row: Row) -> None:
         """Show that moment, with its node and the link of its message selected."""
-        controls, point = self.controls, row.point
+        controls = self.controls
+        point = row.point
         assert point is not None, "Only a fold has none."
         flight = row.arrows[0].flight if isinstance(row, Messages) else point.received
         sender, node = (flight.sender.node, flight.target) if flight else (point.node, point.node)

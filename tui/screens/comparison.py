@@ -30,7 +30,8 @@ from tui.live.what_if import concerned
 from tui.screens.sheet import Sheet
 
 LETTERS = "AB"
-LABEL, GAP = 25, 3
+LABEL = 25
+GAP = 3
 """Columns for the name of a figure, and between two figures."""
 STRIDE = 50_000
 """How far an arrow key moves both runs at first (us)."""
@@ -258,7 +259,8 @@ class Comparison(BothRuns):
         self._pair = pair
 
     def draw(self, canvas: Canvas) -> None:
-        lines, half = self._lines(canvas.width - 4), canvas.width // 2
+        lines = self._lines(canvas.width - 4)
+        half = canvas.width // 2
         top = max(canvas.height // 2, canvas.height - len(lines) - 2)
         for place, (letter, side, glimpse) in enumerate(zip(LETTERS, self.sides, self.glimpses, strict=True)):
             own = canvas.part(place * half, 0, half, top)

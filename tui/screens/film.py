@@ -44,7 +44,8 @@ class FilmApp(App[bool]):
 
     def __init__(self, film: Film, config: Config) -> None:
         super().__init__()
-        self._film, self.place = film, 0
+        self._film = film
+        self.place = 0
         self._part = Part("film", self._paint, SETS[config.glyphs])
         for theme in themes():
             self.register_theme(theme)
@@ -71,7 +72,8 @@ class FilmApp(App[bool]):
         self.action_move(1 if turn.rows > 0 else -1)
 
     def _paint(self, _: str, size: Size, look: Look) -> Canvas:
-        canvas, colors = Canvas.blank(size.width, size.height, look, self._film.machines), look.palette
+        canvas = Canvas.blank(size.width, size.height, look, self._film.machines)
+        colors = look.palette
         header = canvas.part(0, 0, size.width, 1)
         header.ground = colors.bar
         header.text(0, 0, " " * size.width)

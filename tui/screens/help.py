@@ -31,7 +31,8 @@ from tui.live.pace import LADDER, Pace
 Explained = tuple[str, Style, str]
 """A sign as it is on the screen, its style there, and its meaning."""
 
-SIGNS, ALL_KEYS = "signs", "keys"
+SIGNS = "signs"
+ALL_KEYS = "keys"
 """The searches that list what the first page leaves out."""
 COLUMN = 35
 """Columns for a key and its words on the first page."""
@@ -54,7 +55,8 @@ class Help(Finder):
     def __init__(self, controls: Controls) -> None:
         about = f"Esc leaves a window, a zoom or the tour. {controls.key_names['leave']} quits."
         super().__init__(controls.screen, "help", about)
-        self._controls, self._part = controls, controls.view.about()
+        self._controls = controls
+        self._part = controls.view.about()
         self._first: tuple[Key, ...] = ()
         """What stands above the first page."""
         conclusion = controls.view.still().conclusion
@@ -136,7 +138,8 @@ class Help(Finder):
         return Entry(_hanging(head, named.help, self.line_width), named.action)
 
     def _everything(self) -> Iterator[Named]:
-        controls, app = self._controls, self._controls.screen.app
+        controls = self._controls
+        app = self._controls.screen.app
         yield from (self._named(key) for key in controls.keys if key.is_listed)
         for name in controls.run.monitor.services:
             yield Named(

@@ -20,7 +20,8 @@ from tui.control.controls import Controls
 if TYPE_CHECKING:
     from tui.screens.answers import Answer, Answers
 
-TRACING, CHECKING = "tracing the run", "checking the run"
+TRACING = "tracing the run"
+CHECKING = "checking the run"
 
 
 def _with_heading(heading: str, answer: Answer) -> Answer:
@@ -33,8 +34,10 @@ class Inquiry:
     """Each question pauses the run. Its answer is worked out in the background, and then opens in a window."""
 
     def __init__(self, controls: Controls) -> None:
-        self._controls, self._screen = controls, controls.screen
-        self._selection, self._voice = controls.selection, controls.voice
+        self._controls = controls
+        self._screen = controls.screen
+        self._selection = controls.selection
+        self._voice = controls.voice
         self.background = Background(controls.screen, controls.playback, controls.voice)
         self.opens_violations = True
         self.fatal: CheckResult | None = None
@@ -77,7 +80,9 @@ class Inquiry:
 
     def action_why(self) -> None:
         """Explain the selected event; elsewhere, a server's role or its service's change, or a client's last step."""
-        session, node, service = self._controls.run.session, self._selection.node, self._selection.service
+        session = self._controls.run.session
+        node = self._selection.node
+        service = self._selection.service
         if (line := self._controls.view.picked_event()) is not None:
             self._attempt(TRACING, lambda answers: answers.event(line))
         elif node in session.spec.clients:
@@ -89,7 +94,8 @@ class Inquiry:
         """Its role if it leads or if that is news, and else the latest change of the service."""
         self._controls.playback.stand_still()
         session = self._controls.run.session
-        world, inspection = session.world, session.system(service).inspection
+        world = session.world
+        inspection = session.system(service).inspection
         has_roles = inspection.roles and any(inspection.current_role(world, service, it) for it in session.spec.nodes)
         held = past_of(session).roles.get((node, service))
         change = latest_change(self._controls.run.log.lines, service, node)
@@ -130,7 +136,8 @@ class Inquiry:
         run = self._controls.run
         if (check := self.fatal) is not None:
             self._screen.call_after_refresh(self._attempt, TRACING, lambda answers: answers.violation(check))
-            self.fatal, run.branches.current.is_reported = None, True
+            self.fatal = None
+            run.branches.current.is_reported = True
         is_new = run.violation_count and not run.branches.current.is_reported
         if is_new and self._screen.is_active and run.rushing_to is None:
             run.branches.current.is_reported = True

@@ -51,9 +51,15 @@ class LessonControl:
     def __init__(
         self, controls: Controls, board: DashboardView, taught: Taught, replace_screen: Callable[[LessonRun, str], None]
     ) -> None:
-        self._controls, self._screen, self._replace_screen = controls, controls.screen, replace_screen
-        self._playback, self._voice = controls.playback, controls.voice
-        self.taught, self.sitting, self.player, self.words = taught, taught.sitting, taught.player, taught.player.say
+        self._controls = controls
+        self._screen = controls.screen
+        self._replace_screen = replace_screen
+        self._playback = controls.playback
+        self._voice = controls.voice
+        self.taught = taught
+        self.sitting = taught.sitting
+        self.player = taught.player
+        self.words = taught.player.say
         self.view = LessonView(controls, board, self.player, self._turned, self._closing_words)
         self._named = {key.action: key.shown for key in (*LESSON_KEYS, *controls.keys)}
         self.line = TypingLine(compact=True, id="answer-line", select_on_focus=False)
@@ -67,7 +73,8 @@ class LessonControl:
         self._offers: list[Offer] = []
         """Where the lesson leads, once it is over."""
         self._changed_at = self._file_time()
-        self.was_running, self._deaf_until = False, 0.0
+        self.was_running = False
+        self._deaf_until = 0.0
         controls.console.readers.insert(0, self._read)
         controls.console.afterword = self._why_nothing_moves
         controls.console.forms += [each for each in STEPS if is_step(each.example)]
@@ -93,7 +100,8 @@ class LessonControl:
         self.was_running = self._is_running
         self.view.show(show, everything)
         if self._saved != len(self.player.attempt.moves):
-            self._saved, self._doubt = len(self.player.attempt.moves), ""
+            self._saved = len(self.player.attempt.moves)
+            self._doubt = ""
             self.sitting.save()
             self._playback.go_or_stand()
         if self._was_reacting != self.player.is_reacting:  # Free play makes no moves.
@@ -101,7 +109,8 @@ class LessonControl:
             self._playback.go_or_stand()
 
     def _turned(self) -> None:
-        self._doubt, self._offers = "", []
+        self._doubt = ""
+        self._offers = []
         if self.player.stage is not Stage.RUNNING:
             self.run.stop_following()
         self.run.relax()
@@ -204,7 +213,8 @@ class LessonControl:
         return self.player.number if self.run.walk is None else self.run.walk.page
 
     def _keys(self) -> dict[str, str]:
-        player, asked = self.player, self.player.asked
+        player = self.player
+        asked = self.player.asked
         if player.has_strayed:
             return {"onward": "restore", "console": "console"}
         onward = {} if self.wanted_action else {"onward": "next"}
@@ -284,7 +294,8 @@ class LessonControl:
 
     def _return_and_go_on(self) -> None:
         """A scene that waits for an answer or a key, or that the reader has not seen, is not passed."""
-        player, is_unseen = self.player, self.run.has_cut_walk_short
+        player = self.player
+        is_unseen = self.run.has_cut_walk_short
         self._restore()
         is_answered = player.asked is None or player.number in player.bets
         if is_unseen:
@@ -520,7 +531,8 @@ class LessonControl:
 
     def read_key(self, event: events.Key) -> None:
         """A digit bets on an option, or begins an answer, once the question is in sight. Escape leaves its line."""
-        asked, character = self.player.asked, event.character or ""
+        asked = self.player.asked
+        character = event.character or ""
         if character == "y":
             character = self._option_for("y")
         follows_yes = self._last_key == "y"
@@ -574,7 +586,9 @@ class LessonControl:
         self.line.insert_text_at_cursor(character) if character else self.line.action_delete_left()
 
     def _open_line(self) -> None:
-        self.view.is_reading, self.line.display, self._doubt = True, True, ""
+        self.view.is_reading = True
+        self.line.display = True
+        self._doubt = ""
         self._screen.set_focus(self.line)
         self._voice.paint()
         self.view.tutor.skip_to_end()
@@ -589,7 +603,8 @@ class LessonControl:
             self._voice.paint()
 
     def _close_line(self) -> None:
-        self.line.display, self.line.value = False, ""
+        self.line.display = False
+        self.line.value = ""
         self._controls.view.take_focus()
         self._voice.paint()
 

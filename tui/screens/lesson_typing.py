@@ -46,8 +46,10 @@ class CommandTyping:
 
     async def takes(self, event: events.Key) -> bool:
         """Whether the key is, or may be, the beginning of a command."""
-        screen, lesson = self._screen, self._lesson
-        earlier, self._letter = self._letter, ""
+        screen = self._screen
+        lesson = self._lesson
+        earlier = self._letter
+        self._letter = ""
         letter = event.key if len(event.key) == 1 and event.key.islower() else ""
         if earlier and letter and self._begins_command(earlier + letter):
             self._stop_waiting()

@@ -12,7 +12,8 @@ class WalkControl:
     """Its actions come before all others, and pass the key on while the page has no walk."""
 
     def __init__(self, controls: Controls) -> None:
-        self._controls, self._playback = controls, controls.playback
+        self._controls = controls
+        self._playback = controls.playback
 
     def _walking(self) -> tuple[LessonRun, PageWalk]:
         run = self._controls.run
@@ -41,7 +42,8 @@ class WalkControl:
         """Show the step before, with the cluster as it was then."""
         run, walk = self._walking()
         if walk.step > 1:
-            walk.back, run.paused = walk.back + 1, True
+            walk.back = walk.back + 1
+            run.paused = True
         else:
             self._controls.voice.warn(run.taught.player.say("first-step"))
         self._playback.go_or_stand()

@@ -64,7 +64,8 @@ class Library(Sheet):
         return {"enter": "Open", "tab": which, "esc": "Close", "↑ ↓": "Select", "← →": "Section", "pgup pgdn": "Page"}
 
     def press(self, key: str) -> None:
-        page, far = self._list.height - 1, len(self._rows)
+        page = self._list.height - 1
+        far = len(self._rows)
         steps = {"up": -1, "down": 1, "pageup": -page, "pagedown": page, "home": -far, "end": far}
         if key in steps:
             self._move(steps[key])
@@ -102,7 +103,8 @@ class Library(Sheet):
         """A click selects an item, and one on the selected item opens it. A finger has no double click."""
         y = event.screen_y - self.top - 3
         if 0 <= y < self._list.height and event.screen_x < self._list.width and self._top + y in self._places:
-            before, self._at = self._at, self._places.index(self._top + y)
+            before = self._at
+            self._at = self._places.index(self._top + y)
             self.canvas.repaint()
             if before == self._at:
                 self._open()
@@ -128,7 +130,8 @@ class Library(Sheet):
         self._listing(canvas.part(0, 0, width, height))
 
     def _listing(self, canvas: Canvas) -> None:
-        colors, items = canvas.colors, [row for row in self._rows if isinstance(row, Item)]
+        colors = canvas.colors
+        items = [row for row in self._rows if isinstance(row, Item)]
         draw_box(canvas, "library", is_selected=True)
         draw_hint(canvas, 0, f"{len(items)} of {sum(map(len, shelves().values()))} lessons and scenarios")
         inner = canvas.part(0, 0, canvas.width - 2, canvas.height)
@@ -140,7 +143,8 @@ class Library(Sheet):
         if not items:
             inner.text(2, 3, "Nothing has all of these words.", colors.text)
             return
-        place, rows = self._places[self._at], self._list.height
+        place = self._places[self._at]
+        rows = self._list.height
         self._top = max(0, place + 1 - rows, min(self._top, place - 1, len(self._rows) - rows))
         for y, row in enumerate(self._rows[self._top : self._top + rows], 3):
             if isinstance(row, Item):
@@ -150,14 +154,18 @@ class Library(Sheet):
         draw_hint(canvas, canvas.height - 1, "a second click opens")
 
     def _description(self, canvas: Canvas) -> None:
-        item, colors, width, room = self.selected, canvas.colors, canvas.width - 4, canvas.height - 2
+        item = self.selected
+        colors = canvas.colors
+        width = canvas.width - 4
+        room = canvas.height - 2
         if item is None:
             draw_box(canvas, "nothing found")
             return
         draw_box(canvas, f"lesson, {item.minutes} minutes" if item.number else item.sort)
         lines = [(line, colors.text) for line in wrap(item.about, width)]
         if room > 12:
-            command, gap = hint(item.command, ""), [("", "")]
+            command = hint(item.command, "")
+            gap = [("", "")]
             title = [(line, colors.bright) for line in wrap(item.title, width)]
             shell = [(line, colors.dim) for line in textwrap.wrap(command, width, break_on_hyphens=False)]
             lines = [*gap, *title, *gap, *lines, *gap, *shell]

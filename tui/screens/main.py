@@ -76,9 +76,12 @@ class MainScreen(SteadyScreen[None]):
         super().__init__()
         self.config = config
         self.controls = controls = Controls(self, run, config, heading, self.paint)
-        self.playback, self.selection = controls.playback, controls.selection
-        self.console, self.status = controls.console, controls.status
-        self.inquiry, self.tools = Inquiry(controls), Tools(controls)
+        self.playback = controls.playback
+        self.selection = controls.selection
+        self.console = controls.console
+        self.status = controls.status
+        self.inquiry = Inquiry(controls)
+        self.tools = Tools(controls)
         self.restarting = Restarting(controls, self.tools, self.inquiry)
         controls.shared += [self.inquiry, self.tools, self.restarting]
         self.view = controls.view = DashboardView(controls)
@@ -258,10 +261,12 @@ class MainScreen(SteadyScreen[None]):
 
     def as_meant(self, event: events.Key) -> events.Key:
         """The key in this one's place, unless text is being typed. A capital without a meaning is its small letter."""
-        typed, focused = event.character or "", self.app.focused
+        typed = event.character or ""
+        focused = self.app.focused
         if event.is_forwarded or not event.is_printable or (focused and focused.check_consume_key("a", "a")):
             return event
-        meant, bound = in_latin(typed), self.app.active_bindings
+        meant = in_latin(typed)
+        bound = self.app.active_bindings
         if self.is_active and meant not in bound:
             meant = meant.lower()
         key = event.key if meant == typed else "space" if meant == " " else _character_to_key(meant[0])

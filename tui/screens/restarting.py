@@ -53,14 +53,19 @@ class Replaced(Message):
 
     def __init__(self, shown: Shown, words: str, keeps_view: bool = False) -> None:
         super().__init__()
-        self.shown, self.words, self.keeps_view = shown, words, keeps_view
+        self.shown = shown
+        self.words = words
+        self.keeps_view = keeps_view
 
 
 class Restarting:
     """The run that makes room stays in memory with all its branches, and is saved if it has any commands."""
 
     def __init__(self, controls: Controls, tools: Tools, inquiry: Inquiry) -> None:
-        self._controls, self._tools, self._inquiry, self._voice = controls, tools, inquiry, controls.voice
+        self._controls = controls
+        self._tools = tools
+        self._inquiry = inquiry
+        self._voice = controls.voice
         self.what_if: WhatIf | None = None
         """How the cluster on the screen came about, if it has changed settings."""
 
@@ -117,7 +122,8 @@ class Restarting:
         """A branch, or the seed of a profile, may have changed the settings further."""
         from tui.live.what_if import WhatIf, spec_of
 
-        spec, scenario = self._controls.run.session.spec, self._controls.run.branches.scenario
+        spec = self._controls.run.session.spec
+        scenario = self._controls.run.branches.scenario
         if self.what_if is not None and spec_of(self.what_if.applied()) == spec:
             return self.what_if
         return WhatIf(spec if scenario is None else replace(scenario, spec=spec))
@@ -159,9 +165,11 @@ class Restarting:
         """A large cluster takes a while to start. Until it has, the present one is untouched."""
         what = what_if.applied()
         if isinstance(what, Scenario):
-            heading, make = what.title, partial(presented, what, seed, pace, defers_host=True)
+            heading = what.title
+            make = partial(presented, what, seed, pace, defers_host=True)
         else:
-            heading, make = what_if.heading, partial(started, what, seed, pace)
+            heading = what_if.heading
+            make = partial(started, what, seed, pace)
 
         def show(run: LiveRun) -> str:
             self._controls.screen.post_message(Replaced(Shown(run, heading, what_if), self._keep(), keeps_view))

@@ -19,7 +19,8 @@ class SavedRun(Sheet):
     def __init__(self, controls: Controls, lines: Sequence[str]) -> None:
         super().__init__(controls)
         self._sentence, *self._lines = lines
-        self._first, self._room = 0, 1
+        self._first = 0
+        self._room = 1
 
     def draw(self, canvas: Canvas) -> None:
         heading = textwrap.wrap(self._sentence, canvas.width - 2)[: canvas.height // 2]

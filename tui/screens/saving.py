@@ -32,7 +32,8 @@ class Saving:
 
     def save(self) -> str:
         """Write the script and the recording, under names that are free. Raises BadInput."""
-        run, jobs = self._controls.run.session.recording(), self._controls.jobs
+        run = self._controls.run.session.recording()
+        jobs = self._controls.jobs
         path = keep_recording(run)
         if is_hosted(run.spec) or programs_of(run.spec):  # A user's code cannot run in two threads at once.
             doing = f"saved: {path}; adding its digests and events"

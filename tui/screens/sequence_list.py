@@ -62,7 +62,8 @@ class SequenceList:
 
     def draw(self, canvas: Canvas) -> None:
         """Fill the canvas, scrolled so that the selected row is in sight."""
-        rows, colors = self.diagram.rows, canvas.colors
+        rows = self.diagram.rows
+        colors = canvas.colors
         if self._layout.width != canvas.width - 1:
             self._layout = Layout(self.diagram, canvas.width - 1)
         preface = [line for each in self._preface for line in wrap(each, canvas.width - 2, subsequent_indent="  ")]

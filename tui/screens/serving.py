@@ -24,7 +24,8 @@ from tui.live.pace import Pace
 from tui.live.served import REAL_TIME, ServedRun
 from tui.screens.main import MainScreen
 
-BUSY, IDLE = 0.001, 0.01
+BUSY = 0.001
+IDLE = 0.01
 """Real seconds between two looks at the sockets, with clients and without."""
 BANNER = 0.2
 """Real seconds between two updates of the banner. It counts down while no frames are drawn."""
@@ -67,8 +68,11 @@ class Serving:
     """Serves the clients of `live`. The run that is shown may be a copy of its past."""
 
     def __init__(self, controls: Controls, live: ServedRun) -> None:
-        self.live, self._controls = live, controls
-        self._screen, self._playback, self._voice = controls.screen, controls.playback, controls.voice
+        self.live = live
+        self._controls = controls
+        self._screen = controls.screen
+        self._playback = controls.playback
+        self._voice = controls.voice
         self.lines = Static(id="ports", markup=False), Static(id="banner", markup=False)
         self.is_over: Callable[[], bool] = lambda: False
         """Whether the user's program or the control API has ended the run."""
@@ -124,7 +128,8 @@ class Serving:
         return f"A detached replay. The live cluster is at {self.live.now / SECOND:.0f} s; escape returns to it."
 
     def _about_time(self) -> str:
-        live, left = self.live, self.live.server.time_left()
+        live = self.live
+        left = self.live.server.time_left()
         if not live.ports.peers:
             return ""
         if live.paused and left is None:

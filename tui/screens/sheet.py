@@ -97,7 +97,8 @@ class Page(Modal[None]):
         header.text(0, 0, " " * size.width)
         self.draw_header(header)
         self.draw(canvas.part(0, top, size.width, size.height - 1 - top))
-        footer, x = canvas.part(0, size.height - 1, size.width, 1), 1
+        footer = canvas.part(0, size.height - 1, size.width, 1)
+        x = 1
         for key, label in self.keys().items():
             if x + len(key) + min(len(label), 8) >= size.width:
                 break

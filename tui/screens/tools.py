@@ -46,7 +46,10 @@ class Loaded(Message):
         self, run: Recording | Scenario, words: str, saved_run: tuple[str, ...] = (), plays: bool = False
     ) -> None:
         super().__init__()
-        self.run, self.words, self.saved_run, self.plays = run, words, saved_run, plays
+        self.run = run
+        self.words = words
+        self.saved_run = saved_run
+        self.plays = plays
 
 
 class LessonChosen(Message):
@@ -65,7 +68,9 @@ class Tools:
     """Nothing here changes a history, so nothing here is recorded."""
 
     def __init__(self, controls: Controls) -> None:
-        self._controls, self._screen, self._voice = controls, controls.screen, controls.voice
+        self._controls = controls
+        self._screen = controls.screen
+        self._voice = controls.voice
         self.irreplaceable = ""
         """Why no other run can be loaded into this screen; empty if one can."""
         self.has_library = True
@@ -95,7 +100,8 @@ class Tools:
 
     def action_theme(self) -> None:
         """Switch to the next of the playground's own themes."""
-        app, names = self._screen.app, list(OWN)
+        app = self._screen.app
+        names = list(OWN)
         app.theme = names[(names.index(app.theme) + 1) % len(names) if app.theme in names else 0]
         is_overruled = self._controls.config.theme not in ("", app.theme)
         self._voice.say(f"Theme: {app.theme}." + " Your settings choose another one at the next start." * is_overruled)
@@ -210,7 +216,8 @@ class Tools:
     def _export(self, path: str) -> str:
         from playground.debug.export.page import page
 
-        output, run = _new_file("export", path), self._controls.run
+        output = _new_file("export", path)
+        run = self._controls.run
         runs = {each.name: each.recording(run.session.world.seed) for each in run.branches.all}
 
         def write(html: str) -> str:

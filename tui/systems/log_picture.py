@@ -52,7 +52,8 @@ def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
     graph = consensus.graph._replace(members=with_timers(scene, consensus.graph.members), written=pair_written)
     if not scene.shows("table"):
         graph = graph._replace(members=[_with_store(scene, consensus, each) for each in graph.members])
-    servers, is_detailed = len(scene.moment.servers), canvas.width >= DETAILED
+    servers = len(scene.moment.servers)
+    is_detailed = canvas.width >= DETAILED
     if not scene.shows("logs"):
         draw_alone(canvas, scene, graph)
         return

@@ -10,7 +10,9 @@ from playground.figures.measure.history import RequestHistory
 from playground.figures.record import Cost
 from playground.session.spec import ServiceSpec
 
-MOVED, FULLEST, STOPPED = "moved", "fullest", "stopped"
+MOVED = "moved"
+FULLEST = "fullest"
+STOPPED = "stopped"
 """The counts that come from moves: the copies that moved, the imbalance after them, and the partitions left unread."""
 
 

@@ -37,7 +37,8 @@ AMONG_16 = {
 }
 """The colours that must differ on a terminal with sixteen. The nearest one would be grey for most of them."""
 
-FILLED, FAINT = 45, 90
+FILLED = 45
+FAINT = 90
 """Without colours, a background is reversed if its brightness (0 to 255) differs from the screen's by more than the
 first, and text is dim if it differs from its background by less than the second."""
 

@@ -57,7 +57,8 @@ class _TimedFile:
     """The file of the thread that writes. It reports how long each write has taken."""
 
     def __init__(self, file: Any, report: Callable[[int, float, float], None]) -> None:
-        self._file, self._report = Outlet(file, must_arrive=False), report
+        self._file = Outlet(file, must_arrive=False)
+        self._report = report
 
     def write(self, text: str) -> None:
         began = time.monotonic()
@@ -134,7 +135,8 @@ class Terminal(LinuxDriver):
     # ------------------------------------------------------------ coming and going
 
     def start_application_mode(self) -> None:
-        self._flow, self._is_leaving = Flow(), False
+        self._flow = Flow()
+        self._is_leaving = False
         self.picture.forget()
         super().start_application_mode()  # type: ignore[no-untyped-call]
 
@@ -164,7 +166,8 @@ class Terminal(LinuxDriver):
         """The app does this as it ends, and a second hang-up would then count as impatience."""
         if not self._app.is_running:
             self._next_look.cancel()
-        self._is_leaving, deadline = True, time.monotonic() + LAST_ANSWER
+        self._is_leaving = True
+        deadline = time.monotonic() + LAST_ANSWER
         while self._flow.awaits_answer and time.monotonic() < deadline and not self._is_gone():
             time.sleep(RETRY)
         super().disable_input()

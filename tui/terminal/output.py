@@ -73,7 +73,8 @@ class Output(CompositorUpdate):
         parts: list[str] = []
         pen: Pen | None = None
         for y in sorted(self._touched.intersection(self._wanted)):
-            line, cursor = self._wanted[y], -1
+            line = self._wanted[y]
+            cursor = -1
             for x in self._changed(y):
                 text, wanted = line[x]
                 if not text:
@@ -90,7 +91,8 @@ class Output(CompositorUpdate):
         return "".join(parts) + "\x1b[m" if parts else ""
 
     def _changed(self, y: int) -> Iterator[int]:
-        line, shown = self._wanted[y], self._shown.get(y, [])
+        line = self._wanted[y]
+        shown = self._shown.get(y, [])
         self._shown[y] = line.copy()
         return compress(count(), map(ne, line, shown)) if len(shown) == len(line) else iter(range(len(line)))
 

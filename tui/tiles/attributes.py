@@ -13,7 +13,8 @@ from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
 from tui.tiles.member import NEARLY_OUT, draw_rows, rows_of
 
-NARROWEST, WIDEST = 14, 30
+NARROWEST = 14
+WIDEST = 30
 """A long value is cut to a number of columns between these."""
 BAR = 8
 GAP = 2
@@ -42,8 +43,10 @@ class Placed(NamedTuple):
 
 def draw_attributes(canvas: Canvas, scene: Scene, attributes: Sequence[Attribute]) -> None:
     """Attributes without room are counted. In a still picture, those that have changed get room first."""
-    left, pitch = max(map(len, scene.moment.servers)) + 1, len(rows_of(scene, canvas.height - 1)) + 1
-    room, most = canvas.width - left - len("+99"), max(1, canvas.height // pitch)
+    left = max(map(len, scene.moment.servers)) + 1
+    pitch = len(rows_of(scene, canvas.height - 1)) + 1
+    room = canvas.width - left - len("+99")
+    most = max(1, canvas.height // pitch)
     chosen: list[int] = []
     for place in sorted(range(len(attributes)), key=lambda at: not (attributes[at].replaced and scene.time.is_still)):
         if len(_blocks([attributes[at] for at in sorted((*chosen, place))], room)) <= most:
@@ -85,7 +88,8 @@ def _draw_block(canvas: Canvas, scene: Scene, block: Sequence[Placed], left: int
 
 
 def _draw_value(cell: Canvas, server: str, column: Attribute) -> None:
-    value, colors = column.values.get(server, ""), cell.colors
+    value = column.values.get(server, "")
+    colors = cell.colors
     if not isinstance(value, str):
         cell.bar(0, 0, min(BAR, cell.width), value, colors.vermilion if value < NEARLY_OUT else cell.color_of(server))
         cell.explain(cell.look.glyphs.bar_full, cell.color_of(server), "in the table: what is left of a timer")

@@ -81,7 +81,8 @@ class Cell(NamedTuple):
 @lru_cache(maxsize=8)
 def cells_of(oval: Oval) -> tuple[Cell, ...]:
     """The cells that the thickest stroke touches, clockwise from the top."""
-    found, scale = [], max(1.0, min(1.5, oval.down / 13))
+    found = []
+    scale = max(1.0, min(1.5, oval.down / 13))
     for x, y in product(range(oval.width), range(oval.height)):
         place, distance = _polar(oval, x + 0.5, y + 0.5)
         if distance < STROKES[THICK] * scale + 1.2:
@@ -94,7 +95,8 @@ def cells_of(oval: Oval) -> tuple[Cell, ...]:
 
 def _polar(oval: Oval, x: float, y: float) -> tuple[float, float]:
     """The place of a point, and its distance from the ring in columns."""
-    right, up = (x - oval.width / 2) / oval.across, (oval.height - 2 * y) / oval.down
+    right = (x - oval.width / 2) / oval.across
+    up = (oval.height - 2 * y) / oval.down
     angle = math.atan2(right, up) % (2 * math.pi)
     slope = math.hypot(math.sin(angle) / oval.across, math.cos(angle) / oval.down)
     return _lengths(oval)[round(angle / (2 * math.pi) * STEPS)] / oval.length, abs(math.hypot(right, up) - 1) / slope
@@ -106,19 +108,24 @@ def painted(oval: Oval, arcs: Sequence[Arc]) -> Iterator[tuple[Cell, Arc]]:
     A cell has one colour, and may lie on many arcs. It goes to the node among them that has so far got least of what
     it is owed, so that even hundreds of stripes add up to each node's share.
     """
-    cells, owed = cells_of(oval), defaultdict[str, float](float)
+    cells = cells_of(oval)
+    owed = defaultdict[str, float](float)
     whole = sum(cell.dots[USUAL].bit_count() for cell in cells) or 1
-    at, number = 0.0, 0
+    at = 0.0
+    number = 0
     for cell in cells:
         size = cell.dots[USUAL].bit_count() / whole
-        end, here = at + size, [arcs[number]]
+        end = at + size
+        here = [arcs[number]]
         while arcs[number].end < end and number + 1 < len(arcs):
             owed[arcs[number].owner] += arcs[number].end - at
-            at, number = arcs[number].end, number + 1
+            at = arcs[number].end
+            number = number + 1
             here.append(arcs[number])
         owed[arcs[number].owner] += end - at
         arc = max(here, key=lambda each: owed[each.owner])
-        at, owed[arc.owner] = end, owed[arc.owner] - size
+        at = end
+        owed[arc.owner] = owed[arc.owner] - size
         yield cell, arc
 
 
@@ -132,9 +139,11 @@ def draw_band(
     for cell, (_, owner, stroke) in painted(oval, arcs):
         color = mix(canvas.ground, canvas.color_of(owner), 0.55 if stroke == THIN else 1.0)
         if not canvas.is_up(owner):
-            color, stroke = canvas.colors.grey, THIN
+            color = canvas.colors.grey
+            stroke = THIN
         elif owner in cut_off:
-            color, stroke = canvas.colors.vermilion, THIN
+            color = canvas.colors.vermilion
+            stroke = THIN
         dots = cell.dots[stroke]
         if marks or not canvas.look.glyphs.braille:
             sign = marks.get(owner, ":*#"[stroke]) if canvas.is_up(owner) else "."

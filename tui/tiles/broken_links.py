@@ -36,7 +36,8 @@ class BrokenLinks:
 
     def draw_lines(self, canvas: Canvas) -> None:
         """They pass behind the machines, so draw them first. The selected link gets a line too."""
-        colors, points = canvas.colors, self._points
+        colors = canvas.colors
+        points = self._points
         lines = dict.fromkeys(self._disturbed, mix(canvas.ground, colors.gold, 0.6))
         lines |= dict.fromkeys(self._cuts, mix(canvas.ground, colors.vermilion, 0.75))
         if self._selected is not None and all(name in points for name in self._selected):
@@ -49,7 +50,8 @@ class BrokenLinks:
         """A cross on a cut link, or an arrow in the way that messages still pass. Their cells are added to `taken`."""
         links = dict.fromkeys((*self._disturbed, *self._cuts))
         for source, target in links:
-            start, end = self._points[source], self._points[target]
+            start = self._points[source]
+            end = self._points[target]
             color = canvas.colors.vermilion
             if (source, target) not in self._cuts:
                 color = canvas.colors.gold
@@ -88,7 +90,8 @@ def disturbed(scene: Scene, machines: Container[str]) -> dict[tuple[str, str], s
     """What is wrong with each link besides a cut. Of two disturbed directions, one is named."""
     found: dict[tuple[str, str], str] = {}
     for link in scene.world.network.links():
-        source, target = link.source, link.target
+        source = link.source
+        target = link.target
         if (link.plain and link.latency == link.usual) or link.blocked or (target, source) in found:
             continue
         if source in machines and target in machines and disorder(link):

@@ -21,10 +21,12 @@ from tui.tiles.replicas import draw_list
 OVERDUE = 2
 """After so many heartbeat intervals of silence, a server misses its leader although the link is not cut."""
 
-LOW_GRAPH, FULL_GRAPH = 7, 12
+LOW_GRAPH = 7
+FULL_GRAPH = 12
 """The rows that a graph keeps before the logs get any, and before they get more than `FEW_LOGS`."""
 
-FEW_LOGS, MOST_LOGS = 2, 4
+FEW_LOGS = 2
+MOST_LOGS = 4
 """Rows for the logs, with their heading. They depend on the size alone, so that the graph stays in place."""
 
 CAPTIONED = 7

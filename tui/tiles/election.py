@@ -99,9 +99,11 @@ def tell_election(flow: Flow, campaigns: Sequence[Campaign], refusals: Mapping[s
     for voter, refusal in sorted(refusals.items()):
         voters.setdefault(refusal, []).append(voter)
     for refusal, names in voters.items():
-        verb, reason = "refuses", refusal.reason
+        verb = "refuses"
+        reason = refusal.reason
         if names[1:]:  # "It" would be taken for the candidate.
-            verb, reason = "refuse", re.sub("^its ", "each one's ", re.sub("^it ", "each ", reason))
+            verb = "refuse"
+            reason = re.sub("^its ", "each one's ", re.sub("^it ", "each ", reason))
         if all(each.name != refusal.candidate for each in campaigns):
             verb = "refused"
         flow.line(2).say(f"{listed(names, len(names))} {verb} {refusal.candidate}:", colors.vermilion)

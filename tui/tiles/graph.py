@@ -164,7 +164,8 @@ def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     members = members[: canvas.width // (1 + max(len(each.name) for each in members))]
     columns = {each.name: (2 * place + 1) * canvas.width // (2 * len(members)) for place, each in enumerate(members)}
     lane = canvas.part(0, 1, canvas.width, canvas.height - 1)
-    first, last = min(columns.values()), max(columns.values())
+    first = min(columns.values())
+    last = max(columns.values())
     lane.text(first, 0, canvas.look.glyphs.thin * (last - first + 1), canvas.colors.line)
     draw_lane(lane, scene, columns, is_upright=False)
     room = canvas.width // len(members) * (2 if sum(each.loud for each in members) == 1 else 1)
@@ -206,7 +207,8 @@ def _clients(scene: Scene, graph: Graph, is_roomy: bool) -> Sequence[Member]:
 
 
 def _spokes(canvas: Canvas, scene: Scene, graph: Graph, points: Mapping[str, Point]) -> Dots:
-    blocked, lines = scene.world.network.blocked, []
+    blocked = scene.world.network.blocked
+    lines = []
     if graph.has_mesh and len(graph.members) <= MESH:
         pairs = combinations((each.name for each in graph.members if canvas.is_up(each.name)), 2)
         lines += [(points[a], points[b], canvas.colors.line, 1.6) for a, b in pairs if not blocked(a, b)]
@@ -222,7 +224,9 @@ def _spokes(canvas: Canvas, scene: Scene, graph: Graph, points: Mapping[str, Poi
 
 def _card(canvas: Canvas, member: Member, point: Point, places: Places, taken: set[Cell]) -> None:
     """The chip, and below it the timer or the caption, then the tally or the remark. A low card has one of those."""
-    middle, y, width = int(point[0]), int(point[1]), places.widths[member.name]
+    middle = int(point[0])
+    y = int(point[1])
+    width = places.widths[member.name]
     machine = canvas.machines.get(member.name, Machine(member.name, None))  # A spare client is not listed.
     is_tall = places.rows > 2 and machine.hue is not None
     if machine.paused and machine.hue is None:
@@ -324,7 +328,8 @@ def _arranged(width: int, height: int, topology: Topology, clients: Names, rows:
     in_corners = in_corners and width >= CALM_WITH_CLIENTS[0]
     top = 0 if not clients else 1 if in_corners else 2 + (height > 15)
     points: dict[str, Point] = {}
-    walls, left = [], 0
+    walls = []
+    left = 0
     for side, room in zip(topology.sides, rooms, strict=True):
         found = _on_ellipse(side.servers, room, height - top, card, rows)
         if found is None:
@@ -373,7 +378,8 @@ def _on_ellipse(names: Names, width: int, height: int, card: int, rows: int) -> 
     margin = max(card // 2, (width - 4 * height) // 2)  # A flat ellipse hides its lines behind the captions.
     xs = _spread(across, margin, width - 1 - margin)
     if width > 2 * card:
-        middle, least = (width - 1) // 2, (card + 2) // 2
+        middle = (width - 1) // 2
+        least = (card + 2) // 2
         xs = [_apart(x, side, middle, least) for x, side in zip(xs, across, strict=True)]
     return {name: (x, ys[levels.index(level)]) for name, x, level in zip(names, xs, down, strict=True)}
 
@@ -384,7 +390,8 @@ def _apart(x: int, side: float, middle: int, least: int) -> int:
 
 
 def _spread(values: list[float], low: int, high: int) -> list[int]:
-    least, span = min(values), max(values) - min(values)
+    least = min(values)
+    span = max(values) - min(values)
     return [round(low + (high - low) * ((each - least) / span if span else 0.5)) for each in values]
 
 

@@ -27,7 +27,9 @@ IN_TRANSIT = 2
 END = 3
 """Of a log that is far behind, at most so many entries are shown. The newest entries get at least as many columns."""
 
-COMMIT_POINT, GAP, CONFLICT = "┃", "⋯", "≠"
+COMMIT_POINT = "┃"
+GAP = "⋯"
+CONFLICT = "≠"
 
 USUAL_COMMAND = 14
 """Columns. Only in a wide grid does a command get more."""
@@ -61,15 +63,19 @@ class LogGrid:
     """The indexes that fit into `room` columns. If `has_commands`, the cells show those too, unless that hides news."""
 
     def __init__(self, scene: Setting, logs: Logs, room: int, has_commands: bool = False) -> None:
-        self._logs, self._room, self._followed = logs, room, scene.followed
-        self._has_terms, self._has_commits = scene.shows("terms"), scene.shows("commit")
+        self._logs = logs
+        self._room = room
+        self._followed = scene.followed
+        self._has_terms = scene.shows("terms")
+        self._has_commits = scene.shows("commit")
         self._is_walk = scene.is_walk
         self._is_plain = not scene.shows("table")
         """Whether final entries are simply green, and the lesson explains the signs in place of a key."""
         place = scene.followed and scene.followed.index
         self._followed_at = logs.index_of(place) if place else 0
         self._longest = min(max(USUAL_COMMAND, room // 4), room // 2 - 5)  # Two commands are shown in any case.
-        self._conflicts, self._width = cache(logs.conflicts), cache(self._measure)
+        self._conflicts = cache(logs.conflicts)
+        self._width = cache(self._measure)
         self._is_tight = False
         """Whether bare cells on which all logs agree do without room for the sign of a conflict."""
         self._tighten_if_all_fit()
@@ -111,7 +117,8 @@ class LogGrid:
 
     def _choose(self, first_command: int) -> list[Cell]:
         """The newest indexes, or those around a followed entry. Logs that end before them get up to half the room."""
-        last, followed = self._logs.last, self._followed_at
+        last = self._logs.last
+        followed = self._followed_at
         span = partial(self._span, first_command=first_command)
 
         def extended(shown: set[int], more: range) -> set[int]:
@@ -128,14 +135,16 @@ class LogGrid:
         newest = extended({last} - {0}, range(last - 1, 0, -1))
         first = min(newest, default=0)
         behind = sorted({log.last for log in self._logs.copies.values() if 0 < log.last < first}, reverse=True)
-        kept, ends = set(sorted(newest)[-END:]), set[int]()
+        kept = set(sorted(newest)[-END:])
+        ends = set[int]()
         for index in (end - back for back in range(END) for end in behind if end > back):
             if span({*ends, index}) <= self._room // 2 and span({*kept, *ends, index}) <= self._room:
                 ends.add(index)
         return self._placed(extended(kept | ends, range(last, 0, -1)) if ends else newest, first_command)
 
     def _placed(self, indexes: Collection[int], first_command: int) -> list[Cell]:
-        cells, x = list[Cell](), 0
+        cells = list[Cell]()
+        x = 0
         for index in sorted(indexes):
             follows_gap = bool(cells) and index > cells[-1].at + 1
             x += follows_gap * (len(GAP) + 1)
@@ -170,7 +179,8 @@ class LogGrid:
     def draw_header(self, row: Canvas) -> None:
         """Each index stands above the terms of its column."""
         for cell in self._cells:
-            is_followed, label = cell.at == self._followed_at, self._logs.label(cell.at)
+            is_followed = cell.at == self._followed_at
+            label = self._logs.label(cell.at)
             spare = cell.width - len(label)
             x = cell.x + (min(1, spare) if cell.at >= self._first_command else spare)
             row.text(x, 0, label, row.colors.bright if is_followed else "", is_followed)
@@ -199,12 +209,13 @@ class LogGrid:
         """What the cells and marks mean, as far as one row has room. A digit in place of `#` would read as a fact."""
         if self._is_plain:
             return
-        logs, colors, shown = self._logs, flow.canvas.colors, [cell.at for cell in self._cells]
-        sample, mark = partial(ink, colors.text, colors.line), partial(ink, ground=flow.canvas.ground, bold=True)
-        has_commands, known = (
-            self._first_command <= logs.last,
-            max((it.known for it in logs.copies.values()), default=0),
-        )
+        logs = self._logs
+        colors = flow.canvas.colors
+        shown = [cell.at for cell in self._cells]
+        sample = partial(ink, colors.text, colors.line)
+        mark = partial(ink, ground=flow.canvas.ground, bold=True)
+        has_commands = self._first_command <= logs.last
+        known = max((it.known for it in logs.copies.values()), default=0)
         flow.line()
         if self._has_terms:
             flow.key(" #", sample(), logs.terms.term)
@@ -232,7 +243,8 @@ class LogGrid:
             row.text((width - len(word)) // 2, 0, word, row.colors.text)
 
     def _draw_lag(self, room: Canvas, name: str, log: Log) -> None:
-        lag, wordings = self._logs.lag(name), list[str]()
+        lag = self._logs.lag(name)
+        wordings = list[str]()
         if name in self._conflicts(log.last):
             wordings += [f"{CONFLICT} last {log.open_tail} {self._logs.terms.open}"] * bool(log.open_tail)
             wordings += [f"{CONFLICT} differs", CONFLICT]
@@ -240,7 +252,9 @@ class LogGrid:
         room.text(0, 0, first_fit(wordings, room.width), room.colors.gold if lag > END else "")
 
     def _draw_cell(self, cell: Canvas, name: str, log: Log, index: int) -> None:
-        glyphs, colors, entry = cell.look.glyphs, cell.colors, log.entry(index)
+        glyphs = cell.look.glyphs
+        colors = cell.colors
+        entry = log.entry(index)
         if entry is None and index <= log.compacted:
             cell.sign(0, 0, glyphs.compacted * cell.width, colors.faint, "a log entry in a snapshot")
         elif entry is None:
@@ -253,23 +267,29 @@ class LogGrid:
             self._draw_entry(cell.part(x, 0, cell.width, 1), name, log, index, entry)
 
     def _draw_entry(self, cell: Canvas, name: str, log: Log, index: int, entry: Entry) -> None:
-        terms, ends, is_followed = self._logs.terms, "  ", self._is_followed(name, index)
+        terms = self._logs.terms
+        ends = "  "
+        is_followed = self._is_followed(name, index)
         own = term_color((entry.term or 0) if self._has_terms else 1)
         pen, color = (cell.colors.ink, cell.colors.bright) if is_followed else (ON_TERM, own)
-        style, has_command = ink(pen, color), index >= self._first_command
+        style = ink(pen, color)
+        has_command = index >= self._first_command
         if not self._has_commits:
             meaning = "in the log"
         elif self._is_plain and not cell.look.monochrome:
             style, meaning = (ink(pen, cell.colors.mint), terms.final) if entry.is_final else (style, "in the log")
         elif not log.is_on_disk(index) and (has_command or entry.is_final):
-            ends, style, meaning = "()", ink(pen, color, italic=True), "not on disk yet"
+            ends = "()"
+            style = ink(pen, color, italic=True)
+            meaning = "not on disk yet"
         elif entry.is_final is None:
             meaning = f"perhaps {terms.final}: no node runs to tell"
             if any(index <= each.compacted for each in self._logs.copies.values()):
                 meaning = "older than another node's snapshot"
             meaning = meaning if terms.final else "in the log"
         elif not entry.is_final:
-            ends, meaning = "[]", f"{terms.open}: it may be lost"
+            ends = "[]"
+            meaning = f"{terms.open}: it may be lost"
             style = ink(pen, color, underline=not has_command)
         elif self._is_shared(cell, index) and not is_followed:
             style = ink(cell.colors.dim, cell.look.tint(cell.ground, color, QUIET))

@@ -49,7 +49,9 @@ class LogTable:
     def __init__(
         self, canvas: Canvas, scene: Scene, logs: Logs, columns: Sequence[Column] = (), is_detailed: bool = False
     ) -> None:
-        self._canvas, self._scene, self._logs = canvas, scene, logs
+        self._canvas = canvas
+        self._scene = scene
+        self._logs = logs
         self._left = max(len(logs.terms.place), *(len(f"{name} ♛") for name in scene.moment.servers)) + 1
         needed = self._left + min(LEAST_ROOM, USUAL_CELL * logs.last)
         least = self._left + 3 * USUAL_CELL if scene.moment.aim.is_staged else 0  # Or columns would come and go.
@@ -57,13 +59,15 @@ class LogTable:
         kept = bool(scene.followed and scene.followed.key)
         while len(shown) > kept and max(least, needed) + sum(each.width for each in shown) > canvas.width:
             shown.pop()
-        self._columns, self._right = shown, canvas.width - sum(each.width for each in shown)
+        self._columns = shown
+        self._right = canvas.width - sum(each.width for each in shown)
         has_commands = is_detailed or canvas.width >= WITH_COMMANDS or needed <= canvas.width or bool(scene.followed)
         self.grid = LogGrid(scene, logs, self._right - self._left, has_commands)
 
     def draw(self, notes: int = 0) -> int:
         """Returns the rows used. The logs get empty rows between them if that leaves `notes` rows free."""
-        canvas, room = self._canvas, self._right - self._left
+        canvas = self._canvas
+        room = self._right - self._left
         rows = rows_of(self._scene, canvas.height - 1)
         pitch = 2 if 2 * len(rows) + 2 + notes <= canvas.height else 1
         ys = range(pitch, pitch * (len(rows) + 1), pitch)

@@ -99,7 +99,8 @@ class Member(NamedTuple):
 
 def leaders(canvas: Canvas, state: ServiceState, word: str = "leader", quorum: str = "quorum") -> dict[str, Member]:
     """The servers that believe that they lead. One is wrong if another was elected later."""
-    crown, found = canvas.look.glyphs.roles[Role.LEADER], {}
+    crown = canvas.look.glyphs.roles[Role.LEADER]
+    found = {}
     latest = state.timeline.elected[-1:]  # It may be down by now.
     for each in state.leaders:
         member = Member(each.node, word, crown, f"a {word}", loud=True)
@@ -196,7 +197,8 @@ def mark_acting(canvas: Canvas, x: int, y: int) -> int:
 
 def draw_timer(canvas: Canvas, x: int, y: int, width: int, member: Member) -> int:
     """Draw what is left of the member's election timer, and return the column after it."""
-    left, glyphs = member.timer or 0.0, canvas.look.glyphs
+    left = member.timer or 0.0
+    glyphs = canvas.look.glyphs
     meaning = "an election timer: heartbeats refill it, and when it runs out the node calls an election"
     canvas.explain(glyphs.bar_full, canvas.color_of(member.name), meaning)
     return canvas.bar(x, y, width, left, canvas.colors.vermilion if left < NEARLY_OUT else canvas.color_of(member.name))
@@ -219,7 +221,8 @@ def draw_countdown(canvas: Canvas, x: int, y: int, words: str, member: Member) -
 
 def draw_tally(canvas: Canvas, middle: int, y: int, tally: Tally) -> tuple[int, int]:
     """A dot for each voter, and a line after those that are needed. Returns the first column and the one after it."""
-    colors, glyphs = canvas.colors, canvas.look.glyphs
+    colors = canvas.colors
+    glyphs = canvas.look.glyphs
     silent = max(0, tally.voters - len(tally.granted) - len(tally.refused))
     dots = [
         *((glyphs.block, canvas.color_of(name)) for name in tally.granted),
@@ -239,7 +242,8 @@ def draw_tally(canvas: Canvas, middle: int, y: int, tally: Tally) -> tuple[int, 
 def draw_voters(row: Canvas, member: Member) -> None:
     """Who backs a candidate or a new leader, by name, and an open box for each vote that it still needs."""
     assert member.tally is not None, f"{member.name} is in no election."
-    granted, box = member.tally.granted, row.look.glyphs.open_block
+    granted = member.tally.granted
+    box = row.look.glyphs.open_block
     x = row.name(row.text(0, 0, "for "), 0, member.name)
     x = row.text(x, 0, ": ")
     for name in granted:
@@ -280,7 +284,8 @@ def rows_of(scene: Scene, height: int) -> list[str]:
 
 def draw_rows(canvas: Canvas, scene: Scene, draw: Callable[[Canvas, str], None]) -> None:
     """List the servers. `draw` fills the row after a server's name."""
-    servers, shown = scene.moment.servers, rows_of(scene, canvas.height)
+    servers = scene.moment.servers
+    shown = rows_of(scene, canvas.height)
     names = max(map(len, servers), default=0) + 1
     for y, name in enumerate(shown):
         if name:

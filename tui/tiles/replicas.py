@@ -43,7 +43,8 @@ def draw_with_graph(
     above = max(height - max(rows, wanted), min(height - rows, 12))
     is_better_beside = (width >= 90 and not (is_long and above >= ROOMY_GRAPH)) or (width >= 66 and above < 12)
     if is_long and not scene.shows("table"):  # A lesson's quoted messages need the full width, too.
-        above, is_better_beside = min(height - rows, max(above, ROOMY_GRAPH)), False
+        above = min(height - rows, max(above, ROOMY_GRAPH))
+        is_better_beside = False
     if fits(scene, width, above) and not (can_stand_beside and is_better_beside):
         gap = int(above > 13)
         draw_graph(canvas.part(0, 0, width, above - gap), scene, graph)

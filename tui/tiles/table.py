@@ -39,13 +39,15 @@ def draw_facts(canvas: Canvas, scene: Scene, facts: Mapping[str, Facts]) -> None
         else:
             _paragraphs(table, names, others)
 
-    graph, servers = Graph(list(map(member, scene.moment.servers)), has_mesh=True), len(scene.moment.servers)
+    graph = Graph(list(map(member, scene.moment.servers)), has_mesh=True)
+    servers = len(scene.moment.servers)
     if not draw_with_graph(canvas, scene, graph, draw_panel, servers + 1, 2 * servers + 1):
         draw_list(canvas, scene, graph, "state", draw_row)
 
 
 def _paragraphs(canvas: Canvas, names: Sequence[str], facts: Mapping[str, Facts]) -> None:
-    pitch, left = min(MOST_ROWS, canvas.height // len(names)), max(map(len, names)) + 3
+    pitch = min(MOST_ROWS, canvas.height // len(names))
+    left = max(map(len, names)) + 3
     for place, name in enumerate(names):
         if name:
             canvas.chip(0, place * pitch, name)

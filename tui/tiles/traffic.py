@@ -60,7 +60,10 @@ class Traffic:
     """The messages between machines that stand at `points`. They stay out of the cells that are `taken`."""
 
     def __init__(self, scene: Scene, points: Mapping[str, Point], walls: Sequence[int], taken: set[Cell]) -> None:
-        self._scene, self._points, self._walls, self._taken = scene, points, walls, taken
+        self._scene = scene
+        self._points = points
+        self._walls = walls
+        self._taken = taken
         flights = [each for each in scene.flights() if each.source in points and each.target in points]
         self._carriers = [(each, label) for each in flights if (label := carried(scene, each)) is not None]
         self._others = [each for each in flights if carried(scene, each) is None][:MOST_FLIGHTS]
@@ -126,7 +129,8 @@ class Traffic:
 
     def _way(self, flight: Flight) -> tuple[Point, Point]:
         """From the sender to the receiver, or to the wall or the cut that stops the message."""
-        start, end = self._points[flight.source], self._points[flight.target]
+        start = self._points[flight.source]
+        end = self._points[flight.target]
         if not flight.lost and not self._scene.world.network.blocked(flight.source, flight.target):
             return start, end
         walls = (x + 0.5 for x in self._walls if (start[0] < x + 0.5) != (end[0] < x + 0.5))
@@ -134,7 +138,8 @@ class Traffic:
 
     def _spot(self, canvas: Canvas, flight: Flight, width: int) -> Cell | None:
         """The first cell of a message that is `width` wide, on the part of its way that is free."""
-        taken, cells = self._taken, _cells(*self._way(flight))
+        taken = self._taken
+        cells = _cells(*self._way(flight))
         if width > 1:
             starts = ((canvas.start_of(x, width), y) for x, y in cells)
             free = [(x, y) for x, y in starts if self._is_free(x, y, width)]
@@ -175,7 +180,8 @@ def arrow_of(start: Point, end: Point) -> str:
 
 def draw_message(canvas: Canvas, x: int, y: int, flight: Flight, scene: Scene) -> None:
     """One cell in the sender's colour. A click selects it. A calm picture and a walk tell only votes apart."""
-    glyphs, colors = canvas.look.glyphs, canvas.colors
+    glyphs = canvas.look.glyphs
+    colors = canvas.colors
     is_dimmed = scene.followed is not None
     if flight.lost and flight.progress >= 1:
         sign = DOT if scene.is_calm else glyphs.lost
@@ -207,7 +213,9 @@ def draw_lane(canvas: Canvas, scene: Scene, places: Mapping[str, int], is_uprigh
     """
     flights = [each for each in scene.flights() if each.source in places and each.target in places]
     for flight in sorted(flights, key=lambda each: carried(scene, each) is not None)[-MOST_FLIGHTS:]:
-        start, end, label = places[flight.source], places[flight.target], carried(scene, flight)
+        start = places[flight.source]
+        end = places[flight.target]
+        label = carried(scene, flight)
         progress = flight.progress / 2 if flight.lost else flight.progress
         along = round(start + (end - start) * (progress if label is None else 0.25 + 0.65 * progress))
         across = min(int(end < start), (canvas.width if is_upright else canvas.height) - 1)

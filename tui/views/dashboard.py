@@ -54,8 +54,11 @@ class DashboardView:
     """
 
     def __init__(self, controls: Controls) -> None:
-        self._controls, self._selection, self._voice = controls, controls.selection, controls.voice
-        run, glyphs = controls.run, SETS[controls.config.glyphs]
+        self._controls = controls
+        self._selection = controls.selection
+        self._voice = controls.voice
+        run = controls.run
+        glyphs = SETS[controls.config.glyphs]
         self._services = tuple(each.name for each in run.session.spec.services)
         self.wanted: tuple[str, ...] = ()
         """The tiles that the user has chosen; empty for as many as look good."""
@@ -123,7 +126,9 @@ class DashboardView:
 
     def show(self, everything: bool) -> None:
         """Between whole frames, only an enlarged tile and tiles in which something moves are painted."""
-        run, view, now = self._controls.run, self.viewpoint, perf_counter()
+        run = self._controls.run
+        view = self.viewpoint
+        now = perf_counter()
         lively = [name for name in view.tiles if view.zoom or run.is_lively(name)]
         if not everything and not (lively and view.zoom in ("", TILE) and self._controls.screen.is_active):
             return
@@ -146,7 +151,9 @@ class DashboardView:
         return Board().take(self._controls.run, self.viewpoint)
 
     def _aim(self, now: float) -> None:
-        view, selection, run = self.viewpoint, self._selection, self._controls.run
+        view = self.viewpoint
+        selection = self._selection
+        run = self._controls.run
         placed = self._placed
         if run.following is not self._following and (run.following is None or run.following.shown):
             self._zoom_for(run.following)
@@ -157,8 +164,10 @@ class DashboardView:
         run.watched = view.watched
         shown = self.past or run
         view.node = selection.node if selection.node in shown.session.world.names else shown.session.spec.nodes[0]
-        view.link, view.everything = selection.link, selection.everything
-        view.chosen, view.pace = selection.items(shown), run.pace_words()
+        view.link = selection.link
+        view.everything = selection.everything
+        view.chosen = selection.items(shown)
+        view.pace = run.pace_words()
         if EVENTS in self._placed:
             self.events.update(shown, view.hidden)
         if NODE in self._placed:
@@ -175,21 +184,28 @@ class DashboardView:
             view.zoom = self._unfollowed if view.zoom == TILE else view.zoom
         elif self._following is None or view.zoom != TILE:
             self._unfollowed = view.zoom if self._following is None else self._unfollowed
-            view.zoom, view.focus, view.line, view.is_full = TILE, TILES, None, False
+            view.zoom = TILE
+            view.focus = TILES
+            view.line = None
+            view.is_full = False
         self._following = following
 
     def _take_message(self, now: float) -> None:
-        view, status, run = self.viewpoint, self._controls.status, self._controls.run
+        view = self.viewpoint
+        status = self._controls.status
+        run = self._controls.run
         moment = run.now, len(run.session.interventions)
         if status.times_said != self._said[0]:
             self._said = status.times_said, now, moment
         is_old = now - self._said[1] > MESSAGE_SECONDS and not (run.standing and moment == self._said[2])
-        view.message, view.is_refusal = "" if is_old else status.plain, status.is_warning
+        view.message = "" if is_old else status.plain
+        view.is_refusal = status.is_warning
 
     def _tiles(self, size: Size) -> tuple[str, ...]:
         """The selected service always has a tile: it takes the last place if it has none."""
         most = layout.most_tiles(*size) if self.wanted else self._usual_count(size)
-        tiles, selected = (self.wanted or self._usual())[:most], self._selection.service
+        tiles = (self.wanted or self._usual())[:most]
+        selected = self._selection.service
         if selected not in tiles:
             return (*tiles[: most - 1], selected)
         self._with_tile = selected
@@ -205,8 +221,10 @@ class DashboardView:
         return tuple(dict.fromkeys((*used, *self._services)))
 
     def _regions(self, size: Size) -> dict[str, Region]:
-        view, size = self.viewpoint, size if size.area else self._controls.screen.app.size
-        view.tiles, view.service = self._tiles(size), self._selection.service
+        view = self.viewpoint
+        size = size if size.area else self._controls.screen.app.size
+        view.tiles = self._tiles(size)
+        view.service = self._selection.service
         view.is_upright = size.width < layout.UPRIGHT
         told = view.telling
         choose_telling(view, self.past or self._controls.run, size.width, size.height)
@@ -229,7 +247,8 @@ class DashboardView:
     def zoom(self, part: str, focus: str = "") -> None:
         """Enlarge `TILE` or a part, or with an empty name show all tiles. The focus goes there, unless one is given."""
         view = self.viewpoint
-        view.zoom, view.is_full = part, False
+        view.zoom = part
+        view.is_full = False
         self._focus(focus or (part if part in (EVENTS, CHARTS) else TILES))
 
     def action_zoom(self) -> None:
@@ -255,7 +274,8 @@ class DashboardView:
     @property
     def zoom_subject(self) -> str:
         """The machine or service that `action_zoom` would show; empty if it would do something else."""
-        view, selection = self.viewpoint, self._selection
+        view = self.viewpoint
+        selection = self._selection
         if view.focus != TILES or view.is_full:
             return ""
         return selection.node if selection.is_on_node else "" if view.zoom else view.service
@@ -264,7 +284,8 @@ class DashboardView:
         """Give up one thing: the whole screen, the focus, the zoom, the selected item or link, a tile that has taken
         another's place, the presenter's mode, or the tour.
         """
-        view, selection = self.viewpoint, self._selection
+        view = self.viewpoint
+        selection = self._selection
         if view.is_full:
             view.is_full = False
         elif self.inspector.held is not None:
@@ -329,12 +350,14 @@ class DashboardView:
         self._focus_by(-1)
 
     def _focus_by(self, distance: int) -> None:
-        foci, focus = self._foci(), self.viewpoint.focus
+        foci = self._foci()
+        focus = self.viewpoint.focus
         self._focus(foci[((foci.index(focus) if focus in foci else 0) + distance) % len(foci)])
 
     def _focus(self, focus: str) -> None:
         view = self.viewpoint
-        view.focus, view.scrolled = focus, 0
+        view.focus = focus
+        view.scrolled = 0
         view.line = next(lines_of(self._controls.run, view.watched), None) if focus == STORY else None
         self.events.follow()
         if focus != NODE:
@@ -378,7 +401,8 @@ class DashboardView:
     def _move_line(self, back: int) -> None:
         if self.viewpoint.focus != STORY:
             raise SkipAction
-        view, lines = self.viewpoint, list(lines_of(self._controls.run, self.viewpoint.watched))
+        view = self.viewpoint
+        lines = list(lines_of(self._controls.run, self.viewpoint.watched))
         if lines:
             place = lines.index(view.line) + back if view.line in lines else 0
             view.line = lines[max(0, min(len(lines) - 1, place))]
@@ -430,7 +454,9 @@ class DashboardView:
         self._controls.menus.open("tiles", (*choices, Choice("u", "The usual tiles", "")), self._toggle_tile)
 
     def _toggle_tile(self, choice: Choice) -> None:
-        shown, name, size = self.viewpoint.tiles, choice.command, self.widget.size
+        shown = self.viewpoint.tiles
+        name = choice.command
+        size = self.widget.size
         if name in shown:
             self.wanted = tuple(each for each in shown if each != name) or shown
         else:
@@ -443,10 +469,13 @@ class DashboardView:
 
     def on_part_clicked(self, event: PartClicked) -> None:
         """A click selects what is under it, and a double click acts like Enter."""
-        view, service, selection = self.viewpoint, event.service, self._selection
+        view = self.viewpoint
+        service = event.service
+        selection = self._selection
         kind = event.target.kind if event.target is not None else ""
         if kind != "key" and view.focus != NODE:
-            view.focus, view.line = event.part if event.part == EVENTS else self._foci()[0], None
+            view.focus = event.part if event.part == EVENTS else self._foci()[0]
+            view.line = None
         if kind != "key" and (service or kind == "service"):
             selection.look_at(service or selection.service)
             selection.is_on_node = False
@@ -459,7 +488,9 @@ class DashboardView:
         self._voice.paint()
 
     def _pick(self, target: Target, service: str, x: int) -> None:
-        controls, view, value = self._controls, self.viewpoint, target.value
+        controls = self._controls
+        view = self.viewpoint
+        value = target.value
         match target.kind:
             case "node" | "clients":
                 self._selection.select(value)
@@ -482,7 +513,8 @@ class DashboardView:
                 self.events.select(int(value))
             case "line":
                 lines = lines_of(controls.run, view.watched)
-                view.focus, view.line = STORY, next((each for each in lines if f"{each.at} {each.text}" == value), None)
+                view.focus = STORY
+                view.line = next((each for each in lines if f"{each.at} {each.text}" == value), None)
             case "instant":
                 at = min(controls.run.end, int(value) * (x - target.x) // target.width)
                 self._voice.attempt(lambda: controls.travel.go_to_moment(at))
@@ -507,5 +539,7 @@ class DashboardView:
         elif event.part == STORY:
             view.rows_read += event.rows
         elif event.part == CHARTS:
-            view.focus, view.line, view.scrolled = event.part, None, view.scrolled + event.rows
+            view.focus = event.part
+            view.line = None
+            view.scrolled = view.scrolled + event.rows
         self._voice.paint()

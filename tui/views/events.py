@@ -29,7 +29,9 @@ class EventBrowser:
     """Keeps `place` up to date for `part`. While the user has scrolled back or selected a line, the lines stay."""
 
     def __init__(self, controls: Controls, place: EventPlace, part: Part) -> None:
-        self._controls, self._place, self._part = controls, place, part
+        self._controls = controls
+        self._place = place
+        self._part = part
         self._has_tags = len(controls.run.log.services) > 1
         self._latest = Happenings()
 
@@ -47,7 +49,8 @@ class EventBrowser:
 
     def update(self, run: LiveRun, hidden: Collection[Detail] = ()) -> None:
         """Take the latest lines. The user's place is lost if others are asked for, or if time has gone back."""
-        selection, old = self._controls.selection, self._latest
+        selection = self._controls.selection
+        old = self._latest
         is_one = self._has_tags and not (selection.everything or selection.filter)
         words = selection.filter
         for service in run.log.services if words else ():
@@ -89,7 +92,8 @@ class EventBrowser:
 
     def select(self, number: int, by: int = 0) -> None:
         """Select the line `by` after that of this number, and its node. After the last one, follow again."""
-        place, lines = self._place, self._place.shown.lines
+        place = self._place
+        lines = self._place.shown.lines
         index = max(0, next((index for index, each in enumerate(lines) if each.number == number), len(lines)) + by)
         if index >= len(lines):
             self.follow()
@@ -108,7 +112,8 @@ class EventBrowser:
 
     def _back_to_see(self, index: int, back: int) -> int:
         """The least position from `back` on at which the line at `index` is in sight from its first row."""
-        lines, (width, height) = self._place.shown.lines, self._part.size
+        lines = self._place.shown.lines
+        (width, height) = self._part.size
         last = len(lines) - 1 - index
         for each in range(max(back, last - height), last):
             rows = rows_of(lines[: len(lines) - each], width - 3, height - 2, self._place.picked, self._has_tags)

@@ -5,7 +5,8 @@ from __future__ import annotations
 from tui.control.view import About
 from tui.dashboard import layout
 
-TILES, TIME = "tiles", "time"
+TILES = "tiles"
+TIME = "time"
 """Places of the focus that are no single part."""
 
 ABOUTS = {

@@ -26,8 +26,11 @@ class Inspector:
     """Keeps `view.inspector` up to date for the selected node. `zoom` is the view's."""
 
     def __init__(self, controls: Controls, view: Viewpoint, zoom: Callable[[str, str], None]) -> None:
-        self._controls, self._selection, self._zoom = controls, controls.selection, zoom
-        self._view, self._place = view, view.inspector
+        self._controls = controls
+        self._selection = controls.selection
+        self._zoom = zoom
+        self._view = view
+        self._place = view.inspector
         self._turn: object = None
         """The turn that `NodePlace.before` belongs to."""
         self.held: tuple[str, bool] | None = None
@@ -41,7 +44,8 @@ class Inspector:
         machine = self._selection.node, self._selection.service
         turn = run.log.last_turns.get(machine) if run.standing else None
         if turn is not self._turn:
-            self._turn, self._place.before = turn, view_before(run, *machine) if turn else None
+            self._turn = turn
+            self._place.before = view_before(run, *machine) if turn else None
 
     def action_inspect(self) -> None:
         """Zoom into the selected node and hold time still, or go back."""
@@ -49,14 +53,16 @@ class Inspector:
         if self.held is not None:
             self._zoom(self.held[0], "")
             return
-        self.held, run.paused = (self._view.zoom, run.paused), True
+        self.held = (self._view.zoom, run.paused)
+        run.paused = True
         self._place.opened |= {("timers",): True, ("messages",): True}
         self._controls.playback.go_or_stand()
         self._zoom(TILE, NODE)
 
     def release(self) -> None:
         """Let time go on if the key `inspect` has stopped it."""
-        held, self.held = self.held, None
+        held = self.held
+        self.held = None
         if held is not None and not held[1]:
             self._controls.run.paused = False
             self._controls.playback.go_or_stand()
@@ -78,7 +84,8 @@ class Inspector:
 
     def open_row(self) -> None:
         """Offer what can be done to a message or a timer. Unfold or fold any other row."""
-        row, controls = self._place.row, self._controls
+        row = self._place.row
+        controls = self._controls
         if row is not None and row.commands:
             controls.playback.stand_still()
             fields = (Choice("f", "show or hide its fields", ""),) if row.is_open is not None else ()
@@ -97,7 +104,8 @@ class Inspector:
 
     def open_message(self, number: int) -> None:
         """Pause, and offer what can be done to a message that was clicked in a picture."""
-        controls, world = self._controls, self._controls.run.session.world
+        controls = self._controls
+        world = self._controls.run.session.world
         controls.playback.stand_still()
         for due, packet in world.in_flight():
             if packet.number == number:
@@ -109,7 +117,8 @@ class Inspector:
 
     def action_step(self) -> None:
         """Run until the machine has had another turn."""
-        run, machine = self._controls.run, (self._selection.node, self._selection.service)
+        run = self._controls.run
+        machine = (self._selection.node, self._selection.service)
         if self._view.focus != NODE or run.is_held:
             raise SkipAction
         is_running = run.session.world.machine(*machine) is not None

@@ -48,13 +48,13 @@ class LessonView:
         turned: Callable[[], None],
         closing_words: Callable[[], tuple[Passage, ...]],
     ) -> None:
-        self._controls, self._screen, self._selection, self._board = (
-            controls,
-            controls.screen,
-            controls.selection,
-            board,
-        )
-        self.player, self._turned, self._closing_words = player, turned, closing_words
+        self._controls = controls
+        self._screen = controls.screen
+        self._selection = controls.selection
+        self._board = board
+        self.player = player
+        self._turned = turned
+        self._closing_words = closing_words
         self.tutor = Tutor(controls.config.glyphs == "ascii", id="tutor")
         self.is_reading = True
         """Whether the scene is shown, and not the whole dashboard."""
@@ -74,7 +74,8 @@ class LessonView:
         self._scene = player.scene
         self._earlier_step = 0
         """The step of a walk that the reader has gone back to; 0 if none."""
-        board.widgets[TUTOR], board.place = self.tutor, self._place
+        board.widgets[TUTOR] = self.tutor
+        board.place = self._place
         board.viewpoint.zoom = layout.TILE
         board.viewpoint.is_lesson = True
         controls.playback.before_new_run.append(self._forget_commands)
@@ -126,7 +127,8 @@ class LessonView:
 
     def show(self, show_board: Callable[[bool], None], everything: bool) -> None:
         """Choose the slide, and update the board with `show_board`."""
-        run, view = self.run, self._board.viewpoint
+        run = self.run
+        view = self._board.viewpoint
         if run.closed:
             return
         walk = run.walk if run.walk is not None and run.walk.step else None
@@ -144,8 +146,11 @@ class LessonView:
 
     def _follow_player(self) -> bool:
         """Returns whether the page or its stage has changed."""
-        run, player, view = self.run, self.player, self._board.viewpoint
-        is_new, has_turned = player.visits != self._state[0], (player.visits, player.stage) != self._state
+        run = self.run
+        player = self.player
+        view = self._board.viewpoint
+        is_new = player.visits != self._state[0]
+        has_turned = (player.visits, player.stage) != self._state
         self._state = player.visits, player.stage
         self._follow_commands()
         if is_new:
@@ -166,7 +171,8 @@ class LessonView:
         return has_turned
 
     def _take_slide(self) -> None:
-        player, view = self.player, self._board.viewpoint
+        player = self.player
+        view = self._board.viewpoint
         self._slides = slides_of(player, self._in_words, self._command_keys)
         slide = self._slides[self.index]
         player.is_before_goal = bool(self.later)
@@ -187,7 +193,9 @@ class LessonView:
     def _take_step(self, walk: PageWalk) -> None:
         """The step is the caption. All else stays as it was when the run began."""
         view = self._board.viewpoint
-        view.modulo, view.hidden = (), view.hidden | {"captions"}  # The tile's sentence would repeat the step.
+        # The tile's sentence would repeat the step.
+        view.modulo = ()
+        view.hidden = view.hidden | {"captions"}
         step = _step(walk.following.steps[walk.step - 1], walk.step, self.player.say)
         self._shown = Slide("step", (step,), question=_bets(self._slides[-1].passages))
         if self._staging is not None:
@@ -204,7 +212,8 @@ class LessonView:
 
     def _earlier(self, walk: PageWalk | None) -> tuple[Passages, ...]:
         """What stays in view above the caption. On a low screen, that is only what the caption depends on."""
-        player, slide = self.player, self._shown
+        player = self.player
+        slide = self._shown
         is_tall = self._screen.app.size.height >= lesson_layout.TALL
         question = ((Passage("plain", slide.question),),) if slide.question else ()
         if walk is not None:
@@ -239,7 +248,8 @@ class LessonView:
     def _follow_commands(self) -> None:
         """Look at the service of the last request, unless the page names one."""
         given = self.run.session.interventions
-        new, self._commands = given[self._commands :], len(given)
+        new = given[self._commands :]
+        self._commands = len(given)
         if new:
             self._board.past = None
         asked = (command.service for each in reversed(new) if isinstance(command := parse(each.text), Ask))
@@ -248,7 +258,10 @@ class LessonView:
             self._selection.look_at(service)
 
     def _aim_at_page(self) -> None:
-        focus, selection, board, view = self.player.page.focus, self._selection, self._board, self._board.viewpoint
+        focus = self.player.page.focus
+        selection = self._selection
+        board = self._board
+        view = self._board.viewpoint
         selection.look_at(focus.service or selection.service)
         selection.filter = focus.events
         selection.is_on_node = False
@@ -265,7 +278,8 @@ class LessonView:
         view.spotlight = Spotlight(selection.service, named) if focus.service or named else Spotlight()
 
     def _forget_commands(self, _: LiveRun) -> None:
-        self._commands, self._board.past = 0, None
+        self._commands = 0
+        self._board.past = None
 
     # ------------------------------------------------------------ the layout
 
@@ -292,7 +306,8 @@ class LessonView:
         """Bring the whole caption into sight."""
         self._screen.remove_class("typing")
         self._board.take_focus()
-        self.is_reading, self._board.viewpoint.is_full = True, False
+        self.is_reading = True
+        self._board.viewpoint.is_full = False
 
     def _place(self, width: int, height: int, view: Viewpoint) -> dict[str, Region]:
         """The header spans the screen. Below it, the cluster gets what the lesson leaves."""

@@ -24,7 +24,8 @@ from tui.live.pace import Pace
 from tui.views.lesson_layout import TUTOR, band_rows, for_slide, rows_of
 from tui.views.lesson_stage import choose_pane, hide_details, staging_of
 
-WIDTH, HEIGHT = 80, 23
+WIDTH = 80
+HEIGHT = 23
 """The smallest screen, without its footer."""
 MOST_SLIDES = 50
 """How many slides of one page are drawn. A paragraph that was pasted by mistake can make thousands."""
@@ -57,7 +58,8 @@ def _on_cluster(run: LessonRun, band: int) -> Iterator[Flaw]:
 def _on_page(run: LessonRun, band: int) -> Iterator[str]:
     player = run.taught.player
     shown = run if player.page.focus.moment is None else run.as_of(moment_of(player))
-    view, slides = _viewpoint(run), slides_of(player)
+    view = _viewpoint(run)
+    slides = slides_of(player)
     if len(slides) > MOST_SLIDES:
         yield f"this page has {len(slides):,} captions, and only the first {MOST_SLIDES} were drawn; divide it"
     for before, slide in zip([None, *slides], slides[:MOST_SLIDES], strict=False):
@@ -75,7 +77,8 @@ def _on_page(run: LessonRun, band: int) -> Iterator[str]:
 
 def _viewpoint(run: LessonRun) -> Viewpoint:
     """What a reader looks at who has selected nothing."""
-    player, logs = run.taught.player, run.log.services
+    player = run.taught.player
+    logs = run.log.services
     focus = player.page.focus
     asked = (ask.service for ask in reversed(run.session.answers.requests.values()))
     service = focus.service or next(asked, None) or next(iter(logs))

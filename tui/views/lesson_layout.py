@@ -43,7 +43,8 @@ def rows_of(caption: Iterable[Passage], width: int) -> int:
 
 def band_rows(lesson: Lesson, width: int, height: int) -> int:
     """The band's rows, which hold the questions if they can. They never change, so the picture keeps its shape."""
-    say, needed = Phrases(lesson.language), [STRIP, height // 4 + 1]
+    say = Phrases(lesson.language)
+    needed = [STRIP, height // 4 + 1]
     for number, page in enumerate(lesson.pages):
         if page.question is not None:
             caption = [*question(page.question, say)]

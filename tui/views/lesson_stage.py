@@ -23,7 +23,8 @@ def choose_pane(view: Viewpoint, player: LessonPlayer) -> None:
     pane = player.page.focus.pane
     view.zoom = {"overview": "", "diagram": layout.DIAGRAM}.get(pane, layout.TILE)
     view.focus = layout.NODE if pane == "inspect" else TILES
-    view.line, view.is_full = None, False
+    view.line = None
+    view.is_full = False
     view.diagram = diagram_of(player) if pane == "diagram" else None
 
 
@@ -48,7 +49,9 @@ def hide_details(view: Viewpoint, player: LessonPlayer, slide: Slide) -> None:
 
 def staging_of(player: LessonPlayer, slide: Slide, later: int) -> Staging:
     """For a slide that has so many `later` ones on its page."""
-    lesson, focus, say = player.lesson, player.page.focus, player.say
+    lesson = player.lesson
+    focus = player.page.focus
+    say = player.say
     counts = slide_counts(lesson)
     place = sum(counts) if player.stage is Stage.OVER else sum(counts[: player.number + 1]) - later
     if player.is_explaining:  # Its answers count as the first slides of the next page.

@@ -16,7 +16,8 @@ from textual.geometry import Size
 from textual.strip import Strip
 from textual.widget import Widget
 
-ONE_ROW, TWO_ROWS = 80, 60
+ONE_ROW = 80
+TWO_ROWS = 60
 """From so many columns on, buttons give way until the bar has one row, or two."""
 
 AIRY = 140
@@ -74,7 +75,9 @@ class CoachLine(Widget):
         """Each of the two begins a row. The screen is laid out again only for another length."""
         content = Content("\n").join((Content(text), Content.styled(keys, "bold $text-accent")))
         if content.plain != self.plain:
-            old, self.plain, self._content = self.plain, content.plain, content
+            old = self.plain
+            self.plain = content.plain
+            self._content = content
             self.refresh(layout=len(old) != len(self.plain))
 
     def render(self) -> Content:
@@ -97,7 +100,8 @@ class KeyBar(Widget):
 
     def render_line(self, y: int) -> Strip:
         """The buttons stand in columns if there is room for that."""
-        rows, width = _rows(self._buttons, self.size.width), self.size.width
+        rows = _rows(self._buttons, self.size.width)
+        width = self.size.width
         pitch = min(24, width // max(1, len(rows[0])))
         pitch = pitch if len(rows) > 1 and all(each.width <= pitch for row in rows for each in row) else 0
         ink = Style(bold=True, color=Color.parse(self.app.theme_variables["text-accent"]).rich_color)

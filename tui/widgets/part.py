@@ -28,7 +28,8 @@ MIN_WIDTH = 12
 WHEEL = 3
 """Rows."""
 
-LEFT_BUTTON, RIGHT_BUTTON = 1, 3
+LEFT_BUTTON = 1
+RIGHT_BUTTON = 3
 
 Painter = Callable[[str, Size, Look], Canvas | None]
 """Paints the part with this name; None while there is nothing to show."""
@@ -42,7 +43,11 @@ class PartClicked(Message):
 
     def __init__(self, part: str, x: int, target: Target | None, is_double: bool, service: str = "") -> None:
         super().__init__()
-        self.part, self.x, self.target, self.is_double, self.service = part, x, target, is_double, service
+        self.part = part
+        self.x = x
+        self.target = target
+        self.is_double = is_double
+        self.service = service
 
 
 class NodeRightClicked(Message):
@@ -50,7 +55,9 @@ class NodeRightClicked(Message):
 
     def __init__(self, node: str, service: str, at: Offset) -> None:
         super().__init__()
-        self.node, self.service, self.at = node, service, at
+        self.node = node
+        self.service = service
+        self.at = at
 
 
 class LinkDrawn(Message):
@@ -58,7 +65,8 @@ class LinkDrawn(Message):
 
     def __init__(self, source: str, target: str) -> None:
         super().__init__()
-        self.source, self.target = source, target
+        self.source = source
+        self.target = target
 
 
 class PartScrolled(Message):
@@ -66,7 +74,8 @@ class PartScrolled(Message):
 
     def __init__(self, part: str, rows: int) -> None:
         super().__init__()
-        self.part, self.rows = part, rows
+        self.part = part
+        self.rows = rows
 
 
 class Part(Widget):
@@ -77,7 +86,9 @@ class Part(Widget):
 
     def __init__(self, part: str, painter: Painter, glyphs: Glyphs, id: str = "") -> None:
         super().__init__(id=id or f"board-{part}")
-        self.part, self.glyphs, self._painter = part, glyphs, painter
+        self.part = part
+        self.glyphs = glyphs
+        self._painter = painter
         self.marks = Marks()
         self._rows: list[Row] = []
         self._strips: list[Strip] = []
@@ -90,7 +101,8 @@ class Part(Widget):
 
     def legend(self) -> Sequence[tuple[str, Style, str]]:
         """The signs that the part shows now, with their styles and meanings. Some were cut off or drawn over."""
-        text, found = "\n".join(strip.text for strip in self._strips), []
+        text = "\n".join(strip.text for strip in self._strips)
+        found = []
         for meaning, (sign, style) in self.marks.legend.items():
             shown = sign if self.glyphs is UNICODE else "".join(map(in_ascii, sign))
             if shown in text:
@@ -112,7 +124,8 @@ class Part(Widget):
         canvas = drawn or Canvas.blank(size.width, size.height, look, {})
         if self._dragged_to is not None:
             draw_drag(canvas, self._pressed_at, self._dragged_to)
-        self.marks, page = canvas.marks, canvas.page
+        self.marks = canvas.marks
+        page = canvas.page
         if self.glyphs is not UNICODE:
             page.chars = [row if "".join(row).isascii() else list(map(in_ascii, row)) for row in page.chars]
         self._put(page)

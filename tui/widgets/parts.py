@@ -24,7 +24,8 @@ class Regions(Layout):
     name = "regions"
 
     def __init__(self, widgets: Mapping[str, Widget], regions: Callable[[Size], dict[str, Region]]) -> None:
-        self._widgets, self._regions = widgets, regions
+        self._widgets = widgets
+        self._regions = regions
 
     def arrange(self, parent: Widget, children: list[Widget], size: Size, greedy: bool = True) -> ArrangeResult:
         placed = ((region, self._widgets[name]) for name, region in self._regions(size).items())
@@ -41,7 +42,8 @@ class Parts(Widget):
         self, widgets: Mapping[str, Widget], regions: Callable[[Size], dict[str, Region]], move: Callable[[str], bool]
     ) -> None:
         super().__init__(*widgets.values(), id="board")
-        self._regions, self._move = Regions(widgets, regions), move
+        self._regions = Regions(widgets, regions)
+        self._move = move
 
     @property
     def layout(self) -> Layout:

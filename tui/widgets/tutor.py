@@ -81,7 +81,8 @@ class Tutor(Widget):
     def show(self, captions: Captions, is_new: bool) -> None:
         """Show these captions, from the top if the present one `is_new`."""
         if is_new:
-            self._top, self._follows_end = 0, False
+            self._top = 0
+            self._follows_end = False
         if is_new or captions != self._captions:
             self._captions = captions
             self._set()
@@ -105,7 +106,9 @@ class Tutor(Widget):
         """Break the captions into lines."""
         if not self.size.area:
             return
-        width, height, inks = line_width(self.size.width), self.size.height, self._inks
+        width = line_width(self.size.width)
+        height = self.size.height
+        inks = self._inks
         lines = caption_lines(self._captions.present, width, inks, is_airy=True)
         latest = sum(len(caption_lines(each, width, inks)) + 1 for each in self._captions.earlier[-1:])
         if latest + len(lines) >= height:
@@ -140,7 +143,8 @@ class Tutor(Widget):
         return Inks(accent, code, good, bad, self._faded(0.3), self._is_ascii)
 
     def render_line(self, y: int) -> Strip:
-        width, at = self.size.width, self._top + y
+        width = self.size.width
+        at = self._top + y
         line = self._lines[at] if at < len(self._lines) else BLANK
         if self.has_more and y == self.size.height - 1 > 0:
             line = Strip([Segment("...")])

@@ -91,12 +91,16 @@ class Batch:
 
     def set_sequence(self, producer: tuple[int, int], sequence: int) -> None:
         """Assign the producer id, epoch and sequence by which brokers recognise the batch."""
-        self.producer, self.sequence, self.has_sequence = producer, sequence, True
+        self.producer = producer
+        self.sequence = sequence
+        self.has_sequence = True
 
     def drop_sequence(self) -> None:
         """Drop the sequence, under which no broker can have appended the batch: the next attempt gets another."""
         assert not self.perhaps_written, "a batch that may have been written keeps its sequence"
-        self.producer, self.sequence, self.has_sequence = (-1, -1), -1, False
+        self.producer = (-1, -1)
+        self.sequence = -1
+        self.has_sequence = False
 
     def is_in_doubt(self) -> bool:
         """Whether an attempt may have been appended, or a copy that the network made of one."""

@@ -79,7 +79,8 @@ class Administration:
         self._try(request_id)
 
     def _try(self, request_id: int) -> None:
-        operation, session = self._operations[request_id], self._session
+        operation = self._operations[request_id]
+        session = self._session
         if isinstance(operation.command, AbortHangingTransaction | DeleteRecords):
             self._ask_leader(operation, operation.command)
             return
@@ -87,9 +88,11 @@ class Administration:
             self._later(operation, Error.INVALID_REPLICA_ASSIGNMENT)
             return
         if isinstance(operation.command, ShutDown):
-            target, patience = operation.command.broker, session.settings.default_api_timeout
+            target = operation.command.broker
+            patience = session.settings.default_api_timeout
         else:
-            target, patience = self._hint or session.controller or session.any_broker(), PATIENCE
+            target = self._hint or session.controller or session.any_broker()
+            patience = PATIENCE
         session.ask(target, request_for(operation.command), "administration", str(request_id), patience)
 
     def _follows_another(self, operation: Operation) -> bool:

@@ -20,8 +20,10 @@ from algorithms.machine import Failed, Ok, Record, Unknown
 
 class Commits:
     def __init__(self, session: Session, outcomes: Outcomes, membership: Membership, fetcher: Fetcher) -> None:
-        self._session, self._outcomes = session, outcomes
-        self._membership, self._fetcher = membership, fetcher
+        self._session = session
+        self._outcomes = outcomes
+        self._membership = membership
+        self._fetcher = fetcher
         self._out: dict[int, CommitOffsets] = {}
         """Unanswered commits, by operation."""
         self._rebalance_is_announced = False
@@ -40,7 +42,8 @@ class Commits:
 
     def in_doubt(self, partition: TopicPartition) -> CommittedOffset | None:
         """The offset of a commit that the coordinator may still accept, because its generation has not ended."""
-        request, membership = self._in_doubt.get(partition), self._membership
+        request = self._in_doubt.get(partition)
+        membership = self._membership
         if request is None or (request.group, request.generation) != (membership.group, membership.generation):
             return None
         return next(each for each in request.offsets if each.partition == partition)
@@ -142,7 +145,8 @@ class Commits:
 
     def _end(self, pending: Pending, outcome: Record) -> None:
         operation = int(pending.purpose.partition(" ")[2])
-        command, request = self._out.pop(operation, None), pending.request
+        command = self._out.pop(operation, None)
+        request = pending.request
         assert isinstance(request, OffsetCommitRequest), f"{request} is no commit"
         for each in request.offsets:
             if isinstance(outcome, Unknown):

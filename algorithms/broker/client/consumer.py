@@ -54,7 +54,8 @@ class Consumer:
     fetcher_type = Fetcher
 
     def __init__(self, session: Session, outcomes: Outcomes) -> None:
-        self._session, self._outcomes = session, outcomes
+        self._session = session
+        self._outcomes = outcomes
         self._membership = Membership(session)
         self._fetcher = self.fetcher_type(session)
         self._delivery = Delivery(session, outcomes, self._fetcher)
@@ -202,12 +203,16 @@ class Consumer:
     def _consume(self, request_id: int, command: Consume) -> None:
         if self._is_on:
             self._stop("another consume command replaced this one")
-        self._is_on, self._topics = True, command.topics
+        self._is_on = True
+        self._topics = command.topics
         self._delivery.auto_store = not isinstance(command, ConsumeWithoutAutoStore)
-        self._waiting, self._waits_since = (request_id, command), self._session.now
+        self._waiting = (request_id, command)
+        self._waits_since = self._session.now
         membership = self._membership
         membership.forget()
-        membership.group, membership.topics, membership.must_join = command.group, command.topics, bool(command.group)
+        membership.group = command.group
+        membership.topics = command.topics
+        membership.must_join = bool(command.group)
         for topic in command.topics:
             self._session.want(topic)
         self._session.refresh_soon()
@@ -225,7 +230,8 @@ class Consumer:
         if self._is_on and self.group and error is not Error.FENCED_INSTANCE_ID:
             self._commits.last_one()
             (self._reconciler or self._membership).leave()
-        self._is_on, self._fetcher.positions = False, {}
+        self._is_on = False
+        self._fetcher.positions = {}
         self._membership.forget()
         self._membership.group = ""
 
@@ -253,7 +259,8 @@ class Consumer:
         self._fetcher.find_beginnings()
         self._fetcher.fetch()
         if self._fetcher.lost:
-            lost, self._fetcher.lost = self._fetcher.lost, []
+            lost = self._fetcher.lost
+            self._fetcher.lost = []
             self._session.explain(rules.NO_RESET, partition=lost[0])
             self._stop("auto.offset.reset is none", Error.OFFSET_OUT_OF_RANGE)
 
@@ -314,7 +321,8 @@ class Consumer:
     def _assigned(self, partitions: tuple[TopicPartition, ...]) -> None:
         """Take over a new assignment. A cooperative member gives up what is missing from it, and joins again
         (KIP-429)."""
-        membership, before = self._membership, self._fetcher.positions
+        membership = self._membership
+        before = self._fetcher.positions
         membership.state = "stable"
         membership.remember(partitions)
         revoked = [each for each in before if each not in partitions]
@@ -353,7 +361,8 @@ class Consumer:
             position = self._fetcher.positions.get(partition)
             if position is None or position.position != UNKNOWN:
                 continue
-            found, own = committed.get(partition), self._commits.in_doubt(partition)
+            found = committed.get(partition)
+            own = self._commits.in_doubt(partition)
             if found is not None and found.topic_id == position.topic_id:
                 position.committed = found.offset
                 position.begin_at(found.offset, found.leader_epoch)
@@ -408,7 +417,8 @@ class Consumer:
 
     def _take_heartbeat(self, response: ConsumerGroupHeartbeatResponse) -> None:
         assert self._reconciler is not None, f"a classic consumer did not ask for {response}"
-        error, held = response.error, self.partition_count
+        error = response.error
+        held = self.partition_count
         if error is Error.NONE:
             self._reconciler.answered(response)
             self._needs_offsets |= self.partition_count > held
@@ -479,7 +489,8 @@ class Consumer:
         else:
             self._session.lose_coordinator("GROUP", self.group)
             if pending.purpose in ("join", "sync"):
-                self._membership.is_asking, self._membership.must_join = False, True
+                self._membership.is_asking = False
+                self._membership.must_join = True
             elif pending.purpose == "heartbeat" and self._reconciler is not None:
                 self._reconciler.failed()
             elif pending.purpose == "offsets":

@@ -22,7 +22,9 @@ class Delivery:
     """Delivers records. While `is_held`, transactions poll and the consumer makes no polls of its own."""
 
     def __init__(self, session: Session, outcomes: Outcomes, fetcher: Fetcher) -> None:
-        self._session, self._outcomes, self._fetcher = session, outcomes, fetcher
+        self._session = session
+        self._outcomes = outcomes
+        self._fetcher = fetcher
         self._busy_until = 0
         self.is_held = False
         self.auto_store = True
@@ -66,7 +68,8 @@ class Delivery:
         return tuple(records)
 
     def _work(self, count: int, in_group: bool) -> None:
-        settings, session = self._session.settings, self._session
+        settings = self._session.settings
+        session = self._session
         busy = settings.process_time * count
         if not busy:
             self.finished()
@@ -117,7 +120,8 @@ class Delivery:
             if position is not None:
                 if position.consumed == UNKNOWN:
                     # The answer to a request that is under way would lie before these offsets, so it asks again.
-                    position.is_resetting, must_ask = False, True
+                    position.is_resetting = False
+                    must_ask = True
                 elif position.consumed < each.offset:
                     # Otherwise it would deliver again what its own transaction has committed.
                     position.begin_at(each.offset, each.leader_epoch)

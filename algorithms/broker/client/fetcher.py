@@ -148,7 +148,8 @@ class Fetcher:
                 assert isinstance(pending.request, FetchRequest)
                 asked = {each.partition: each for each in pending.request.partitions}
                 for each in partitions:
-                    position, fetch = self.positions.get(each.partition), asked[each.partition]
+                    position = self.positions.get(each.partition)
+                    fetch = asked[each.partition]
                     if position is not None and position.is_at(fetch.topic_id, fetch.fetch_offset):
                         self._take(position, each, fetch.current_leader_epoch)
             case ListOffsetsResponse(partitions=listed):
@@ -205,12 +206,15 @@ class Fetcher:
 
     def _reset(self, position: Position) -> None:
         """The log does not have the position's offset: apply `auto.offset.reset`."""
-        policy, partition = self._session.settings.auto_offset_reset, position.partition
+        policy = self._session.settings.auto_offset_reset
+        partition = position.partition
         if policy == "none":
             self.lost.append(partition)
         else:
             self._session.explain(rules.RESET_OFFSET, partition=partition, policy=policy, offset=position.position)
-            position.position, position.is_resetting, position.buffer = UNKNOWN, True, []
+            position.position = UNKNOWN
+            position.is_resetting = True
+            position.buffer = []
 
     def unanswered(self, pending: Pending) -> None:
         """No answer came: fetch again, perhaps from another broker."""

@@ -97,7 +97,9 @@ class BrokerClient(WallClock):
     def handle(self, event: Event, now: int) -> list[Effect]:
         """One turn. The first event must be `Started`, which makes this life's name durable."""
         session = self.session
-        session.effects, session.clock, session.now = [], now + self.wall_offset, session.uptime.read(now)
+        session.effects = []
+        session.clock = now + self.wall_offset
+        session.now = session.uptime.read(now)
         if type(event) is Received:
             self._receive(event.source, event.message)
         elif type(event) is TimerFired:
@@ -138,7 +140,10 @@ class BrokerClient(WallClock):
 
     def view(self) -> BrokerClientView:
         """A picture of the client for onlookers."""
-        session, producer, consumer, outcomes = self.session, self.producer, self.consumer, self.outcomes
+        session = self.session
+        producer = self.producer
+        consumer = self.consumer
+        outcomes = self.outcomes
         transaction = (self.transactions.state or "ready") if transactional_id(session) else ""
         return BrokerClientView(
             name=session.name,

@@ -85,7 +85,9 @@ class Membership:
             (GroupProtocol(self.strategy, subscription),),
         )
         if self.ask(request, "join"):
-            self.state, self.is_asking, self.must_join = "joining", True, False
+            self.state = "joining"
+            self.is_asking = True
+            self.must_join = False
 
     def refused(self, is_for_now: bool) -> None:
         """JoinGroup or SyncGroup has failed, so the member joins again.
@@ -93,7 +95,9 @@ class Membership:
         A coordinator with too few replicas in sync begins a generation for each round of joins, and then cannot store
         its assignment. Kafka's client sleeps after such an error (AbstractCoordinator.joinGroupIfNeeded).
         """
-        self.state, self.is_asking, self.must_join = "joining", False, True
+        self.state = "joining"
+        self.is_asking = False
+        self.must_join = True
         if is_for_now and (backoff := self._session.settings.rejoin_backoff):
             self.back_off(backoff)
 
@@ -117,7 +121,8 @@ class Membership:
 
     def joined(self, response: JoinGroupResponse) -> None:
         """A generation has begun. If this member leads the group, it assigns the partitions."""
-        self.member_id, self.generation = response.member_id, response.generation
+        self.member_id = response.member_id
+        self.generation = response.generation
         self.leads = response.leader == response.member_id
         assignments: tuple[MemberAssignment, ...] = ()
         if self.leads and response.members:
@@ -170,5 +175,8 @@ class Membership:
         from before the last commit.
         """
         self._session.withdraw("consumer", ("join", "sync", "heartbeat", "offsets"))
-        self.member_id, self.generation, self._remembered = "", -1, ()
-        self.state, self.is_asking = "", False
+        self.member_id = ""
+        self.generation = -1
+        self._remembered = ()
+        self.state = ""
+        self.is_asking = False

@@ -46,7 +46,8 @@ class MetadataSession(Session):
 
     def want(self, topic: str) -> None:
         if topic not in self._wanted:
-            self._is_quiet, self._fruitless = False, 0
+            self._is_quiet = False
+            self._fruitless = 0
         super().want(topic)
 
     def take_metadata(self, response: MetadataResponse) -> None:

@@ -70,7 +70,8 @@ class Position:
         self.position = self.consumed = self.processed = offset
         self.epochs = EpochCache((EpochStart(epoch, offset - 1),) if epoch >= 0 else ())
         self.buffer = []
-        self.is_fresh, self.is_resetting = True, False
+        self.is_fresh = True
+        self.is_resetting = False
 
     def is_at(self, topic_id: int, offset: int) -> bool:
         """Whether the answer to a fetch from there still applies."""
@@ -81,14 +82,16 @@ class Position:
 
         The leader has `end.epoch` only up to `end.end_offset`, and none of the later epochs that were read.
         """
-        own, known = self.epochs.end_of(end.epoch, self.position), self.epochs.entries
+        own = self.epochs.end_of(end.epoch, self.position)
+        known = self.epochs.entries
         first = known[0].start_offset if known else self.position
         offset = min(end.end_offset, own.end_offset if own is not None else first)
         self.epochs.truncate_from_end(offset)
         self.position = offset
         self.buffer = [(record, min(following, offset)) for record, following in self.buffer if record.offset < offset]
         self.is_fresh |= self.consumed > offset
-        self.consumed, self.processed = min(self.consumed, offset), min(self.processed, offset)
+        self.consumed = min(self.consumed, offset)
+        self.processed = min(self.processed, offset)
 
     def store(self, offset: int) -> None:
         """The application has finished the delivered records before `offset`."""
@@ -136,7 +139,8 @@ class Position:
         """Take up to `limit` records for the application."""
         if self.is_revoked:
             return []
-        given, self.buffer = self.buffer[:limit], self.buffer[limit:]
+        given = self.buffer[:limit]
+        self.buffer = self.buffer[limit:]
         if given:
             self.consumed = given[-1][1]
         return [record for record, _ in given]

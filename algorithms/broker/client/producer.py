@@ -82,7 +82,8 @@ class Producer:
 
     def produce(self, ask: Ask) -> None:
         """Accept one record."""
-        command, settings = ask.command, self._session.settings
+        command = ask.command
+        settings = self._session.settings
         size = size_of(KeyValue(command.key, command.value))
         if size > settings.max_request_size:
             what = f"the record has {size} bytes, max.request.size is {settings.max_request_size}"
@@ -111,7 +112,8 @@ class Producer:
             what = f"{ask.command.topic} has partitions 0 to {count - 1}, not {number}"
             self._refuse(ask, Error.UNKNOWN_TOPIC_OR_PARTITION, what)
             return
-        command, session = ask.command, self._session
+        command = ask.command
+        session = self._session
         partition = TopicPartition(command.topic, number)
         acks = -1 if self.in_transaction else ACKS[command.acks or session.settings.acks]
         deadline = session.now + session.settings.delivery_timeout
@@ -139,7 +141,8 @@ class Producer:
         exist."""
         session = self._session
         self._leave_missing_partitions()
-        unplaced, self._unplaced = self._unplaced, []
+        unplaced = self._unplaced
+        self._unplaced = []
         for ask, since in unplaced:
             topic = ask.command.topic
             if session.partitions(topic):
@@ -158,7 +161,8 @@ class Producer:
         unless they may have been written. Those that were never sent are placed again along with them, so that all keep
         their order. If the topic is still the same, fewer partitions only mean that the metadata are old.
         """
-        session, accumulator = self._session, self.accumulator
+        session = self._session
+        accumulator = self.accumulator
         old = [each for each in accumulator.all() if each.topic_id != session.topic_id(each.partition.topic)]
         gone = [each for each in old if session.partitions(each.partition.topic) and not session.known(each.partition)]
         topics = dict.fromkeys(each.partition.topic for each in gone)
@@ -375,7 +379,8 @@ class Producer:
         """Begin a transaction: all records accepted from now on belong to it."""
         self.in_transaction = True
         self.broken = self.fatal = Error.NONE
-        self.sender.ready_partitions, self.wanted_partitions = {}, {}
+        self.sender.ready_partitions = {}
+        self.wanted_partitions = {}
 
     def close(self) -> None:
         """End the transaction, after all its records."""
@@ -383,7 +388,8 @@ class Producer:
         self.in_transaction = False
         self.broken = self.fatal = Error.NONE
         self.part_ends = []
-        self.sender.ready_partitions, self.wanted_partitions = {}, {}
+        self.sender.ready_partitions = {}
+        self.wanted_partitions = {}
 
     def added(self, partitions: tuple[TopicPartition, ...]) -> None:
         """The coordinator has added these partitions to the transaction."""
@@ -394,7 +400,8 @@ class Producer:
     def fail_all(self, error: Error, but_flying: bool) -> None:
         """Give up every record. With `but_flying`, those that were already sent may still end by themselves."""
         self.wanted_partitions = {}
-        unplaced, self._unplaced = self._unplaced, []
+        unplaced = self._unplaced
+        self._unplaced = []
         for ask, _ in unplaced:
             self._refuse(ask, error)
         for batch in self.accumulator.all():

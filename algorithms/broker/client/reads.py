@@ -37,7 +37,8 @@ class Reads:
     """Every read under way."""
 
     def __init__(self, session: Session, outcomes: Outcomes) -> None:
-        self._session, self._outcomes = session, outcomes
+        self._session = session
+        self._outcomes = outcomes
         self._reads: dict[int, Read] = {}
 
     def begin(self, request_id: int, command: ReadPartition) -> None:
@@ -63,7 +64,8 @@ class Reads:
                     self._session.refresh_soon()
 
     def _ask(self, read: Read, leader: str) -> None:
-        partition, settings = read.command.partition, self._session.settings
+        partition = read.command.partition
+        settings = self._session.settings
         committed = settings.isolation_level == "read_committed"
         request: FetchRequest | ListOffsetsRequest
         if read.position.position == UNKNOWN:
@@ -106,7 +108,8 @@ class Reads:
 
     def _go_on_from(self, read: Read, offset: int, found: FetchedPartition) -> None:
         """Take the records fetched at `offset`, unless an earlier answer has already brought them."""
-        position, settings = read.position, self._session.settings
+        position = read.position
+        settings = self._session.settings
         if position.position == offset:
             position.take(found.batches, found.aborted, settings.isolation_level == "read_committed")
             self._set_timer(read)

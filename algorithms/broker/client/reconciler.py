@@ -28,8 +28,11 @@ class Reconciler:
     def __init__(
         self, session: Session, membership: Membership, fetcher: Fetcher, delivery: Delivery, commits: Commits
     ) -> None:
-        self._session, self._membership = session, membership
-        self._fetcher, self._delivery, self._commits = fetcher, delivery, commits
+        self._session = session
+        self._membership = membership
+        self._fetcher = fetcher
+        self._delivery = delivery
+        self._commits = commits
         self._held: Assignment = ()
         self._revoking: Assignment = ()
         self._reported: Owned | None = None
@@ -40,7 +43,9 @@ class Reconciler:
     def step(self) -> None:
         """At the end of a turn: finish a revocation if it can be finished, and send the heartbeat that is due."""
         if self._membership.state != "stable":
-            self._held, self._revoking, self._reported = (), (), None
+            self._held = ()
+            self._revoking = ()
+            self._reported = None
         if self._revoking and self._is_done_with_revoked():
             self._give_up()
         if self._membership.must_join and not self._session.is_asking("consumer", "heartbeat"):
@@ -50,7 +55,8 @@ class Reconciler:
 
     def _heartbeat(self) -> None:
         """A heartbeat leaves out what the coordinator knows. A member makes up its own id (KIP-1082)."""
-        membership, settings = self._membership, self._session.settings
+        membership = self._membership
+        settings = self._session.settings
         membership.member_id = self._session.client_id
         who = membership.group, membership.member_id, max(JOINING, membership.generation), membership.instance_id
         owned = tuple(each.key for each in self._held)
@@ -60,19 +66,23 @@ class Reconciler:
         else:
             request = ConsumerGroupHeartbeatRequest("", 0, *who, owned=owned if owned != self._reported else None)
         if membership.ask(request, "heartbeat"):
-            membership.must_join, self._reported = False, owned
+            membership.must_join = False
+            self._reported = owned
 
     def answered(self, response: ConsumerGroupHeartbeatResponse) -> None:
         """Take over the member epoch and the assignment. A new assignment is acknowledged at once."""
-        self._membership.state, self._membership.generation = "stable", response.member_epoch
+        self._membership.state = "stable"
+        self._membership.generation = response.member_epoch
         self._session.timer("consumer heartbeat", response.heartbeat_interval)
         self._may_commit = True
         if response.assignment is None:
             return
-        positions, assigned = self._fetcher.positions, response.assignment
+        positions = self._fetcher.positions
+        assigned = response.assignment
         revoking = tuple(each for each in self._held if each not in assigned)
         if revoking != self._revoking:
-            self._revoking, self._attempts = revoking, 0
+            self._revoking = revoking
+            self._attempts = 0
         gained = [each for each in assigned if each.partition not in positions]
         for each in gained:
             self._fetcher.assign(each.partition)
@@ -105,7 +115,8 @@ class Reconciler:
         if self._attempts == COMMIT_ATTEMPTS or not self._commits.owes(partitions):
             return True
         if self._may_commit:
-            self._may_commit, self._attempts = False, self._attempts + 1
+            self._may_commit = False
+            self._attempts = self._attempts + 1
             self._commits.give_up(partitions)
         return False
 
@@ -115,4 +126,5 @@ class Reconciler:
             del self._fetcher.positions[each]
         self._session.explain(rules.GIVE_UP, partitions=partitions)
         self._held = tuple(each for each in self._held if each not in self._revoking)
-        self._revoking, self._membership.must_join = (), True
+        self._revoking = ()
+        self._membership.must_join = True

@@ -56,7 +56,8 @@ class Identity:
         """Take over a producer id and epoch. If they are new, sequences begin at 0."""
         self.is_asking = False
         if (producer_id, epoch) != self.producer:
-            self.producer_id, self.epoch = producer_id, epoch
+            self.producer_id = producer_id
+            self.epoch = epoch
             self.is_broken = False
             self._next = {}
 
@@ -202,7 +203,8 @@ class Sender:
 
     def next_due(self, latest: int) -> int:
         """When the next waiting batch becomes ready, or `latest` if that is sooner (local us)."""
-        now, linger = self._session.now, self._session.settings.linger
+        now = self._session.now
+        linger = self._session.settings.linger
         for queue in self._accumulator.queues.values():
             if queue:
                 for time in (queue[0].retry_at, queue[0].began + linger):

@@ -120,8 +120,10 @@ class Session(Explaining):
     def _learn(self, number: int, answered: Pending) -> None:
         """Learn how slow the link is. Links keep the order of packets, so an earlier request that is still unanswered
         is lost."""
-        target, purpose = answered.target, answered.purpose
-        before, took = self._patience.get(target, 0), self.now - answered.asked_at
+        target = answered.target
+        purpose = answered.purpose
+        before = self._patience.get(target, 0)
+        took = self.now - answered.asked_at
         self._patience[target] = patience(self.settings.request_timeout, before, took)
         if self._late:
             late = self._late.items()
@@ -205,7 +207,8 @@ class Session(Explaining):
             if topic.partitions and topic.topic_id < self.topic_id(topic.topic):
                 self.refresh_soon()  # The broker does not know yet that this topic was deleted.
             elif topic.partitions:
-                self.topics[topic.topic], self.topic_ids[topic.topic] = topic.partitions, topic.topic_id
+                self.topics[topic.topic] = topic.partitions
+                self.topic_ids[topic.topic] = topic.topic_id
                 self.unknown_topics.pop(topic.topic, None)
             else:
                 self.topics.pop(topic.topic, None)
@@ -227,7 +230,8 @@ class Session(Explaining):
         return self.topic_ids.get(topic, NO_TOPIC_ID)
 
     def known(self, partition: TopicPartition) -> PartitionMetadata | None:
-        of_topic, number = self.topics.get(partition.topic, ()), partition.partition
+        of_topic = self.topics.get(partition.topic, ())
+        number = partition.partition
         return of_topic[number] if 0 <= number < len(of_topic) else None
 
     def leader(self, partition: TopicPartition) -> str:

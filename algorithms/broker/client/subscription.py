@@ -19,14 +19,17 @@ class Subscription:
     """Keeps the consumer subscribed. It does nothing for a client without a `group_id`."""
 
     def __init__(self, session: Session, outcomes: Outcomes, consumer: Consumer) -> None:
-        self._session, self._outcomes, self._consumer = session, outcomes, consumer
+        self._session = session
+        self._outcomes = outcomes
+        self._consumer = consumer
         self.wanted: Consume | None = None
         self._waits = False
         """Whether the timer for the next attempt is set."""
 
     def start(self, saved: Saved) -> None:
         """Subscribe as in the last life, or in the first life as the settings say."""
-        settings, last = self._session.settings, saved.cell(CELL)
+        settings = self._session.settings
+        last = saved.cell(CELL)
         if last is None and settings.subscribe:
             self.told(Consume(settings.subscribe, settings.group_id))
         elif isinstance(last, Consume):

@@ -39,7 +39,12 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.group import CommittedOffset
 from algorithms.machine import Failed, Ok, Record, Unknown
 
-NONE, READY, ONGOING, COMMITTING, ABORTING, FENCED = "", "ready", "ongoing", "committing", "aborting", "fenced"
+NONE = ""
+READY = "ready"
+ONGOING = "ongoing"
+COMMITTING = "committing"
+ABORTING = "aborting"
+FENCED = "fenced"
 FENCING = (Error.PRODUCER_FENCED, Error.INVALID_PRODUCER_EPOCH, Error.INVALID_PRODUCER_ID_MAPPING)
 TRY_ELSEWHERE = (Error.NOT_COORDINATOR, Error.COORDINATOR_NOT_AVAILABLE, Error.REQUEST_TIMED_OUT)
 PERHAPS_DECIDED = (Error.NOT_COORDINATOR, Error.REQUEST_TIMED_OUT)
@@ -57,7 +62,10 @@ class Waiting(NamedTuple):
     deadline: int
 
 
-FLUSH, GROUP, OFFSETS, END = "flush", "group", "offsets", "end"
+FLUSH = "flush"
+GROUP = "group"
+OFFSETS = "offsets"
+END = "end"
 """The stages of an end: all records are acknowledged; the group is added to the transaction; its offsets are written;
 the coordinator decides."""
 
@@ -129,8 +137,10 @@ class ProducerTransactions:
     """Runs the transactions of a producer, one at a time."""
 
     def __init__(self, session: Session, outcomes: Outcomes, producer: Producer, consumer: Consumer) -> None:
-        self._session, self._outcomes = session, outcomes
-        self._producer, self._consumer = producer, consumer
+        self._session = session
+        self._outcomes = outcomes
+        self._producer = producer
+        self._consumer = consumer
         self.state = NONE
         self._waiting: list[Waiting] = []
         self._program: Program | None = None
@@ -188,7 +198,9 @@ class ProducerTransactions:
 
     def _abort(self) -> None:
         assert self._ending is not None, "only what ends can be aborted"
-        self.state, self._ending.stage, self._ending.positions = ABORTING, FLUSH, Positions()
+        self.state = ABORTING
+        self._ending.stage = FLUSH
+        self._ending.positions = Positions()
 
     def _positions(self) -> Positions:
         consumer = self._consumer
@@ -233,7 +245,9 @@ class ProducerTransactions:
             self._open(self._waiting.pop(0))
 
     def _open(self, waiting: Waiting) -> None:
-        self.state, self._broken, self._is_at_coordinator = ONGOING, Error.NONE, False
+        self.state = ONGOING
+        self._broken = Error.NONE
+        self._is_at_coordinator = False
         self._producer.open()
         command = waiting.command
         if isinstance(command, BeginTransaction):
@@ -310,7 +324,8 @@ class ProducerTransactions:
     def take(self, pending: Pending, response: Response) -> None:
         """A coordinator has answered; the end of this turn takes the next step."""
         self._is_asking = False
-        error, request = response.error, pending.request
+        error = response.error
+        request = pending.request
         if error is Error.NONE:
             self._succeed(request, response)
         elif error in FENCING:
@@ -396,7 +411,8 @@ class ProducerTransactions:
             self._fail_waiting(Error.PRODUCER_FENCED)
 
     def _fail_waiting(self, error: Error) -> None:
-        waiting, self._waiting = self._waiting, []
+        waiting = self._waiting
+        self._waiting = []
         for each in waiting:
             self._outcomes.fail(each.request_id, each.command, error)
 
@@ -425,7 +441,8 @@ class ProducerTransactions:
         offsets: tuple[CommittedOffset, ...] | None = None,
     ) -> None:
         """`offsets` are those that the transaction was to commit; None if it was not to commit."""
-        self.state, self._program = state, None
+        self.state = state
+        self._program = None
         self._producer.close()
         if offsets is not None and isinstance(outcome, Ok):
             self._consumer.transaction_committed(offsets)
@@ -442,7 +459,8 @@ class ProducerTransactions:
 
     def _take_part_ends(self) -> None:
         """Collect the records of the `Transact` that have ended. After the last one, end the transaction."""
-        ends, self._producer.part_ends = self._producer.part_ends, []
+        ends = self._producer.part_ends
+        self._producer.part_ends = []
         program = self._program
         if program is None:
             return

@@ -30,7 +30,10 @@ from algorithms.machine import CancelTimer, Record, Send
 
 RETRANSMISSION = 200_000
 """TCP's shortest retransmission timeout on Linux (us). It doubles with each attempt."""
-CLOSED, BACKING_OFF, CONNECTING, READY = "closed", "backing off", "connecting", "ready"
+CLOSED = "closed"
+BACKING_OFF = "backing off"
+CONNECTING = "connecting"
+READY = "ready"
 
 
 class Connection:
@@ -118,8 +121,10 @@ class ConnectedSession(MetadataSession):
     def connected(self, broker: str) -> None:
         """The handshake is complete."""
         connection = self._connections[broker]
-        unsent, connection.unsent = connection.unsent, []
-        connection.state, connection.failures = READY, 0
+        unsent = connection.unsent
+        connection.unsent = []
+        connection.state = READY
+        connection.failures = 0
         self.effects += [Send(broker, self._pending[each].request) for each in unsent if each in self._pending]
 
     def reset(self, broker: str) -> list[Pending]:
@@ -129,7 +134,8 @@ class ConnectedSession(MetadataSession):
         return self._close(broker, everything=True) if is_open else []
 
     def _close(self, broker: str, everything: bool) -> list[Pending]:
-        connection, settings = self._connections[broker], self.settings
+        connection = self._connections[broker]
+        settings = self.settings
         waits = settings.reconnect_backoff, settings.reconnect_backoff_max
         self.effects.append(backoff_timer(f"session reconnect {broker}", *waits, connection.failures))
         connection.state = BACKING_OFF

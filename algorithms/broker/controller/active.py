@@ -98,7 +98,8 @@ def _is_active(state: State) -> bool:
 
 def look_at_leadership(state: State) -> None:
     """After each turn of the quorum: become active, cease to be, or answer what is now committed."""
-    active, raft = state.active, state.raft
+    active = state.active
+    raft = state.raft
     if raft.leading is None or (active.epoch and active.epoch != raft.current_term):
         if active.epoch:
             _resign(state)
@@ -110,7 +111,8 @@ def look_at_leadership(state: State) -> None:
 
 def _activate(state: State) -> None:
     active = state.active
-    active.epoch, active.ticked_at = state.raft.current_term, state.now
+    active.epoch = state.raft.current_term
+    active.ticked_at = state.now
     active.contact = dict.fromkeys(state.lifecycle.inherited_sessions(state), state.now)
     active.rebalance_at = state.now + state.settings.leader_imbalance_check_interval
     state.explain(rules.ACTIVATE, epoch=active.epoch)
@@ -129,7 +131,9 @@ def _resign(state: State) -> None:
 
 def _committed(state: State) -> None:
     active = state.active
-    answers, active.answers, active.deciding = active.answers, [], 0
+    answers = active.answers
+    active.answers = []
+    active.deciding = 0
     for target, response in answers:
         state.send(target, response)
     state.lifecycle.after_commit(state)
@@ -139,7 +143,8 @@ def _committed(state: State) -> None:
 def tick(state: State) -> None:
     """Timer `controller`: look for silent brokers, and for leaders to give back."""
     if _is_active(state):
-        state.active.was_stalled, state.active.ticked_at = _is_tick_overdue(state), state.now
+        state.active.was_stalled = _is_tick_overdue(state)
+        state.active.ticked_at = state.now
         state.timer("controller", state.lifecycle.tick_interval(state))
         decide(state)
         if state.is_shut_down:
@@ -162,7 +167,8 @@ def _hand_over(state: State) -> None:
 
 def _successors(state: State) -> list[str]:
     """The voters that could take over from this leader of the quorum. One that is a broker too must be active."""
-    leading, voters = state.raft.leading, state.raft.configuration.voters
+    leading = state.raft.leading
+    voters = state.raft.configuration.voters
     if leading is None:
         return []
     reached = [name for name, progress in leading.peers if name in voters and progress.is_reachable]
@@ -185,7 +191,8 @@ def end_when_relieved(state: State) -> None:
 
 def decide(state: State) -> None:
     """Make a draft of all that waits, unless one is under way or another controller is about to take over."""
-    active, leading = state.active, state.raft.leading
+    active = state.active
+    leading = state.raft.leading
     if (
         active.deciding
         or (leading is not None and leading.transfer is not None)
@@ -201,7 +208,8 @@ def decide(state: State) -> None:
         broker_is_up(draft)  # A topic may have allowed unclean elections since its last replica returned.
         if state.settings.auto_leader_rebalance_enable:
             give_back_to_preferred(draft)
-    queue, active.queue = active.queue, []
+    queue = active.queue
+    active.queue = []
     if _lacks_topics(state):
         topics.create_initial(draft, [request for _, request in queue], _has_waited(state))
     answers = [(source, _carry_out_once(state, draft, request)) for source, request in queue]
@@ -215,7 +223,8 @@ def decide(state: State) -> None:
 def _propose(state: State, draft: Draft, answers: list[tuple[str, Response]]) -> None:
     active = state.active
     state.effects += draft.notes
-    active.deciding, active.answers = draft.offset, answers
+    active.deciding = draft.offset
+    active.answers = answers
     effects, result = state.quorum.ask(Carried(MetadataRecords(tuple(draft.records))), state.now)
     state.effects += effects
     assert result == Ok(draft.offset), f"the metadata quorum put records of offset {draft.offset} at {result}"
@@ -224,7 +233,9 @@ def _propose(state: State, draft: Draft, answers: list[tuple[str, Response]]) ->
 
 def _silent(state: State) -> list[str]:
     """Brokers that are not fenced and have sent no heartbeat for a session timeout."""
-    known, contact, patience = state.image.brokers, state.active.contact, state.settings.broker_session_timeout
+    known = state.image.brokers
+    contact = state.active.contact
+    patience = state.settings.broker_session_timeout
     silent = [
         name
         for name, broker in known.items()

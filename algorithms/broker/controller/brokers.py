@@ -37,7 +37,8 @@ BLOCK = 1_000
 
 def register(draft: Draft, request: BrokerRegistrationRequest) -> BrokerRegistrationResponse:
     """Register a new life of a broker. It starts fenced, and other brokers take over what its last life led."""
-    broker, header = request.broker, (request.client_id, request.correlation_id)
+    broker = request.broker
+    header = (request.client_id, request.correlation_id)
     known = draft.image.brokers.get(broker)
     if known is not None and known.incarnation == request.incarnation:
         return BrokerRegistrationResponse(*header, broker_epoch=known.broker_epoch)  # A second copy.
@@ -88,14 +89,16 @@ def leave(draft: Draft, request: BrokerHeartbeatRequest, active: Controller) -> 
 
     The broker is fenced, and may stop, once every active broker has reported the metadata in which it leads nothing.
     """
-    image, name = draft.image, request.broker
+    image = draft.image
+    name = request.broker
     if why_stale(image, name, request.broker_epoch) is not Error.NONE:
         return status(image, request)
     if not image.brokers[name].is_shutting_down:
         leads = any(each.leader == name for each in image.partitions.values())
         active.handed_over[name] = draft.offset if leads else -1
         heartbeat(draft, request)
-    known, awaited = image.brokers[name], active.handed_over.get(name, -1)
+    known = image.brokers[name]
+    awaited = active.handed_over.get(name, -1)
     if not known.is_fenced:
         if any(active.reported.get(each, -1) < awaited for each in image.active_brokers()):
             return replace(status(image, request), should_shut_down=False)

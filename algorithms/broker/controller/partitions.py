@@ -84,7 +84,8 @@ def reassign(draft: Draft, request: AlterPartitionReassignmentsRequest) -> Admin
     if strangers or len(dict.fromkeys(request.replicas)) < len(request.replicas):
         what = f"{strangers[0]} is not a broker" if strangers else "a broker can hold only one replica of a partition"
         return AdministrationResponse(*header, Error.INVALID_REPLICA_ASSIGNMENT, what)
-    target, before = request.replicas, record.replicas
+    target = request.replicas
+    before = record.replicas
     adding = tuple(each for each in target if each not in _held(record))
     removing = tuple(each for each in before if each not in target)
     moving = msgspec.structs.replace(

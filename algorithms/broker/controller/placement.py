@@ -20,7 +20,8 @@ def place(draft: Draft, turn: int, factor: int) -> tuple[str, ...]:
     others = [brokers[(turn + 1 + (step + shift) % (count - 1)) % count] for step in range(count - 1)]
     down = _alternating(draft, tuple(sorted(name for name in image.brokers if name not in brokers)))
     followers = [*others, *(down[(turn + step) % len(down)] for step in range(len(down)))]
-    chosen, racks = [leader], [image.brokers[leader].rack]
+    chosen = [leader]
+    racks = [image.brokers[leader].rack]
     while len(chosen) < min(factor, count):
         fresh = [each for each in others if each not in chosen and image.brokers[each].rack not in racks]
         following = fresh[0] if fresh else next(each for each in others if each not in chosen)
@@ -43,7 +44,8 @@ def _is_even(draft: Draft, chosen: list[str]) -> bool:
 def _striped(draft: Draft, leader: str, followers: list[str], factor: int) -> tuple[str, ...]:
     """Take one broker of each rack in turn, as StripedReplicaPlacer does. A rack that has only fenced brokers left
     gives one of those."""
-    brokers, chosen = draft.image.brokers, [leader]
+    brokers = draft.image.brokers
+    chosen = [leader]
     while len(chosen) < factor:
         held = Counter(brokers[name].rack for name in chosen)
         left = (name for name in followers if name not in chosen)

@@ -42,7 +42,8 @@ MOST_PARTITIONS = 2_000
 
 def create(draft: Draft, request: CreateTopicsRequest) -> AdministrationResponse:
     header = request.client_id, request.correlation_id
-    topic, image = request.topic, draft.image
+    topic = request.topic
+    image = draft.image
     if not is_topic_name(topic) or (topic in INTERNAL and not request.internal):
         return AdministrationResponse(*header, Error.INVALID_TOPIC_EXCEPTION)
     if topic in image.topics:
@@ -83,7 +84,8 @@ def create(draft: Draft, request: CreateTopicsRequest) -> AdministrationResponse
 def create_initial(draft: Draft, waiting: Sequence[Record], has_waited: bool) -> None:
     """Create the `initial_topics` if their time has come: all brokers are up, so that each gets its share, or the rest
     seem to be down, or one of the `waiting` requests is for another topic."""
-    settings, up = draft.settings, len(draft.image.active_brokers())
+    settings = draft.settings
+    up = len(draft.image.active_brokers())
     expected = len(settings.brokers(draft.nodes))
     factor = min(settings.default_replication_factor, expected)
     is_pressed = any(isinstance(each, CreateTopicsRequest) for each in waiting)
@@ -177,7 +179,8 @@ def _why_not_altered(
         return Error.INVALID_TOPIC_EXCEPTION, f"{request.topic} is internal, and clients cannot alter it"
     if not request.partitions:
         return Error.NONE, ""
-    more, factor = request.partitions - len(partitions), len(partitions[0].replicas)
+    more = request.partitions - len(partitions)
+    factor = len(partitions[0].replicas)
     if not more:
         return Error.INVALID_PARTITIONS, f"{request.topic} already has {len(partitions)} partitions"
     if len(draft.image.partitions) + more > MOST_PARTITIONS:

@@ -177,7 +177,8 @@ def cooperative_sticky(members: Members, topics: Topics) -> Owned:
     for member in members:
         for partition in member.subscription.owned_partitions:
             if member.subscription.generation >= newest.get(partition, -2):
-                owners[partition], newest[partition] = member.member_id, member.subscription.generation
+                owners[partition] = member.member_id
+                newest[partition] = member.subscription.generation
     return {
         name: [partition for partition in partitions if owners.get(partition, name) == name]
         for name, partitions in target.items()

@@ -237,7 +237,8 @@ def _refuse(state: State, source: str, request: GroupRequest, error: Error) -> N
 
 def describe_group(state: State, source: str, request: DescribeGroupsRequest) -> None:
     """Answer with the group's state and members. This neither creates the group nor keeps its offsets from expiring."""
-    header, partition = (request.client_id, request.correlation_id), partition_of(state, GROUP, request.group)
+    header = (request.client_id, request.correlation_id)
+    partition = partition_of(state, GROUP, request.group)
     groups = state.groups.coordinated.get(partition) if partition is not None else None
     if groups is None:
         state.send(source, DescribeGroupsResponse(*header, Error.NOT_COORDINATOR))

@@ -34,7 +34,8 @@ def delete_group(state: State, replica: Replica, group: Group, source: str, requ
         state.send(source, response)
         return
     state.explain(rules.DELETE_GROUP, group=group.name)
-    group.deleted_in, group.consumer = group.generation, None
+    group.deleted_in = group.generation
+    group.consumer = None
     pending = (partition for each in group.pending.values() for partition in each)
     tombstones = drop(state, group, tuple(dict.fromkeys((*group.offsets, *pending))))
     last = KeyValue(f"group {group.name}", GroupDeleted(group.name, group.generation, "", "", ()), state.clock)

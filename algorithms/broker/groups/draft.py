@@ -41,7 +41,8 @@ class GroupDraft:
     """A group while it is being changed. A classic one is converted: its generation becomes all three epochs."""
 
     def __init__(self, state: State, group: Group) -> None:
-        self._state, self._group = state, group
+        self._state = state
+        self._group = group
         self._name = group.name
         self._notes: list[Note] = []
         self._now = group.consumer or _converted(state.image, group)
@@ -66,7 +67,8 @@ class GroupDraft:
 
     def write(self, replica: Replica) -> bool:
         """Append the group's record if it has changed. False: too few replicas are in sync, and nothing changes."""
-        state, group = self._state, self._group
+        state = self._state
+        group = self._group
         if self._now == group.consumer:
             return True
         if not state.enough_in_sync(replica):
@@ -141,7 +143,8 @@ class GroupDraft:
         return is_first
 
     def _reconcile(self, member_id: str, owned: Owned | None, request: Request) -> ConsumerMember:
-        before, known = self.member(member_id), self._group.members.get(member_id)
+        before = self.member(member_id)
+        known = self._group.members.get(member_id)
         assert before is not None, f"{member_id} was not admitted to {self._name}"
         member = reconciled(self._now, before, owned)
         if self._state.settings.full_commit_validation:
@@ -183,7 +186,8 @@ def _classic_member(image: Image, group: Group, member: Member) -> ConsumerMembe
     def with_ids(partitions: Iterable[TopicPartition]) -> Assignment:
         return tuple(sorted(AssignedPartition(each, image.topic_id(each.topic)) for each in partitions))
 
-    subscription, assigned = member.protocols[0].subscription, dict.fromkeys(group.assigned())
+    subscription = member.protocols[0].subscription
+    assigned = dict.fromkeys(group.assigned())
     return ConsumerMember(
         member.member_id,
         member.instance_id,

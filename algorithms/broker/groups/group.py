@@ -18,7 +18,8 @@ EMPTY = "Empty"
 PREPARING = "PreparingRebalance"
 COMPLETING = "CompletingRebalance"
 STABLE = "Stable"
-ASSIGNING, RECONCILING = "Assigning", "Reconciling"
+ASSIGNING = "Assigning"
+RECONCILING = "Reconciling"
 """With the consumer protocol: the target assignment is out of date, or a member has not reached it."""
 REBALANCING = (PREPARING, COMPLETING, ASSIGNING, RECONCILING)
 NEVER = 1 << 62
@@ -176,7 +177,8 @@ class Group:
         """
         partition = committed.partition
         if at >= self.written_at.get(partition, at):
-            self.offsets[partition], self.written_at[partition] = committed, at
+            self.offsets[partition] = committed
+            self.written_at[partition] = at
 
     def forget(self, partition: TopicPartition) -> None:
         """Drop every offset committed for the partition."""
@@ -292,13 +294,17 @@ def stored(group: Group) -> GroupStored:
 
 def restore(group: Group, found: GroupStored, now: int) -> None:
     """Become the group that was stored, with new sessions."""
-    group.generation, group.protocol, group.leader = found.generation, found.protocol, found.leader
+    group.generation = found.generation
+    group.protocol = found.protocol
+    group.leader = found.leader
     if isinstance(found, GroupDeleted):
         group.deleted_in = found.generation
-    group.members, group.consumer = {}, None
+    group.members = {}
+    group.consumer = None
     for each in found.members:
         member = Member(each.member_id, each.instance_id, each.client, (each.session_timeout, each.rebalance_timeout))
-        member.protocols, member.assignment = each.protocols, each.assignment
+        member.protocols = each.protocols
+        member.assignment = each.assignment
         member.assignment_data = each.assignment_data
         member.begin_session(now)
         group.members[each.member_id] = member
@@ -308,9 +314,14 @@ def restore(group: Group, found: GroupStored, now: int) -> None:
 def adopt(group: Group, found: ConsumerGroup, now: int, session_timeout: int) -> None:
     """Become this group of the consumer protocol. Members that it already had keep their deadlines."""
     before = group.members if group.consumer is not None else {}
-    group.deadline, group.is_writing = NEVER, False
-    group.consumer, group.generation, group.protocol, group.leader = found, found.epoch, found.assignor, ""
-    group.members, group.state = {}, _state_of(found)
+    group.deadline = NEVER
+    group.is_writing = False
+    group.consumer = found
+    group.generation = found.epoch
+    group.protocol = found.assignor
+    group.leader = ""
+    group.members = {}
+    group.state = _state_of(found)
     for each in found.members:
         timeouts = each.session_timeout or session_timeout, each.rebalance_timeout
         member = before.get(each.member_id) or Member(each.member_id, each.instance_id, each.client, timeouts)
@@ -320,7 +331,8 @@ def adopt(group: Group, found: ConsumerGroup, now: int, session_timeout: int) ->
             member.revoke_by = now + each.rebalance_timeout if each.revoking else NEVER
         if member.consumer is None or member.consumer.written_by != each.written_by:
             member.heard = each.written_by
-        member.consumer, (member.session_timeout, member.rebalance_timeout) = each, timeouts
+        member.consumer = each
+        (member.session_timeout, member.rebalance_timeout) = timeouts
         member.protocols = (GroupProtocol(found.assignor, _subscription_of(each)),)
         member.assignment = partitions_of(each.held)
         group.members[each.member_id] = member

@@ -48,7 +48,8 @@ class AnswerHeld(Record, frozen=True):
 
 def heartbeat(state: State, replica: Replica, group: Group, source: str, request: Heartbeat) -> None:
     """Handle a ConsumerGroupHeartbeat."""
-    header, known = (request.client_id, request.correlation_id), group.members.get(request.member_id)
+    header = (request.client_id, request.correlation_id)
+    known = group.members.get(request.member_id)
     if known is not None and is_repeated(known, request):
         _repeat(state, replica, group, known, source, request)
         return
@@ -135,7 +136,8 @@ def _wrong_protocol(group: Group, request: Heartbeat) -> Refusal | None:
 
 def _fencing(group: Group, request: Heartbeat) -> Refusal | None:
     """A static member that is present keeps its instance id against a newcomer, unless it is a classic one."""
-    static, known = group.static_member(request.instance_id), group.members.get(request.member_id)
+    static = group.static_member(request.instance_id)
+    known = group.members.get(request.member_id)
     if static is not None and static is not known:
         if request.member_epoch != JOINING:
             return Error.FENCED_INSTANCE_ID, ""
@@ -223,4 +225,5 @@ def check_deadlines(state: State, replica: Replica, group: Group) -> None:
     if not draft.write(replica):
         again = state.now + state.settings.group_consumer_heartbeat_interval
         for each in late:
-            each.deadline, each.revoke_by = max(each.deadline, again), max(each.revoke_by, again)
+            each.deadline = max(each.deadline, again)
+            each.revoke_by = max(each.revoke_by, again)

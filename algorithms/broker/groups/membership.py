@@ -77,11 +77,13 @@ def join(state: State, group: Group, source: str, request: JoinGroupRequest) -> 
     if error is not Error.NONE:
         state.send(source, JoinGroupResponse(asker.client_id, asker.correlation_id, error))
         return
-    known, group.consumer = list(group.members), None
+    known = list(group.members)
+    group.consumer = None
     member = group.members.get(request.member_id) or _admit(state, group, source, request)
     stays = _may_stay(state, group, member, request, is_new=member.member_id not in known)
     member.protocols = request.protocols
-    member.session_timeout, member.rebalance_timeout = request.session_timeout, request.rebalance_timeout
+    member.session_timeout = request.session_timeout
+    member.rebalance_timeout = request.rebalance_timeout
     member.begin_session(state.now)
     if stays:
         _stay(state, group, member, asker)
@@ -121,7 +123,8 @@ def _admit(state: State, group: Group, source: str, request: JoinGroupRequest) -
 
     The old member id is fenced, in case the earlier process still runs.
     """
-    instance, member_id = request.instance_id, member_id_for(request)
+    instance = request.instance_id
+    member_id = member_id_for(request)
     timeouts = request.session_timeout, request.rebalance_timeout
     before = group.static_member(instance)
     if before is None:
@@ -135,17 +138,21 @@ def _admit(state: State, group: Group, source: str, request: JoinGroupRequest) -
         }
         group.leader = member_id if group.leader == before.member_id else group.leader
         dismiss(state, before, Error.FENCED_INSTANCE_ID)
-        before.member_id, before.client, before.is_recorded = member_id, source, False
+        before.member_id = member_id
+        before.client = source
+        before.is_recorded = False
     return before
 
 
 def dismiss(state: State, member: Member, error: Error) -> None:
     """Answer what the member still waits for with this error."""
     if member.joining is not None:
-        source, header = member.joining.source, member.joining.header
+        source = member.joining.source
+        header = member.joining.header
         state.send(source, JoinGroupResponse(*header, error))
     if member.syncing is not None:
-        source, header = member.syncing.source, member.syncing.header
+        source = member.syncing.source
+        header = member.syncing.header
         state.send(source, SyncGroupResponse(*header, error))
     member.joining = member.syncing = None
 
@@ -211,7 +218,8 @@ def _member_written(state: State, group: Group, member_id: str, error: Error) ->
     member.is_recorded |= error is Error.NONE
     if group.state != STABLE or member.joining is None:
         return
-    asker, member.joining = member.joining, None
+    asker = member.joining
+    member.joining = None
     member.begin_session(state.now)
     if error is Error.NONE:
         _answer_join(state, group, member, asker, skip=True)
@@ -226,7 +234,8 @@ def _rebalance(state: State, group: Group, why: Words) -> None:
     """Start the join phase. An empty group waits a little, so that members started together share one generation."""
     for member in group.members.values():
         if member.syncing is not None:
-            source, header = member.syncing.source, member.syncing.header
+            source = member.syncing.source
+            header = member.syncing.header
             state.send(source, SyncGroupResponse(*header, Error.REBALANCE_IN_PROGRESS))
             member.syncing = None
             member.begin_session(state.now)
@@ -263,7 +272,8 @@ def _complete_join(state: State, group: Group) -> None:
     group.is_writing = False
     if not group.members:
         group.leader = group.protocol = ""
-        group.state, group.deadline = EMPTY, NEVER
+        group.state = EMPTY
+        group.deadline = NEVER
         state.explain(rules.EMPTY_GROUP, group=group.name)
         _write(state, group, AssignmentWritten(group.generation))
         return
@@ -278,7 +288,8 @@ def _complete_join(state: State, group: Group) -> None:
     )
     for member in group.members.values():
         if member.joining is not None:
-            asker, member.joining = member.joining, None
+            asker = member.joining
+            member.joining = None
             member.begin_session(state.now)
             _answer_join(state, group, member, asker)
 
@@ -323,13 +334,15 @@ def sync(state: State, group: Group, source: str, request: SyncGroupRequest) -> 
         given = {each.member_id: each for each in request.assignments}
         for each in group.members.values():
             part = given.get(each.member_id) or MemberAssignment(each.member_id, ())
-            each.assignment, each.assignment_data = part.partitions, part.data
+            each.assignment = part.partitions
+            each.assignment_data = part.data
         group.is_writing = True
         _write(state, group, AssignmentWritten(group.generation))
 
 
 def _assignment(group: Group, member: Member, header: tuple[str, int]) -> SyncGroupResponse:
-    partitions, data = member.assignment, member.assignment_data
+    partitions = member.assignment
+    data = member.assignment_data
     if data is None:
         return SyncGroupResponse(*header, protocol=group.protocol, partitions=partitions)
     return ExternalSyncGroupResponse(*header, protocol=group.protocol, partitions=partitions, data=data)
@@ -342,7 +355,8 @@ def _assignment_written(state: State, group: Group, generation: int, error: Erro
     group.is_writing = False
     for member in group.members.values():
         if member.syncing is not None:
-            source, header = member.syncing.source, member.syncing.header
+            source = member.syncing.source
+            header = member.syncing.header
             member.syncing = None
             member.begin_session(state.now)
             answer = _assignment(group, member, header) if error is Error.NONE else SyncGroupResponse(*header, error)

@@ -34,8 +34,10 @@ from algorithms.broker.state import State
 
 def join(state: State, replica: Replica, group: Group, source: str, request: JoinGroupRequest) -> None:
     """Move the member one step towards its target. It need not wait for any other."""
-    header, member_id = (request.client_id, request.correlation_id), request.member_id or member_id_for(request)
-    known, error = group.members.get(member_id), why_not_admitted(state, group, request)
+    header = (request.client_id, request.correlation_id)
+    member_id = request.member_id or member_id_for(request)
+    known = group.members.get(member_id)
+    error = why_not_admitted(state, group, request)
     if known is not None and is_repeated(known, request):
         if known.heard != header:
             return
@@ -114,7 +116,8 @@ def _hear(
     state: State, group: Group, request: SyncGroupRequest | HeartbeatRequest
 ) -> tuple[Error, ConsumerMember | None]:
     """The sender if it is a classic member in its current epoch, whose session then restarts; or else the error."""
-    static, member = group.static_member(request.instance_id), group.members.get(request.member_id)
+    static = group.static_member(request.instance_id)
+    member = group.members.get(request.member_id)
     if static is not None and static is not member:
         return Error.FENCED_INSTANCE_ID, None
     if member is None or member.consumer is None or not member.consumer.protocols:

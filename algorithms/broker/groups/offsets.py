@@ -65,7 +65,8 @@ def commit(state: State, replica: Replica, group: Group, source: str, request: O
         return
     if (member := group.members.get(request.member_id)) is not None and member.consumer is None:
         member.begin_session(state.now)
-    offsets, refused = _acceptable(state, request.offsets), _missing(state, request.offsets)
+    offsets = _acceptable(state, request.offsets)
+    refused = _missing(state, request.offsets)
     if offsets:
         then = GroupWritten(group.name, OffsetsWritten(*asker, offsets, replica.log.end_offset, refused))
         append_as_leader(state, replica, RecordBatch(_store(state, group, asker, offsets)), then, state.commit_deadline)

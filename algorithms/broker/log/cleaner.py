@@ -38,7 +38,8 @@ def retention_start(
     Times are in us; 0 switches a bound off. `with_active` lets the active segment go too, as Kafka does. A segment
     that compaction has emptied has no age; `with_empty` lets it go with the next one.
     """
-    start, size = log.start_offset, log.size
+    start = log.start_offset
+    size = log.size
     ends = [each.base_offset for each in log.segments[1:]] + ([log.end_offset] if with_active else [])
     for segment, end in zip(log.segments, ends, strict=False):
         newest = segment.max_timestamp
@@ -46,7 +47,8 @@ def retention_start(
         large = retention_bytes and size - segment.size >= retention_bytes
         if end > upto or not (old or large or (with_empty and newest is None)):
             break
-        start, size = end if old or large else start, size - segment.size
+        start = end if old or large else start
+        size = size - segment.size
     return start
 
 
@@ -75,7 +77,8 @@ def compacted(
     end = min(upto, log.segments[-1].base_offset)
     if not log.batches or log.batches[0].next_offset > end:
         return None
-    aborted, landmarks = _aborted(log), _landmarks(log)
+    aborted = _aborted(log)
+    landmarks = _landmarks(log)
     last = _last_of_keys(log, end, aborted)
     kept: list[RecordBatch] = []
     purged_offset = 0
@@ -101,7 +104,8 @@ def _loses_an_epoch(log: PartitionLog, kept: list[RecordBatch]) -> bool:
 
     Followers learn the epochs only from batches, and so does a restart whose checkpoint is older than they are.
     """
-    offset, epoch = log.batches[0].base_offset, log.batches[0].partition_leader_epoch
+    offset = log.batches[0].base_offset
+    epoch = log.batches[0].partition_leader_epoch
     if not kept or kept[0].base_offset == offset:
         return False
     return kept[0].partition_leader_epoch != epoch or 0 <= log.epochs.epoch_at(offset - 1) < epoch

@@ -53,7 +53,8 @@ class Roll(NamedTuple):
         if not segment.batches:
             return False
         full = self.segment_bytes and segment.size + size > self.segment_bytes
-        first, newest = segment.first_timestamp, batch.max_timestamp
+        first = segment.first_timestamp
+        newest = batch.max_timestamp
         if not self.segment_time or first is None or newest is None:
             return bool(full)
         return bool(full) or newest - first > self.segment_time
@@ -156,7 +157,10 @@ class PartitionLog:
 
     def _rebuild(self, batches: list[RecordBatch], end_offset: int, active: int = -1) -> None:
         """Hold only `batches`. A segment begins at `active`, whatever the size of the one before."""
-        start, first, epochs, purged = self.start_offset, self.first, self.epochs, self.purged_offset
+        start = self.start_offset
+        first = self.first
+        epochs = self.epochs
+        purged = self.purged_offset
         self.begin_at(batches[0].base_offset if batches else min(start, end_offset), first)
         self.epochs = epochs
         for batch in batches:
@@ -191,7 +195,8 @@ class PartitionLog:
     def replace(self, batches: list[RecordBatch]) -> Append:
         """Replace the batches by what compaction has left of them. Start, end and active segment stay, so that the
         older segments can be cleaned again."""
-        start, end = self.start_offset, self.end_offset
+        start = self.start_offset
+        end = self.end_offset
         self._rebuild(batches, end, self.segments[-1].base_offset)
         self.start_offset = start
         return Append(self.journal, self.first, tuple(batches), False)

@@ -209,7 +209,10 @@ class Producers:
 
     def rebuild(self, batches: Iterable[RecordBatch], now: int) -> None:
         """Rebuild everything from the batches of the log."""
-        self._known, self._open, self._decided, self._aborted = {}, {}, [], []
+        self._known = {}
+        self._open = {}
+        self._decided = []
+        self._aborted = []
         for batch in batches:
             self.take(batch, now)
 

@@ -15,7 +15,9 @@ from algorithms.broker.messages.header import Request, Response
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Microseconds, Record
 
-JOINING, LEAVING, AWAY = 0, -1, -2
+JOINING = 0
+LEAVING = -1
+AWAY = -2
 """In place of a member epoch. `AWAY` is a static member that leaves and means to come back."""
 
 Owned = tuple[tuple[int, int], ...]

@@ -90,7 +90,8 @@ def long_poll_ended(state: State, key: tuple[str, int]) -> None:
 def answer_parked(state: State) -> None:
     """At the end of a turn: answer the parked fetches that have something new in a partition that changed."""
     while state.touched:
-        touched, state.touched = state.touched, {}
+        touched = state.touched
+        state.touched = {}
         keys: dict[tuple[str, int], None] = {}
         for partition in touched:
             if replica := state.replicas.get(partition):
@@ -119,7 +120,9 @@ def release_parked(state: State, replica: Replica) -> None:
 
 def _news(state: State, request: FetchRequest) -> tuple[FetchedPartition, ...]:
     """What is new for this reader; empty if the fetch should wait."""
-    news, full, is_urgent = [], [], False
+    news = []
+    full = []
+    is_urgent = False
     for each in _read_all(state, request):
         if each.error is not Error.NONE or each.diverging or each.preferred_read_replica:
             is_urgent = True
@@ -218,7 +221,8 @@ def _out_of_range(replica: Replica, asked: FetchPartition) -> FetchedPartition:
 
 
 def _batches(replica: Replica, request: FetchRequest, asked: FetchPartition, room: int) -> FetchedPartition:
-    log, offset = replica.log, asked.fetch_offset
+    log = replica.log
+    offset = asked.fetch_offset
     stable = replica.advance_stable_offset() if request.read_committed else replica.high_watermark
     upto = None if request.replica else stable
     end = log.end_offset if upto is None else upto
@@ -262,7 +266,8 @@ def _list(state: State, request: ListOffsetsRequest, asked: OffsetAsked) -> Offs
 def _list_readable(replica: Replica, asked: ExternalOffsetAsked, read_committed: bool) -> OffsetListed:
     """A new leader's high watermark may be behind the one that its predecessor has told clients. Until it has caught
     up, the leader names no offset that depends on it, so that the end of a partition never goes back (KIP-207)."""
-    partition, log = asked.partition, replica.log
+    partition = asked.partition
+    log = replica.log
     if 0 <= asked.current_leader_epoch != replica.leader_epoch:
         return OffsetListed(partition, _wrong_epoch(replica, asked.current_leader_epoch))
     if asked.timestamp == EARLIEST:
@@ -312,7 +317,8 @@ def _epoch_end(state: State, asked: EpochAsked) -> EpochEndOffset:
 
 def _epoch_end_for_consumer(state: State, asked: EpochAsked) -> EpochEndOffset:
     """A consumer whose position is beyond the answer has read records that were truncated since (KIP-320)."""
-    partition, replica = asked.partition, state.leading(asked.partition)
+    partition = asked.partition
+    replica = state.leading(asked.partition)
     if replica is None:
         return EpochEndOffset(partition, state.why_not_leading(partition))
     if 0 <= asked.current_leader_epoch != replica.leader_epoch:

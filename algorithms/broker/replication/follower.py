@@ -112,7 +112,8 @@ def _fetch(state: State, number: int, ready: list[TopicPartition], max_bytes: in
 def _position(replica: Replica, by_epoch: bool) -> FetchPartition:
     log = replica.log
     last = log.epochs.latest if by_epoch else NO_EPOCH
-    epoch, start = replica.leader_epoch, log.start_offset
+    epoch = replica.leader_epoch
+    start = log.start_offset
     return FetchPartition(replica.partition, log.end_offset, epoch, last, start, replica.topic_id, log.purged_offset)
 
 

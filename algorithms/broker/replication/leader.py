@@ -65,7 +65,8 @@ def advance_high_watermark(state: State, replica: Replica) -> None:
     replica that leaves the ISR then still has everything that is committed, on which eligible leader replicas rely
     (KIP-966).
     """
-    leading, slowest = replica.leading, replica.log.end_offset
+    leading = replica.leading
+    slowest = replica.log.end_offset
     if leading is None or slowest <= replica.high_watermark:
         return
     is_strict = state.settings.strict_min_isr or state.settings.eligible_leader_replicas_enable
@@ -113,7 +114,8 @@ def _complete_delayed(state: State, replica: Replica, leading: Leading) -> None:
 
 def fail_delayed(state: State, leading: Leading) -> None:
     """This broker stops leading. The records may still be committed: the next leader decides."""
-    delayed, leading.delayed = leading.delayed, []
+    delayed = leading.delayed
+    leading.delayed = []
     for each in delayed:
         state.complete(each.then, Error.NOT_LEADER_OR_FOLLOWER)
 
@@ -270,7 +272,9 @@ def delete_records(state: State, source: str, request: DeleteRecordsRequest) -> 
     It has succeeded only when every in-sync follower has done the same, or the records would come back with the next
     leader. Until then the answer is REQUEST_TIMED_OUT, and the client asks again.
     """
-    partition, offset, replica = request.partition, request.offset, state.leading(request.partition)
+    partition = request.partition
+    offset = request.offset
+    replica = state.leading(request.partition)
     if replica is None or replica.leading is None:
         error = state.why_not_leading(partition)
     elif state.topic_setting(partition.topic, "cleanup_policy") == "compact":

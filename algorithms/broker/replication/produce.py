@@ -69,7 +69,8 @@ def _append(
     state: State, number: int, request: ProduceRequest, each: PartitionBatch
 ) -> PartitionProduceResponse | None:
     """The answer for one partition; None if `produce_written` gives it, now or later."""
-    partition, batch = each.partition, each.batch
+    partition = each.partition
+    batch = each.batch
     replica = state.leading(partition)
     if replica is not None and batch.is_transactional and is_lenient(state, batch):
         _note_sequence(replica, batch)
@@ -106,7 +107,8 @@ def is_lenient(state: State, batch: RecordBatch) -> bool:
 def _note_sequence(replica: Replica, batch: RecordBatch) -> None:
     """A leader that has turned a transaction's first batch away lets no later one overtake it (KIP-890)."""
     assert replica.leading is not None, f"only a leader takes batches for {replica.partition}"
-    lowest, who = replica.leading.lowest_sequences, (batch.producer_id, batch.producer_epoch)
+    lowest = replica.leading.lowest_sequences
+    who = (batch.producer_id, batch.producer_epoch)
     if replica.producers.epoch_of(batch.producer_id) < 0:
         lowest[who] = min(batch.base_sequence, lowest.get(who, batch.base_sequence))
     else:

@@ -49,7 +49,8 @@ def _follow_as_before(state: State) -> None:
 
 def _assign(state: State, record: PartitionRecord) -> None:
     partition = record.partition
-    replica, topic_id = state.replicas.get(partition), state.image.topic_id(record.partition.topic)
+    replica = state.replicas.get(partition)
+    topic_id = state.image.topic_id(record.partition.topic)
     if replica is not None and replica.topic_id != topic_id:
         state.explain(rules.RECREATED_TOPIC, partition=partition)
         _drop(state, partition)
@@ -71,10 +72,12 @@ def _assign(state: State, record: PartitionRecord) -> None:
 
 
 def _become_leader(state: State, replica: Replica, record: PartitionRecord) -> None:
-    partition, log = replica.partition, replica.log
+    partition = replica.partition
+    log = replica.log
     _resign(state, replica)
     unfollow(state, partition)
-    replica.leader, replica.leader_epoch = state.name, record.leader_epoch
+    replica.leader = state.name
+    replica.leader_epoch = record.leader_epoch
     replica.leading = Leading(log.end_offset)
     replica.leading.adopt(record, state.name, state.now)
     log.epochs.assign(record.leader_epoch, log.end_offset)
@@ -93,7 +96,8 @@ def _become_follower(state: State, replica: Replica, record: PartitionRecord) ->
     was_leader = replica.leading is not None
     _resign(state, replica)
     unfollow(state, partition)
-    replica.leader, replica.leader_epoch = record.leader, record.leader_epoch
+    replica.leader = record.leader
+    replica.leader_epoch = record.leader_epoch
     release_parked(state, replica)
     if was_leader:
         rule = rules.CEASE_TO_LEAD if record.leader else rules.CEASE_FOR_NOBODY
@@ -106,7 +110,8 @@ def _become_follower(state: State, replica: Replica, record: PartitionRecord) ->
 
 def _resign(state: State, replica: Replica) -> None:
     """End the leadership, if there is one, and what depends on it."""
-    leading, replica.leading = replica.leading, None
+    leading = replica.leading
+    replica.leading = None
     if leading is not None:
         fail_delayed(state, leading)
         if replica.partition.topic == OFFSETS_TOPIC:

@@ -15,7 +15,9 @@ from algorithms.broker.state import State
 from algorithms.broker.topics import unused_settings
 from algorithms.units import MS
 
-TYPE, AFTER, BEFORE = "message.timestamp.type", "message.timestamp.after.max.ms", "message.timestamp.before.max.ms"
+TYPE = "message.timestamp.type"
+AFTER = "message.timestamp.after.max.ms"
+BEFORE = "message.timestamp.before.max.ms"
 DEFAULTS = {TYPE: "CreateTime", AFTER: "3600000", BEFORE: str((1 << 63) - 1)}
 NO_TIMESTAMP = -MS
 
@@ -31,7 +33,8 @@ def has_invalid_timestamp(state: State, topic: str, batch: ExternalBatch, date: 
     settings = _settings(state, topic)
     if not date or settings[TYPE] != "CreateTime":
         return False
-    earliest, latest = date - int(settings[BEFORE]) * MS, date + int(settings[AFTER]) * MS
+    earliest = date - int(settings[BEFORE]) * MS
+    latest = date + int(settings[AFTER]) * MS
     return any(not earliest <= each.timestamp <= latest and each.timestamp != NO_TIMESTAMP for each in batch.records)
 
 

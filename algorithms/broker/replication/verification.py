@@ -24,7 +24,8 @@ def verify(state: State, replica: Replica, transactional_id: str, batch: RecordB
     """
     if replica.leading is None or not _needs_verification(state, replica, batch):
         return Error.NONE
-    verifications, who = replica.leading.verifications, (batch.producer_id, batch.producer_epoch)
+    verifications = replica.leading.verifications
+    who = (batch.producer_id, batch.producer_epoch)
     if who not in verifications:
         verifications[who] = Verification(state.correlation(), Error.COORDINATOR_NOT_AVAILABLE)
     number, error = verifications[who]

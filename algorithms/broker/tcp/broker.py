@@ -33,7 +33,9 @@ class TcpBroker(BrokerMachine):
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         state = self.state
-        active, epoch, applied = state.active, state.active.epoch, state.raft.last_applied
+        active = state.active
+        epoch = state.active.epoch
+        applied = state.raft.last_applied
         effects = BrokerMachine.handle(self, event, now)
         if state.active is not active:
             _refuse_undecided(state, active)

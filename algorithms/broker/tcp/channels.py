@@ -16,8 +16,13 @@ SETUP_TIMEOUT = 10 * SECOND
 TRANSACTIONS_TIMEOUT = 30 * SECOND
 """request.timeout.ms. Coordinators repeat their requests anyway, so TCP is left to end a silent connection."""
 
-DATA, COORDINATOR, ADMIN = "data", "coordinator", "admin"
-REPLICATION, HEARTBEAT, REGISTRATION, QUORUM = "replication", "heartbeat", "registration", "quorum"
+DATA = "data"
+COORDINATOR = "coordinator"
+ADMIN = "admin"
+REPLICATION = "replication"
+HEARTBEAT = "heartbeat"
+REGISTRATION = "registration"
+QUORUM = "quorum"
 QUORUM_REPLIES = (AppendEntriesResponse, InstallSnapshotResponse, RequestVoteResponse)
 
 
@@ -25,7 +30,8 @@ def _on(name: str, *kinds: type[Record], connect_timeout: int = 0, user_timeout:
     return {kind: Channel(name, issubclass(kind, Response), connect_timeout, user_timeout) for kind in kinds}
 
 
-WRITE, UNANSWERED_WRITE = Channel(DATA, mutes=True), Channel(DATA)
+WRITE = Channel(DATA, mutes=True)
+UNANSWERED_WRITE = Channel(DATA)
 """A broker reads a connection's next request when it has answered the last (SocketServer). So a write that waits for
 replicas holds up the producer's other partitions on that broker."""
 

@@ -13,7 +13,8 @@ from algorithms.broker.messages import Response
 from algorithms.broker.tcp.session import TcpSession
 from algorithms.units import MS
 
-HEARTBEAT, COMMIT = "consumer heartbeat", "consumer commit"
+HEARTBEAT = "consumer heartbeat"
+COMMIT = "consumer commit"
 
 
 class JavaConsumer(Consumer):

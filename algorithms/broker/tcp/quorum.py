@@ -95,7 +95,8 @@ class KRaft(Inner):
 
     def _ask(self, request: Send, effects: list[Effect]) -> None:
         """Raft keeps asking a silent node, so the timeout of its requests needs no timer."""
-        peer, now = self.peer(request.target), self._raft.now
+        peer = self.peer(request.target)
+        now = self._raft.now
         if peer.waits_since is not None and now - peer.waits_since >= self._settings.controller_quorum_request_timeout:
             peer.close(effects)
         peer.unsent = request

@@ -59,7 +59,8 @@ class TcpState(State):
     # ------------------------------------------------------------ requests that are repeated until they are answered
 
     def ask_again(self, number: int) -> None:
-        request, settings = self.asked[number], self.settings
+        request = self.asked[number]
+        settings = self.settings
         channel = channel_of(request, True).name
         controller = self._controllers.setdefault(channel, self.controller or self._any_voter())
         self.awaited[number] = controller, channel

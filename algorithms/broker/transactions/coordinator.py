@@ -115,9 +115,11 @@ def _why_not(transaction: Transaction | None, request: TransactionRequest) -> Er
 def producer_ids_allocated(state: State, response: AllocateProducerIdsResponse) -> None:
     """A new block of producer ids has come: handle the requests that wait for one."""
     ids = state.transactions
-    waiting, ids.waiting_for_ids = ids.waiting_for_ids, []
+    waiting = ids.waiting_for_ids
+    ids.waiting_for_ids = []
     if response.error is Error.NONE:
-        ids.next_producer_id, ids.end_of_block = response.first, response.first + response.count
+        ids.next_producer_id = response.first
+        ids.end_of_block = response.first + response.count
     for source, request in waiting:
         if response.error is Error.NONE:
             transaction_request(state, source, request)

@@ -174,7 +174,8 @@ def _is_new(state: State, replica: Replica, request: WriteTxnMarkersRequest) -> 
     marker raises the producer's epoch, so the copy names an epoch that the log has already seen, and the producer's own
     late batches are refused in the same way. With version 1 nothing tells the two markers apart (KIP-890).
     """
-    producers, producer_id = replica.producers, request.producer_id
+    producers = replica.producers
+    producer_id = request.producer_id
     if (
         producers.epoch_of(producer_id) < request.producer_epoch
         or producers.last_marker(producer_id) < request.sequence
@@ -215,7 +216,8 @@ def _answer_if_complete(state: State, number: int) -> None:
 
 def describe_producers(state: State, source: str, request: DescribeProducersRequest) -> None:
     """List the open transactions of a partition, for an administrator who looks for one that hangs (KIP-664)."""
-    header, replica = (request.client_id, request.correlation_id), state.leading(request.partition)
+    header = (request.client_id, request.correlation_id)
+    replica = state.leading(request.partition)
     if replica is None:
         state.send(source, DescribeProducersResponse(*header, state.why_not_leading(request.partition)))
         return

@@ -120,12 +120,14 @@ def _first_epoch(state: State, coordinated: Coordinated, source: str, request: I
 
 def _next_epoch(state: State, transaction: Transaction, source: str, request: InitProducerIdRequest) -> None:
     now = transaction.now
-    producer_id, epoch = now.producer_id, now.producer_epoch + 1
+    producer_id = now.producer_id
+    epoch = now.producer_epoch + 1
     if now.producer_epoch >= LAST_EPOCH:
         fresh = next_producer_id(state, source, request)
         if fresh is None:
             return
-        producer_id, epoch = fresh, 0
+        producer_id = fresh
+        epoch = 0
     after = msgspec.structs.replace(
         now,
         producer_id=producer_id,
@@ -161,9 +163,11 @@ def add(
     They are on record before the producer writes to them, so a coordinator always knows where markers are needed.
     """
     if isinstance(request, AddPartitionsToTxnRequest):
-        asked, partitions = "partitions", request.partitions
+        asked = "partitions"
+        partitions = request.partitions
     else:
-        asked, group_partition = "offsets", partition_of(state, GROUP, request.group)
+        asked = "offsets"
+        group_partition = partition_of(state, GROUP, request.group)
         if group_partition is None:
             refuse(state, source, request, Error.COORDINATOR_NOT_AVAILABLE)
             return

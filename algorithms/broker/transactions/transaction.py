@@ -10,9 +10,12 @@ from algorithms.broker.messages import EndTxnRequest, InitProducerIdRequest
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Microseconds, Record
 
-EMPTY, ONGOING = "Empty", "Ongoing"
-PREPARE_COMMIT, PREPARE_ABORT = "PrepareCommit", "PrepareAbort"
-COMPLETE_COMMIT, COMPLETE_ABORT = "CompleteCommit", "CompleteAbort"
+EMPTY = "Empty"
+ONGOING = "Ongoing"
+PREPARE_COMMIT = "PrepareCommit"
+PREPARE_ABORT = "PrepareAbort"
+COMPLETE_COMMIT = "CompleteCommit"
+COMPLETE_ABORT = "CompleteAbort"
 LAST_EPOCH = 32_766
 """The largest producer epoch that a producer receives; after it comes a new producer id."""
 

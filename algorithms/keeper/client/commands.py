@@ -55,7 +55,8 @@ class Operation(Asker):
     __slots__ = ("client", "request_id")
 
     def __init__(self, client: Client, request_id: int) -> None:
-        self.client, self.request_id = client, request_id
+        self.client = client
+        self.request_id = request_id
 
     def replied(self, operation: Sendable, reply: Reply) -> None:
         self.client.end(self.request_id, outcome_of(operation, reply))
@@ -109,7 +110,8 @@ def on_timer(client: Client, timer: str) -> None:
 
 def _give_up(client: Client, request_id: int) -> None:
     """End a command without a reply: `Unknown` if it may have changed something."""
-    command, why = client.commands.get(request_id), Error.OPERATIONTIMEOUT.reason
+    command = client.commands.get(request_id)
+    why = Error.OPERATIONTIMEOUT.reason
     if isinstance(command, Pending):
         command.over = True
         sent = command.xid and isinstance(command.operation, CHANGES)

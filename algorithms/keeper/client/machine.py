@@ -39,7 +39,8 @@ class KeeperClient:
         """One turn at local time `now` (us). The first event of a life is `Started`."""
         effects: list[Effect] = []
         client = self.state
-        client.now, client.effects = now, effects
+        client.now = now
+        client.effects = effects
         client.channels.begin_turn(now, effects)
         if type(event) is Received:
             self._receive(event.source, event.message)

@@ -63,8 +63,11 @@ def connected(client: Client, message: ConnectResponse) -> None:
 
 
 def _accepted(client: Client, message: ConnectResponse) -> None:
-    is_new, client.had_session = message.session_id != client.session_id, True
-    client.session_id, client.password, client.timeout = message.session_id, message.password, message.timeout
+    is_new = message.session_id != client.session_id
+    client.had_session = True
+    client.session_id = message.session_id
+    client.password = message.password
+    client.timeout = message.timeout
     client.status = "read_only" if message.read_only else "connected"
     if message.read_only:
         rule = rules.CONNECTED_READ_ONLY if is_new else rules.RECONNECTED_READ_ONLY
@@ -78,7 +81,8 @@ def _accepted(client: Client, message: ConnectResponse) -> None:
         client.requests.waiting.appendleft(Pending(auth, Asker(), for_connection=True))
         _send_next(client)
     watches = client.watches.to_set()
-    client.is_setting_watches, client.has_pinged_ahead = bool(watches), False
+    client.is_setting_watches = bool(watches)
+    client.has_pinged_ahead = False
     if watches:
         client.send(SetWatches(client.notified_up_to, watches))
 
@@ -105,7 +109,8 @@ def try_another(client: Client, why: Words | str) -> None:
 
 def _connection_lost(client: Client) -> None:
     """A change without a reply may have been made, and asking again could make it twice. Reads are sent again."""
-    requests, again = client.requests, []
+    requests = client.requests
+    again = []
     client.has_lost_change |= any(isinstance(each.operation, CHANGES) for each in requests.sent)
     for pending in requests.sent:
         if pending.over:
@@ -168,7 +173,8 @@ def ping(client: Client) -> None:
 
 def _schedule_ping(client: Client) -> None:
     """Wake up after a third of the timeout without sending, or two thirds without hearing the server."""
-    client.heard_at, client.sent_at = min(client.heard_at, client.now), min(client.sent_at, client.now)
+    client.heard_at = min(client.heard_at, client.now)
+    client.sent_at = min(client.sent_at, client.now)
     until = min(client.sent_at + client.timeout // 3, client.heard_at + 2 * client.timeout // 3)
     client.set_timer("ping", max(1_000, until - client.now))
 
@@ -215,7 +221,8 @@ def expire(client: Client, gives_up: bool = False) -> None:
     """A server says that the session has expired, or the client `gives_up` on it. Open a new one."""
     client.explain(rules.CLIENT_GIVES_UP if gives_up else rules.CLIENT_EXPIRED, session=client.session_id)
     leave(client, "the session has expired")
-    client.session_id, client.password = 0, ""
+    client.session_id = 0
+    client.password = ""
     client.status = "expired"
     _session_lost(client)
     connect(client)
@@ -224,7 +231,8 @@ def expire(client: Client, gives_up: bool = False) -> None:
 def close(client: Client) -> None:
     """The client has ended its session. The next command opens a new one."""
     leave(client, "the session is closed")
-    client.session_id, client.password = 0, ""
+    client.session_id = 0
+    client.password = ""
     _session_lost(client)
     client.status = "closed"
 

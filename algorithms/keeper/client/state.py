@@ -189,7 +189,8 @@ class Recipe(Asker):
 
     def answer(self, outcome: Outcome) -> None:
         """End the command, and keep what the recipe holds."""
-        request_id, self.request_id = self.request_id, 0
+        request_id = self.request_id
+        self.request_id = 0
         if request_id:
             self.client.end(request_id, outcome)
 
@@ -261,7 +262,8 @@ class Tenancy(Recipe):
         if self.left_session not in (0, self.client.session_id):
             self.end(Ok(None))
             return
-        self.state, self.may_have_left = state, False
+        self.state = state
+        self.may_have_left = False
         self.answer(Failed(error.reason))
         successor = self.client.recipes.get((self.name, self.path))
         if successor is not None and successor is not self:

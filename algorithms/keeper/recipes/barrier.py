@@ -120,7 +120,8 @@ class BarrierRecipe(Tenancy):
 
     def _listed(self, listed: ChildrenAre) -> None:
         """Read the children that we do not know yet, and until we have entered also the one with our own name."""
-        self._children, self._version = listed.children, listed.stat.version
+        self._children = listed.children
+        self._version = listed.stat.version
         self._is_outdated = False
         names = [each for each in listed.children if each != READY and not self._knows(each)]
         for each in names:
@@ -154,7 +155,8 @@ class BarrierRecipe(Tenancy):
         elif is_own(self.client, found.stat) and self._may_have_left_before():
             self._change()  # A deposed leader cannot commit this write. The look after its reply is up to date.
         elif is_own(self.client, found.stat):
-            self.znode, self.may_have_znode = self._mine, True
+            self.znode = self._mine
+            self.may_have_znode = True
         elif is_of_former_session(self.client, found):
             Deletion(self.client, self._mine)
             self._look()
@@ -201,7 +203,9 @@ class BarrierRecipe(Tenancy):
             Deletion(self.client, self._mine)
             self._look()
         elif is_open and self._version > self._came:
-            self.state, self.waits_for, self._round = "inside", "", self._version
+            self.state = "inside"
+            self.waits_for = ""
+            self._round = self._version
             self.answer(Ok(None))
         elif is_open:
             self._change(Delete(self._ready))  # It belongs to no round.

@@ -68,7 +68,8 @@ class GroupRecipe(Tenancy):
                 self.stay("member", reply.error)
 
     def _joined(self) -> None:
-        self.state, self.waits_for = "member", ""
+        self.state = "member"
+        self.waits_for = ""
         self.answer(Ok(None))
 
     def _occupied(self, reply: Reply) -> None:

@@ -159,7 +159,9 @@ class LockRecipe(Tenancy):
 
     def _queue(self, znode: str, token: int) -> None:
         """The znode exists, and with it the place in the queue."""
-        self.znode, self.token, self.finding = znode, token, False
+        self.znode = znode
+        self.token = token
+        self.finding = False
         self._look()
 
     def _look(self) -> None:
@@ -196,11 +198,13 @@ class LockRecipe(Tenancy):
 
     def _decide(self, children: tuple[str, ...]) -> None:
         """Take the lock if no contender before this one blocks it; else watch the nearest one that does."""
-        mine, queue = name_of(self.znode), contenders(children, *self.rivals)
+        mine = name_of(self.znode)
+        queue = contenders(children, *self.rivals)
         before = [each for each in takewhile(lambda each: each.name != mine, queue) if self._blocks(each)]
         permits = min((self.permits, *(each.permits for each in before)))
         if mine not in children:
-            gone, self.znode = self.znode, ""
+            gone = self.znode
+            self.znode = ""
             self.end(Failed(f"the znode {gone}, its place in the queue, was deleted"))
         elif len(before) < permits:
             self._enter()
@@ -231,7 +235,8 @@ class LockRecipe(Tenancy):
             self._look()
 
     def _enter(self) -> None:
-        self.state, self.waits_for = self.inside, ""
+        self.state = self.inside
+        self.waits_for = ""
         rule = rules.LOCK if self.permits == 1 else rules.PERMIT
         self.client.explain(rule, path=self.path, znode=self.znode, count=self.permits, token=self.token)
         self.answer(Ok(self.token))
@@ -243,7 +248,8 @@ class LockRecipe(Tenancy):
             self.client.end(request_id, Failed(f"{self.client.name} is already leaving {self.path}"))
             return
         if self.request_id:
-            waiting, self.request_id = self.request_id, request_id
+            waiting = self.request_id
+            self.request_id = request_id
             self.client.end(waiting, Failed(f"{self.client.name} stopped waiting for {self.path}"))
         self.request_id = request_id
         self.begin_leaving()
@@ -268,7 +274,8 @@ class LockRecipe(Tenancy):
 
     def session_lost(self) -> None:
         """The znode is gone with the session."""
-        self.znode, self.finding = "", False
+        self.znode = ""
+        self.finding = False
         super().session_lost()
 
     def forget(self) -> None:

@@ -28,7 +28,8 @@ class EnqueueRecipe(Recipe):
 
     def begin(self, request_id: int, command: Record) -> None:
         assert isinstance(command, Enqueue), f"{command} enqueues nothing"
-        self.request_id, self.item = request_id, command.item
+        self.request_id = request_id
+        self.item = command.item
         self._create()
 
     def _create(self) -> None:

@@ -87,7 +87,9 @@ class Reclaim(CleanUp):
     __slots__ = ("client", "may_exist", "path", "recipe")
 
     def __init__(self, recipe: Tenancy, znode: str) -> None:
-        self.client, self.path, self.may_exist = recipe.client, znode, recipe.may_have_znode
+        self.client = recipe.client
+        self.path = znode
+        self.may_exist = recipe.may_have_znode
         self.recipe = recipe.name, recipe.path
         self.search()
 
@@ -119,7 +121,9 @@ class Sweep(CleanUp):
     __slots__ = ("client", "path", "prefix")
 
     def __init__(self, client: Client, path: str, prefix: str) -> None:
-        self.client, self.path, self.prefix = client, path, prefix
+        self.client = client
+        self.path = path
+        self.prefix = prefix
 
     def replied(self, operation: Sendable, reply: Reply) -> None:
         if isinstance(reply.result, Created):
@@ -161,7 +165,8 @@ class Directory(Asker):
         self.recipe = recipe
         self.error = Error.OK
         """The first error of an uninterrupted series; the later ones follow from it."""
-        path, paths = recipe.path, []
+        path = recipe.path
+        paths = []
         while path != ROOT:
             paths.append(path)
             path = parent_of(path)

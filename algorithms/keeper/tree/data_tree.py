@@ -145,7 +145,9 @@ class DataTree:
     def restore(self, contents: Contents | None) -> None:
         """Replace the tree by what `contents` returned; None is the state before all transactions."""
         self._digest = (ZERO, "")
-        self.sessions, self.ephemerals, self._removable = {}, {}, {}
+        self.sessions = {}
+        self.ephemerals = {}
+        self._removable = {}
         self._begin()
         self.last_zxid = contents.zxid if contents is not None else ZERO
         if contents is None:
@@ -202,17 +204,22 @@ class DataTree:
         if type(body) is DeleteTxn:
             return [] if znode.children else self._delete(body.path, zxid)
         if type(body) is SetDataTxn:
-            znode.data, znode.version, znode.mzxid, znode.mtime = body.data, body.version, zxid, time
+            znode.data = body.data
+            znode.version = body.version
+            znode.mzxid = zxid
+            znode.mtime = time
             return [Change(EventType.NODE_DATA_CHANGED, body.path, znode.acl)]
         if type(body) is SetAclTxn:
-            znode.acl, znode.aversion = body.acl, body.version
+            znode.acl = body.acl
+            znode.aversion = body.version
         return []
 
     def _create(self, txn: CreateTxn, zxid: Zxid, time: int) -> list[Change]:
         above = parent_of(txn.path)
         parent = self._znodes[above]
         parent.children[name_of(txn.path)] = None
-        parent.created, parent.pzxid = txn.parent_cversion, zxid
+        parent.created = txn.parent_cversion
+        parent.pzxid = zxid
         self._znodes[txn.path] = created_by(txn, zxid, time)
         if txn.ephemeral_owner:
             self.ephemerals.setdefault(txn.ephemeral_owner, {})[txn.path] = None
@@ -224,7 +231,8 @@ class DataTree:
         ]
 
     def _delete(self, path: str, zxid: Zxid) -> list[Change]:
-        znode, above = self._znodes.pop(path), parent_of(path)
+        znode = self._znodes.pop(path)
+        above = parent_of(path)
         parent = self._znodes[above]
         del parent.children[name_of(path)]
         parent.pzxid = zxid

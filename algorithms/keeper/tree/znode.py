@@ -71,7 +71,10 @@ class Znode:
 def created_by(txn: CreateTxn, zxid: Zxid, time: int) -> Znode:
     """The znode that a transaction creates."""
     znode = Znode(txn.path, txn.kind)
-    znode.data, znode.acl, znode.ttl, znode.ephemeral_owner = txn.data, txn.acl, txn.ttl, txn.ephemeral_owner
+    znode.data = txn.data
+    znode.acl = txn.acl
+    znode.ttl = txn.ttl
+    znode.ephemeral_owner = txn.ephemeral_owner
     znode.czxid = znode.mzxid = znode.pzxid = zxid
     znode.ctime = znode.mtime = time
     return znode
@@ -80,9 +83,16 @@ def created_by(txn: CreateTxn, zxid: Zxid, time: int) -> Znode:
 def restored(stored: StoredZnode) -> Znode:
     """The inverse of `Znode.stored`, without children."""
     znode = Znode(stored.path, stored.kind)
-    znode.data, znode.acl, znode.ttl = stored.data, stored.acl, stored.ttl
-    znode.ephemeral_owner, znode.created = stored.ephemeral_owner, stored.created
-    znode.czxid, znode.mzxid, znode.pzxid = stored.czxid, stored.mzxid, stored.pzxid
-    znode.ctime, znode.mtime = stored.ctime, stored.mtime
-    znode.version, znode.aversion = stored.version, stored.aversion
+    znode.data = stored.data
+    znode.acl = stored.acl
+    znode.ttl = stored.ttl
+    znode.ephemeral_owner = stored.ephemeral_owner
+    znode.created = stored.created
+    znode.czxid = stored.czxid
+    znode.mzxid = stored.mzxid
+    znode.pzxid = stored.pzxid
+    znode.ctime = stored.ctime
+    znode.mtime = stored.mtime
+    znode.version = stored.version
+    znode.aversion = stored.aversion
     return znode

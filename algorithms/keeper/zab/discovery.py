@@ -25,7 +25,9 @@ from algorithms.keeper.zxid import ZERO
 def begin_leading(state: State) -> None:
     """A quorum has elected this server. Some followers may have been quicker and have connected already."""
     settings = state.settings
-    state.role, state.phase, state.leader = "leading", "discovery", state.name
+    state.role = "leading"
+    state.phase = "discovery"
+    state.leader = state.name
     state.leaderships += 1
     leading = state.leading = Leading(state.leaderships)
     state.cancel_timers("notification", "finalize")
@@ -99,7 +101,8 @@ def begin_following(state: State, leader: str) -> None:
     """Another server is elected: connect to it, and send away those who had expected us to lead."""
     settings = state.settings
     state.role = "following" if state.votes else "observing"
-    state.phase, state.leader = "discovery", leader
+    state.phase = "discovery"
+    state.leader = leader
     state.leaderships += 1
     for name, (connection, _) in state.early.items():
         state.channels.close(name, connection)

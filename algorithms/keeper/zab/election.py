@@ -41,7 +41,9 @@ def look(state: State) -> None:
 def end_role(state: State) -> None:
     """Stop leading or following, and close the connections to all peers."""
     served = state.phase == "broadcast"
-    state.role, state.phase, state.leader = "looking", "election", None
+    state.role = "looking"
+    state.phase = "election"
+    state.leader = None
     state.leading = state.following = None
     state.leaderships += 1
     state.early.clear()
@@ -63,7 +65,8 @@ def _begin_round(state: State) -> None:
 
 def repeat(state: State) -> None:
     """There is no result yet: send the vote again, and wait twice as long for the next time."""
-    electing, longest = state.electing, state.settings.notification_timeout_longest
+    electing = state.electing
+    longest = state.settings.notification_timeout_longest
     electing.backoff = min(2 * electing.backoff, longest)
     _send_to_all(state)
 
@@ -131,7 +134,8 @@ def _vote_received(state: State, source: str, message: Notification, vote: Vote)
     Votes of different rounds do not count together: a newer round ends ours, and a vote of an older one is answered so
     that its sender catches up. A sender that we had not heard lately is also answered, because it waits to hear that.
     """
-    electing, is_old = state.electing, message.round < state.electing.round
+    electing = state.electing
+    is_old = message.round < state.electing.round
     if is_old or not _hears(state, source):
         electing.heard[source] = state.now
         state.send(source, _notification(state))
@@ -150,7 +154,8 @@ def _vote_received(state: State, source: str, message: Notification, vote: Vote)
 
 def _join_round(state: State, number: int, vote: Vote) -> None:
     """Join a newer round, with the better of our own vote and the one that announced it."""
-    electing, own = state.electing, _own_vote(state)
+    electing = state.electing
+    own = _own_vote(state)
     electing.round = number
     electing.received.clear()
     _vote_for(state, vote if is_better(vote, own, state.voters) else own)
@@ -158,7 +163,8 @@ def _join_round(state: State, number: int, vote: Vote) -> None:
 
 def _vote_for(state: State, vote: Vote) -> None:
     electing = state.electing
-    electing.vote, electing.finalizing = vote, False
+    electing.vote = vote
+    electing.finalizing = False
     electing.received[state.name] = vote
     electing.backoff = state.settings.notification_timeout_shortest
     state.explain(rules.VOTE, candidate=vote.leader, round=electing.round, zxid=vote.zxid, epoch=vote.current_epoch)
@@ -167,7 +173,8 @@ def _vote_for(state: State, vote: Vote) -> None:
 
 def _settled_vote_received(state: State, source: str, message: Notification, vote: Vote) -> str | None:
     """Take the word of a server that has a leader. If a quorum has the same one, and it agrees, join them."""
-    electing, leader = state.electing, vote.leader
+    electing = state.electing
+    leader = vote.leader
     electing.settled[source] = message
     electing.received.pop(source, None)
     same_round = _supporters(state, leader, message.round)
@@ -176,7 +183,8 @@ def _settled_vote_received(state: State, source: str, message: Notification, vot
         return None
     if not _leads(state, leader, message.round):
         return None
-    electing.round, electing.vote = message.round, vote
+    electing.round = message.round
+    electing.vote = vote
     return leader
 
 
@@ -209,7 +217,8 @@ def _elects(message: Notification, leader: str) -> bool:
 
 def _consider_end(state: State) -> None:
     """Once a quorum agrees, wait a little for a better vote that may still be under way (finalizeWait)."""
-    electing, agreed = state.electing, _agreed(state)
+    electing = state.electing
+    agreed = _agreed(state)
     if agreed and not electing.finalizing:
         # A real leader opens its port after this wait, which it begins last. So a follower needs a second attempt.
         is_refused = state.as_zookeeper and electing.vote is not None and electing.vote.leader != state.name

@@ -29,7 +29,8 @@ def deliver_up_to(state: State, zxid: Zxid) -> None:
 
 def _take_snapshot_if_due(state: State) -> None:
     """Shorten the log. Nothing waits for the disk: writes keep their order, so the log is cut after the snapshot."""
-    log, index = state.log, state.log.index_of(state.last_committed)
+    log = state.log
+    index = state.log.index_of(state.last_committed)
     last = state.snapshot.index if state.snapshot else 0
     if index - last < state.settings.snap_count:
         return
@@ -70,7 +71,8 @@ def install(state: State, zxid: Zxid, contents: Record) -> None:
     state.log.reset(state.log_first, zxid)
     state.effects.append(Save(SNAPSHOT, state.snapshot))
     state.effects.append(Trim(LOG, state.log_first, sync=False))
-    state.last_committed, state.needs_whole = zxid, False
+    state.last_committed = zxid
+    state.needs_whole = False
     state.application.restore(zxid, contents)
     state.explain(rules.INSTALL, zxid=zxid)
 
@@ -82,10 +84,13 @@ def read(state: State, saved: Saved) -> None:
     """Restore what is on disk. Whether the log's end after the snapshot is committed, only a leader can say."""
     epochs = saved.cell(EPOCHS)
     if isinstance(epochs, Epochs):
-        state.accepted_epoch, state.current_epoch = epochs.accepted, epochs.current
+        state.accepted_epoch = epochs.accepted
+        state.current_epoch = epochs.current
     snapshot = saved.cell(SNAPSHOT)
     if isinstance(snapshot, Snapshot):
-        state.snapshot, state.log_first, state.last_committed = snapshot, snapshot.log_first, snapshot.zxid
+        state.snapshot = snapshot
+        state.log_first = snapshot.log_first
+        state.last_committed = snapshot.zxid
         state.log.reset(snapshot.index + 1, snapshot.zxid)
         state.application.restore(snapshot.zxid, snapshot.contents)
     journal = saved.journal(LOG)

@@ -80,7 +80,8 @@ class Zab:
 
     def begin_turn(self, now: int, effects: list[Effect]) -> None:
         """Begin a turn at local time `now` (us), whose effects are added to `effects`."""
-        self.state.now, self.state.effects = now, effects
+        self.state.now = now
+        self.state.effects = effects
         self.state.channels.begin_turn(now, effects)
 
     # ------------------------------------------------------------ for the application
@@ -167,7 +168,9 @@ class Zab:
         Over a narrow link, a transfer may take longer than any limit, and to start it again would take longer still. So
         while fragments arrive, the limit counts from the last one.
         """
-        state, leading, following = self.state, self.state.leading, self.state.following
+        state = self.state
+        leading = self.state.leading
+        following = self.state.following
         ends = [(following.leader, following.connection)] if following is not None else []
         if leading is not None:
             ends += [(name, each.connection) for name, each in leading.learners.items() if each.acked is None]
@@ -199,7 +202,8 @@ class Zab:
 
     def _durable(self, message: Durable) -> None:
         """Our own disk has something. It counts only for the leadership in which it was written."""
-        state, leading = self.state, self.state.leading
+        state = self.state
+        leading = self.state.leading
         if leading is None or leading.number != message.leadership:
             return
         if message.what == "accepted epoch":
@@ -223,7 +227,9 @@ class Zab:
 
     def _arrived(self, peer: str, connection: int, payload: Record) -> None:
         """Take a message of our leader, of a learner, or of a server that wants to become one."""
-        state, leading, following = self.state, self.state.leading, self.state.following
+        state = self.state
+        leading = self.state.leading
+        following = self.state.following
         learner = leading.learners.get(peer) if leading is not None else None
         if following is not None and peer == following.leader and connection == following.connection:
             from_leader(state, following, payload)
@@ -238,7 +244,9 @@ class Zab:
             state.channels.close(peer, connection)
 
     def _broken(self, peer: str, connection: int, why: str) -> None:
-        state, leading, following = self.state, self.state.leading, self.state.following
+        state = self.state
+        leading = self.state.leading
+        following = self.state.following
         if following is not None and (peer, connection) == (following.leader, following.connection):
             leave(state, rules.LEADER_LOST.words(failure=why))
         elif leading is not None and peer in leading.learners and leading.learners[peer].connection == connection:

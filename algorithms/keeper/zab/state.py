@@ -33,7 +33,10 @@ from algorithms.machine import Append, CancelTimer, Effect, Explaining, Record, 
 Phase = Literal["election", "discovery", "synchronisation", "broadcast"]
 
 LABEL = "zab channel"
-EPOCHS, SNAPSHOT, LOG, LIFE = "zab epochs", "zab snapshot", "zab log", "zab life"
+EPOCHS = "zab epochs"
+SNAPSHOT = "zab snapshot"
+LOG = "zab log"
+LIFE = "zab life"
 
 
 class PeerChannels(Channels):
@@ -71,7 +74,9 @@ class Electing:
         self.round += 1
         self.received.clear()
         self.settled.clear()
-        self.vote, self.backoff, self.finalizing = vote, backoff, False
+        self.vote = vote
+        self.backoff = backoff
+        self.finalizing = False
 
 
 class Learner:

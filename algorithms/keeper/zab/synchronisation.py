@@ -39,7 +39,8 @@ PIECE = 100
 def begin(state: State, leading: Leading) -> None:
     """A quorum has promised the epoch. Like the followers, our own disk must have the history and then the epoch."""
     settings = state.settings
-    state.phase, leading.initial = "synchronisation", state.last_logged
+    state.phase = "synchronisation"
+    leading.initial = state.last_logged
     leading.counter = settings.initial_zxid if leading.epoch == 1 else 0
     state.current_epoch = leading.epoch
     state.save_epochs()
@@ -55,7 +56,8 @@ def synchronise(state: State, leading: Leading, name: str, learner: Learner) -> 
 
     An observer has to wait until the history is committed, because observers only ever see committed transactions.
     """
-    epoch, established = learner.epoch, state.phase == "broadcast"
+    epoch = learner.epoch
+    established = state.phase == "broadcast"
     if epoch is None or learner.sent is not None or (learner.info.observes and not established):
         return
     last = state.last_committed if learner.info.observes else state.last_logged
@@ -69,7 +71,8 @@ def _plan(state: State, name: str, theirs: AckEpoch, last: Zxid) -> list[Record]
 
     Both histories are the same up to `common`. The learner drops what it has beyond that, and gets what we have.
     """
-    log, settings = state.log, state.settings
+    log = state.log
+    settings = state.settings
     common = log.at_or_before(theirs.zxid)
     way: list[Record] = []
     if theirs.whole or theirs.zxid < log.floor:

@@ -165,7 +165,8 @@ class _PanePicture:
 
     def _draw_widget(self, canvas: Canvas, scene: Scene) -> None:
         """The tile has a border already, so of the pane's own only the words are kept."""
-        look, size = canvas.look, Size(canvas.width + 2, canvas.height)
+        look = canvas.look
+        size = Size(canvas.width + 2, canvas.height)
         widget: CellWidget = scene.cached(
             "widget", look.glyphs, lambda: self._pane.widget(look.glyphs, self._pane.name)
         )
@@ -186,11 +187,14 @@ class _PanePicture:
         canvas.copy(drawn, 1, 0)
 
     def _frame(self, scene: Scene) -> Frame:
-        pane, world, name = self._pane, scene.world, scene.spec.name
+        pane = self._pane
+        world = scene.world
+        name = scene.spec.name
         moment = _Moment(scene.moment, name)
         made = scene.recent(self._take)
         face: ServiceFace = replace(pane.summary(name, made), kinds=pane.kinds, notation=pane.notation)
-        servers, blocked = pane.faces(moment, made), world.network.blocked
+        servers = pane.faces(moment, made)
+        blocked = world.network.blocked
         return Frame(
             now=world.now,
             seed=str(world.seed),
@@ -211,6 +215,7 @@ class _PanePicture:
 
 
 def _plain(moment: Moment, name: str) -> NodeFace:
-    node, is_client = moment.world.node(name), name in moment.aim.clients
+    node = moment.world.node(name)
+    is_client = name in moment.aim.clients
     role = Role.DOWN if not node.up else Role.CLIENT if is_client else Role.OTHER
     return NodeFace(name, role, client=is_client, frozen=node.paused)

@@ -11,11 +11,16 @@ class StatusLine(Widget):
 
     def __init__(self, id: str | None = None) -> None:
         super().__init__(id=id)
-        self.plain, self.times_said, self.is_warning = "", 0, False
-        self._style, self._pace = "", ("", "")
+        self.plain = ""
+        self.times_said = 0
+        self.is_warning = False
+        self._style = ""
+        self._pace = ("", "")
 
     def say(self, text: str, style: str = "$text") -> None:
-        self.plain, self._style, self.is_warning = text, style, style in ("$text-warning", "$text-error")
+        self.plain = text
+        self._style = style
+        self.is_warning = style in ("$text-warning", "$text-error")
         self.times_said += 1
         self.refresh()
 

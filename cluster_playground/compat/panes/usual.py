@@ -74,7 +74,8 @@ def draw_table(frame: Frame, table: TableFrame | None, size: Size, look: Look) -
     page = tabbed_panel(frame, size, look, table.kind if table is not None else "")
     if table is None or size.width < 20 or size.height < 3:
         return page, []
-    width, rows = size.width - 4, size.height - 2
+    width = size.width - 4
+    rows = size.height - 2
     machines = (*table.servers, *table.clients)
     names = max((len(each.node) for each in machines), default=0)
     lines = [line for each in machines for line in _lines(frame, each, names, width, look)]
@@ -90,7 +91,8 @@ def _lines(frame: Frame, row: Row, names: int, width: int, look: Look) -> list[L
         Piece(f"{look.glyphs.roles[row.role]} ", ink(look.role(row.role), ground, bold=True), node=row.node),
         Piece(f"{row.node:<{names}}  ", ink(colors.text, ground, bold=True), node=row.node),
     )
-    lines, used = [list(head)], names + 4
+    lines = [list(head)]
+    used = names + 4
     for name, value in row.facts or (("", row.role.value),):
         length = len(name) + len(value) + 3
         if used + length > width and used > names + 4:

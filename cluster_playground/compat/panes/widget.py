@@ -58,7 +58,8 @@ def tabbed_panel(frame: Frame, size: Size, look: Look, title: str, right: str = 
 
 def draw_tabs(page: Paper, y: int, frame: Frame, look: Look, ground: str, first: int = FIRST) -> int:
     """Draw the names, with the selected one highlighted. Returns the column after them."""
-    colors, end = look.palette, first
+    colors = look.palette
+    end = first
     for begin, end, service in _tabs(frame, page.width, first):
         chosen = service == frame.service
         if begin > first:

@@ -28,7 +28,8 @@ class Audits:
 
     def __init__(self, records: int) -> None:
         """`records`: how many a server has on its disk at the beginning."""
-        self.turns, self.due = 0, PAUSE // 2 + PAUSE_PER_RECORD * records
+        self.turns = 0
+        self.due = PAUSE // 2 + PAUSE_PER_RECORD * records
         self._seen = Counter[Hashable]()
         self._truncations = 0
 

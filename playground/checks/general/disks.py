@@ -17,7 +17,8 @@ class Held:
     __slots__ = ("image", "service")
 
     def __init__(self, image: Image, service: str) -> None:
-        self.image, self.service = image, service
+        self.image = image
+        self.service = service
 
     def cell(self, name: str) -> Record | None:
         """The value of a cell; None if there is none."""
@@ -53,7 +54,8 @@ class BelievedDisk:
         if not sync:
             self._unsynced.append(write)
             return
-        image, service = self.synced.image, self.synced.service
+        image = self.synced.image
+        service = self.synced.service
         if self._unsynced:
             for each in self._unsynced:
                 image.do(service, each)
@@ -62,7 +64,8 @@ class BelievedDisk:
 
     def written(self) -> Saved:
         """What a boot would read if no write were lost."""
-        image, service = self.synced.image.copy(), self.synced.service
+        image = self.synced.image.copy()
+        service = self.synced.service
         for each in self._unsynced:
             image.do(service, each)
         return image.saved(service)

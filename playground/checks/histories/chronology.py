@@ -41,7 +41,8 @@ class _Stamps:
     """One field of the events that have it, by position."""
 
     def __init__(self) -> None:
-        self.positions, self.values = array("q"), array("d")
+        self.positions = array("q")
+        self.values = array("d")
 
     def add(self, position: int, value: Any) -> None:
         if (value.__class__ is int or value.__class__ is float) and 0 <= value < LATEST:
@@ -61,7 +62,8 @@ class Chronology:
     """The times and indexes of one service's events."""
 
     def __init__(self) -> None:
-        self.times, self.indexes = _Stamps(), _Stamps()
+        self.times = _Stamps()
+        self.indexes = _Stamps()
 
     def notes(self, operations: list[Operation]) -> list[str]:
         """What disagrees with the order of the file, and may be left so. Raises BadLine for what may not."""
@@ -80,7 +82,8 @@ class Chronology:
 
     def _refuse_contradictions(self, done: list[Operation]) -> None:
         waiting = sorted(done, key=lambda each: -(each.ended or 0))
-        latest, line = -1.0, 0
+        latest = -1.0
+        line = 0
         for each in done:
             while waiting and (waiting[-1].ended or 0) < each.began:
                 earlier = waiting.pop()

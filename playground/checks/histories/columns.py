@@ -32,7 +32,8 @@ NEW_RUN = re.compile(r"jepsen\.core\b.*Running test")
 
 def column_events(lines: Lines, remarks: Remarks) -> Events:
     """The events in the lines. Raises BadLine."""
-    keywords, others = Keywords(), _OtherLines()
+    keywords = Keywords()
+    others = _OtherLines()
     pattern = None
     for number, raw in lines:
         text = raw.decode().rstrip()
@@ -40,7 +41,8 @@ def column_events(lines: Lines, remarks: Remarks) -> Events:
         if not found or (found["type"][0] != ":" and (found.re is LOGGED or others.is_log)):
             others.take(number, text, follows_events=pattern is not None)
             continue
-        pattern, line = found.re, keywords.plain(number, _event(number, found))
+        pattern = found.re
+        line = keywords.plain(number, _event(number, found))
         if OLD_LOGGER.match(text):
             remarks.format = ETCD_LOG
             line.refused = line.type == "fail" and bool(WITHOUT_ERROR.fullmatch(found["rest"]))
@@ -72,7 +74,8 @@ class _OtherLines:
         if not follows_events and number <= HEAD:
             self.head.append(text)
         if text:
-            self.count, self.first = self.count + 1, self.first or number
+            self.count = self.count + 1
+            self.first = self.first or number
 
     def without_events(self) -> BadLine:
         """The error for a file that has only such lines."""
@@ -84,7 +87,8 @@ class _OtherLines:
 
 
 def _event(number: int, found: re.Match[str]) -> Line:
-    name, type = found["process"].strip(':"'), found["type"].lstrip(":")
+    name = found["process"].strip(':"')
+    type = found["type"].lstrip(":")
     if name == NEMESIS:
         return Line(type, NEMESIS)
     try:

@@ -43,7 +43,8 @@ FIELD = re.compile(rb":(?<=([{,]):)([-\w?]++) ")
 KEYWORD = re.compile(rb":([-\w?./]++)")
 MOST_FIELDS = 30
 """Different names in one batch. Lines with further ones are left to the parser."""
-HOLE, COLON = b"\0", b"\1"
+HOLE = b"\0"
+COLON = b"\1"
 """Marks for the place of a string, and for a colon of JSON while there are still keywords."""
 PUNCTUATION = bytes.maketrans(b" :" + COLON, b",?:")
 
@@ -72,7 +73,9 @@ def elements(
     A line with one plain map goes to `decode` as JSON, which is many times faster than the parser. If that finds it
     `UNREADABLE`, the parser takes the line after all. `mark` is as in `values`. Raises NotEdn.
     """
-    parser, is_between_values, lines = _Parser(unwrap=True, mark=mark), True, iter(lines)
+    parser = _Parser(unwrap=True, mark=mark)
+    is_between_values = True
+    lines = iter(lines)
     while batch := list(islice(lines, BATCH)):
         for (number, text), rewritten in zip(batch, _as_json([text.strip() for _, text in batch], mark), strict=True):
             if is_between_values and rewritten[:1] == b"{":
@@ -89,7 +92,8 @@ def elements(
 def _as_json(lines: list[bytes], mark: str) -> list[bytes]:
     """Each line as JSON, if it is spaced as Clojure prints it. Any other line becomes something that is not JSON."""
     parts = STRING.split(b"\n".join(lines))
-    text, strings = HOLE.join(parts[::2]), len(parts) // 2
+    text = HOLE.join(parts[::2])
+    strings = len(parts) // 2
     if text.count(HOLE) > strings or b'"' in text or COLON in text or b"null" in text:
         return [b""] * len(lines)
     for old, new in (b"#jepsen.history.Op{", b"{"), (b" nil", b" null"), (b"[nil", b"[null"), (b", ", b","):
@@ -98,7 +102,8 @@ def _as_json(lines: list[bytes], mark: str) -> list[bytes]:
         if not (field := FIELD.search(text)):
             break
         text = text.replace(field[1] + field[0], b'%b"%b"%b' % (field[1], field[2], COLON))
-    words, prefix = KEYWORD.split(text), mark.encode()
+    words = KEYWORD.split(text)
+    prefix = mark.encode()
     words[1::2] = [prefix + word for word in words[1::2]]
     parts[::2] = b'"'.join(words).translate(PUNCTUATION).split(HOLE)
     return b"".join(parts).split(b"\n")
@@ -113,7 +118,8 @@ class _Parser:
         self.string: list[str] = []
         """The lines of a string that has not ended."""
         self._string_line = 0
-        self._unwrap, self._mark = unwrap, mark
+        self._unwrap = unwrap
+        self._mark = mark
         self._wrapper: tuple[str, int] | None = None
         self._known: dict[str, Any] = dict(CONSTANTS)
         self._done: list[tuple[int, Any]] = []
@@ -125,7 +131,8 @@ class _Parser:
             self.string.append(text)
             if not STRING_END.match(text):
                 return []
-            text, self.string = "".join(self.string), []
+            text = "".join(self.string)
+            self.string = []
         known = self._known
         for token in TOKEN.findall(text):
             if token in known:
@@ -151,7 +158,8 @@ class _Parser:
             if STRING_END.match(token, 1):
                 self._add(line, _string(token))
             else:
-                self.string, self._string_line = [token], line
+                self.string = [token]
+                self._string_line = line
         elif token[0] not in ";#" or token[:2] in ("##", "#<", "#'"):
             value = self._mark + token[1:] if token[0] == ":" else _atom(token)
             if len(self._known) < MOST_REMEMBERED:

@@ -35,7 +35,8 @@ OTHER_NAMES = {
 }
 """What people also call the fields that decide a verdict."""
 MOST_NAMED = 8
-WITH_TEXT, QUOTE = frozenset((str, list, dict)), ord('"')
+WITH_TEXT = frozenset((str, list, dict))
+QUOTE = ord('"')
 
 _encode = msgspec.json.Encoder().encode
 
@@ -166,7 +167,8 @@ class Keywords:
 
     def plain(self, number: int, line: Line) -> Line:
         """The same event without marks. Raises BadLine."""
-        line.type, line.f = line.type.lstrip(KEYWORD_MARK), line.f and line.f.lstrip(KEYWORD_MARK)
+        line.type = line.type.lstrip(KEYWORD_MARK)
+        line.f = line.f and line.f.lstrip(KEYWORD_MARK)
         if line.process.__class__ is str:
             line.process = line.process.lstrip(KEYWORD_MARK)
         if line.service:
@@ -184,7 +186,8 @@ class Keywords:
             if word not in self.STEPS or text.startswith(b'["'):
                 earlier = first.setdefault(word, number if mark else -number)
                 if (earlier > 0) != bool(mark):
-                    name, (string, keyword) = brief(word.decode()), sorted((earlier, number if mark else -number))
+                    name = brief(word.decode())
+                    (string, keyword) = sorted((earlier, number if mark else -number))
                     both = f'the keyword :{name} (line {keyword}) and the string "{name}" (line {-string})'
                     raise BadLine(number, f"{both} differ in EDN and would be taken as equal; write both the same way")
         return msgspec.json.decode(text.replace(KEYWORD_MARK.encode(), b""))[0]

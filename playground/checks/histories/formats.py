@@ -20,7 +20,10 @@ from playground.checks.histories.events import Events, Keywords, Line, Lines, Re
 from playground.checks.histories.porcupine import is_porcupines, porcupine_events
 from playground.checks.histories.values import KEYWORD_MARK, BadLine, shown
 
-JSON_LINES, JSON, EDN, LOG = "JSON lines", "JSON", "EDN", "Jepsen's log"
+JSON_LINES = "JSON lines"
+JSON = "JSON"
+EDN = "EDN"
+LOG = "Jepsen's log"
 
 BETWEEN_VALUES = re.compile(r"[\s,]*")
 LINE_NUMBER = re.compile(rb"\s*\d+[\s:.|]")
@@ -57,7 +60,8 @@ def detect(lines: Lines, remarks: Remarks | None = None) -> tuple[str, Events]:
             break
     if not head:
         return "", iter(())
-    format, lines = _format([text for _, text in head]), chain(head, lines)
+    format = _format([text for _, text in head])
+    lines = chain(head, lines)
     if format == LOG and all(LINE_NUMBER.match(text) for _, text in head):
         format = _format([_unnumbered(text) for _, text in head])
         lines = lines if format == LOG else ((number, _unnumbered(text)) for number, text in lines)
@@ -137,7 +141,8 @@ def _json(lines: Lines) -> Values:
     for number, text in lines:
         rest = text.strip()
         if not opening and rest.startswith(b"["):
-            opening, rest = b"[", rest[1:]
+            opening = b"["
+            rest = rest[1:]
         try:
             if rest:
                 yield number, _decode_line(rest.removesuffix(b","))
@@ -150,7 +155,8 @@ def _json(lines: Lines) -> Values:
 
 def _whole_json(lines: Lines) -> Values:
     """An array of events, or events of several lines each. Only the standard library says where a value ends."""
-    whole, count = bytearray(), 0
+    whole = bytearray()
+    count = 0
     for number, line in lines:
         whole += b"\n" * (number - count - 1) + line
         count = number
@@ -159,9 +165,13 @@ def _whole_json(lines: Lines) -> Values:
     at = text.index("[") + 1 if re.match(r"\s*\[", text) else 0
     if at and not text.endswith("]"):
         raise BadLine(count, NEVER_CLOSED)
-    last, number, counted, decoder = len(text) - bool(at), 1, 0, json.JSONDecoder()
+    last = len(text) - bool(at)
+    number = 1
+    counted = 0
+    decoder = json.JSONDecoder()
     while (gap := BETWEEN_VALUES.match(text, at)) and gap.end() < last:
-        number, counted = number + text.count("\n", counted, gap.end()), gap.end()
+        number = number + text.count("\n", counted, gap.end())
+        counted = gap.end()
         try:
             at = decoder.raw_decode(text, counted)[1]
         except (ValueError, RecursionError) as error:

@@ -172,7 +172,8 @@ class HistoryRecorder:
         call = self._reading.call(command)
         if call is None:
             return
-        under_way, idle = self._open[turn.node], self._idle[turn.node]
+        under_way = self._open[turn.node]
+        idle = self._idle[turn.node]
         slot = heappop(idle) if idle else len(under_way)
         if request_id in under_way:  # The operation that had this id before can never end.
             heappush(idle, under_way[request_id].slot)

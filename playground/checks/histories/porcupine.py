@@ -13,7 +13,8 @@ from playground.checks.histories.events import Events, Line, Remarks
 from playground.checks.histories.values import BadLine, shown
 
 FORMAT = "Porcupine's records"
-OPERATION, EVENT = {"input", "call"}, {"kind", "value", "id"}
+OPERATION = {"input", "call"}
+EVENT = {"kind", "value", "id"}
 INPUT = {"op", "key", "value", "arg1", "arg2", "from", "to", "old", "new"}
 OUTPUT = {"value", "ok", "exists", "unknown", "err", "error"}
 CODES = {"kv": ("get", "put", "append"), "etcd": ("get", "put", "cas"), "register": ("put", "get")}
@@ -38,7 +39,8 @@ def porcupine_events(records: Iterable[tuple[int, Any]], remarks: Remarks) -> Ev
     remarks.notes["Calls and returns are numbered in the order in which they happened; these are the lines."] = None
     marks: list[tuple[float, bool, int, Line]] = []
     for place, (number, record) in enumerate(_operations(records)):
-        began, ended = record.get("call"), record.get("return")
+        began = record.get("call")
+        ended = record.get("return")
         if not isinstance(began, int | float) or not isinstance(ended, int | float | None):
             raise BadLine(number, '"Call" and "Return" must be numbers')
         if ended is not None and 0 < ended < began:
@@ -100,7 +102,8 @@ def _call(number: int, record: Record, remarks: Remarks) -> Line:
         f = dict(enumerate(CODES[model])).get(f)
     if not isinstance(f, str):
         raise BadLine(number, f'an input needs an "op" such as "get" or "put", and this is {shown(record["input"])}')
-    f, value = f.lower(), given.get("value", given.get("arg1"))
+    f = f.lower()
+    value = given.get("value", given.get("arg1"))
     if f == "cas":
         pairs = (("arg1", "arg2"), ("from", "to"), ("old", "new"))
         value = next(([given[old], given[new]] for old, new in pairs if old in given and new in given), value)

@@ -38,7 +38,9 @@ from playground.io.escaping import brief
 
 TYPES = ("invoke", "ok", "fail", "info")
 WRITES = frozenset(("put", "write", "cas", "append"))
-FINAL, REBALANCED, REWOUND = ("final", True), ("rebalanced", True), ("seek-to-beginning?", True)
+FINAL = ("final", True)
+REBALANCED = ("rebalanced", True)
+REWOUND = ("seek-to-beginning?", True)
 """Details of an operation: a read at the end of a test; a poll during which partitions changed hands; an assignment
 that starts from the beginning."""
 OF_LOGS = frozenset(("send", "poll", "txn"))
@@ -85,7 +87,9 @@ def paired(
     verbatim: bool = False,
 ) -> History:
     """The history of numbered events. Raises BadLine."""
-    reader, remarks, skipped = _Reader(verbatim), remarks or Remarks(), 0
+    reader = _Reader(verbatim)
+    remarks = remarks or Remarks()
+    skipped = 0
     for number, line in events:
         if line.process == NEMESIS:
             skipped += 1
@@ -132,7 +136,8 @@ class _Reader:
         else:
             self._has_processes = True
         f = line.f or self._implied_f(line)
-        time, chronology = line.time, self.chronologies[line.service]
+        time = line.time
+        chronology = self.chronologies[line.service]
         if time is not None:
             chronology.times.add(number, time)
         if line.index is not None:
@@ -171,7 +176,8 @@ class _Reader:
             raise self._bad(f"process {shown(process)} invokes {brief(f)} while its {earlier} is open")
         if line.value is msgspec.UNSET and f in self._writes:
             raise self._bad(f'an invocation of {f} needs a "value"')
-        key, names = as_key(line.key), self._names
+        key = as_key(line.key)
+        names = self._names
         operation = Operation(
             names.setdefault(process, process),
             intern(f),
@@ -189,7 +195,8 @@ class _Reader:
 
     def _overtake(self, line: Line, process: Process, f: str, place: int) -> int:
         """Set the open transaction aside, if there is one. Returns the place of the operation that is open then."""
-        who, operations = (line.service, process), self.operations[line.service]
+        who = (line.service, process)
+        operations = self.operations[line.service]
         steps = _asked(f, line.value)
         if steps in self._overtaken.get(who, ()):
             return self._overtaken[who][steps]
@@ -206,7 +213,8 @@ class _Reader:
 
     def _close_by_steps(self, line: Line, process: Process, f: str) -> int:
         """The place of the transaction that ends, of a process that has had several open."""
-        who, steps = (line.service, process), _asked(f, line.value)
+        who = (line.service, process)
+        steps = _asked(f, line.value)
         if steps in self._overtaken[who]:
             return self._overtaken[who].pop(steps)
         place = self._open.pop(who, None)

@@ -118,7 +118,8 @@ def check(events: Iterable[Mapping[str, Any]], model: object = None, **terms: An
     Raises BadInput if the events are not a history of the model; their numbers, from 1, count as lines.
     """
     as_json = (msgspec.json.decode(msgspec.json.encode(dict(each))) for each in events)
-    remarks, own = Remarks(), own_model(model)
+    remarks = Remarks()
+    own = own_model(model)
     numbered = ((number, event(number, each, remarks)) for number, each in enumerate(as_json, 1))
     history = paired("", numbered, None, remarks, verbatim=own is not None)
     if len(history.services) > 1:
@@ -162,7 +163,8 @@ def check_operations(
         notes.append("Each value is taken for a pair [key, value].")
         if terms.initial is msgspec.UNSET:  # In Jepsen's tests of many keys, and so in Maelstrom's, they start absent.
             terms = replace(terms, is_from_jepsen=False)
-    terms, is_guessed = _of_workload(name, terms), name is None
+    terms = _of_workload(name, terms)
+    is_guessed = name is None
     name = guess(operations) if name is None else model_named(name)
     may_have_finals = name in ("broadcast", "pn-counter") or (is_guessed and name == "counter")
     finals = mark_final_reads(operations) if terms.lacks_marks and may_have_finals else 0
@@ -172,7 +174,8 @@ def check_operations(
     operations = _on_keys(operations, keys) if keys else operations
     result = _apply(MODELS[name], operations, terms)
     if finals and name == "counter" and result.holds is False:
-        name, result = "pn-counter", _apply(MODELS["pn-counter"], operations, terms)
+        name = "pn-counter"
+        result = _apply(MODELS["pn-counter"], operations, terms)
         if result.holds:
             result.guess = Guess("only the final reads count, as in Maelstrom", False, "--model states the model")
     if finals and name != "counter":

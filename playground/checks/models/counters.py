@@ -47,7 +47,8 @@ def _is_a_sum(wanted: Amount, adds: list[Operation]) -> bool:
         all(each.denominator == 1 for each in (wanted, *amounts))
         and sum(max(each, -each) for each in amounts) <= WIDEST
     ):
-        bits, lowest = 1, sum(min(each, 0) for each in amounts)
+        bits = 1
+        lowest = sum(min(each, 0) for each in amounts)
         for amount in amounts:
             bits |= bits << abs(int(amount))
         return wanted >= lowest and bool(bits >> int(wanted - lowest) & 1)
@@ -64,12 +65,14 @@ def _wrong_reads(
 ) -> Iterator[Proof]:
     begun = [each for each in operations if each.f == "add" and each.outcome != "fail"]
     ended = sorted((each for each in begun if each.outcome == "ok"), key=end_of)
-    (may_fall, may_rise), (fallen, risen) = _running_sums(begun), _running_sums(ended)
+    (may_fall, may_rise) = _running_sums(begun)
+    (fallen, risen) = _running_sums(ended)
     for read in reads:
         value = 0 if read.result is None else exact(number(plain(read.result), read))
         certain = bisect_left(ended, read.began, key=end_of)
         possible = bisect_left(begun, end_of(read), key=lambda each: each.began)
-        low, high = initial + risen[certain] + may_fall[possible], initial + fallen[certain] + may_rise[possible]
+        low = initial + risen[certain] + may_fall[possible]
+        high = initial + fallen[certain] + may_rise[possible]
         total = initial + risen[certain] + fallen[certain]
         if not low <= value <= high:
             what = f"the counter was {written(low) if low == high else f'between {written(low)} and {written(high)}'}"

@@ -48,7 +48,8 @@ from playground.checks.transactions.cycles import REALTIME, WR
 
 MOVES = ("assign", "subscribe", "crash")
 """Operations that change which keys a consumer reads."""
-COMMIT, LISTING = "commit_offsets", "list_committed_offsets"
+COMMIT = "commit_offsets"
+LISTING = "list_committed_offsets"
 OPERATIONS = (*WITH_STEPS, *MOVES, *OWN_SENDS, "read", "debug-topic-partitions", "commit", COMMIT, LISTING)
 POLLS = (["poll"], ["poll", None], ["poll", {}])
 """How an invocation writes a poll."""
@@ -116,9 +117,11 @@ class _Logs:
     """What all clients together know about the logs."""
 
     def __init__(self, operations: list[Operation], terms: Terms) -> None:
-        self.operations, self.terms = operations, terms
+        self.operations = operations
+        self.terms = terms
         records = [_records(each, place) for place, each in enumerate(terms.in_time(operations))]
-        self.sent, self.polled = [sent for sent, _ in records], [polled for _, polled in records]
+        self.sent = [sent for sent, _ in records]
+        self.polled = [polled for _, polled in records]
         self.read = {each.name: each for each in self._all(self.polled) if self._outcome(each) == "ok"}
         self.senders: dict[tuple[str, Atom], list[Record]] = {}
         for each in self._all(self.sent):
@@ -164,7 +167,8 @@ class _Logs:
         """Offsets with two values, and values at more offsets than they were sent."""
         offsets: dict[tuple[str, Atom], set[int | None]] = {}
         for each in self.terms.in_time(self.placed):
-            other, known = self.at[each.key][each.offset or 0], offsets.setdefault(each.name, set())
+            other = self.at[each.key][each.offset or 0]
+            known = offsets.setdefault(each.name, set())
             if each.offset in known:
                 continue
             known.add(each.offset)
@@ -193,7 +197,8 @@ class _Logs:
         for each in self.read.values():
             if each.offset is not None and each.offset >= (furthest.setdefault(each.key, each).offset or 0):
                 furthest[each.key] = each
-        lost, unseen = [], []
+        lost = []
+        unseen = []
         for each in map(self._located, self._all(self.sent)):
             if not self.committed[each.place] or each.name in self.read:
                 continue
@@ -228,7 +233,9 @@ class _Logs:
 
     def _poll_step(self, last: Record, record: Record, prefix: str) -> Iterator[Proof]:
         """The anomaly, if a consumer may not get this record directly after the last."""
-        low, high, offsets = last.offset or 0, record.offset or 0, self.offsets[record.key]
+        low = last.offset or 0
+        high = record.offset or 0
+        offsets = self.offsets[record.key]
         went = f"from offset {low} to {high} of key {short(record.key)}"
         if high <= low:
             yield self._proof(f"{prefix}nonmonotonic-poll", f"a consumer went back {went}", record, last)
@@ -325,18 +332,22 @@ def check_kafka(operations: list[Operation], terms: Terms) -> HistoryResult:
         *wrong_listings(operations, logs.offsets, terms),
         *altered_steps(terms.in_time(operations)),
     ]
-    moves, guess = [proof for proof, may_be_moved in disorder if may_be_moved], None
+    moves = [proof for proof, may_be_moved in disorder if may_be_moved]
+    guess = None
     if moves and (REBALANCES in terms.assume or any(REBALANCED in each.details for each in operations)):
         notes.append(f"Subscribers went back or skipped {counted(len(moves), 'time')}, which rebalances allow.")
     elif moves:
         guess = None if proofs else Guess("no rebalance took place", True, f"--assume {REBALANCES} allows them")
         proofs += moves
     result = from_proofs(proofs, *notes)
-    result.keys, result.guess = len(logs.at), guess
+    result.keys = len(logs.at)
+    result.guess = guess
     if result.holds and not any(each.outcome == "ok" for each in polls):
-        result.holds, result.vacuous = None, "no poll succeeded"
+        result.holds = None
+        result.vacuous = "no poll succeeded"
     elif result.holds and not logs.placed:
-        result.holds, result.vacuous = None, "no record was acknowledged or polled"
+        result.holds = None
+        result.vacuous = "no record was acknowledged or polled"
     return result
 
 

@@ -48,7 +48,8 @@ class Mutex(Specification):
         if len(self._guarded) > 1:
             return []
         guarded = [each for each in operations if each.f in self._guarded]
-        begins, ends = [each.began for each in guarded], sorted(map(end_of, guarded))
+        begins = [each.began for each in guarded]
+        ends = sorted(map(end_of, guarded))
         others = pairwise(each for each in operations if each.f not in self._guarded and each.outcome == "ok")
         repeats = [
             second
@@ -87,7 +88,8 @@ class FencedLock(Specification):
         return operation.process
 
     def after(self, state: Any, call: Any) -> Hashable:
-        (holder, granted, accepted), (f, process, token) = state, call
+        (holder, granted, accepted) = state
+        (f, process, token) = call
         if f == "release":
             return (None, granted, accepted) if holder in (process, ...) else IMPOSSIBLE
         if f == "write":
@@ -116,7 +118,8 @@ class _ClientLock(FencedLock):
         return operation.client
 
     def after(self, state: Any, call: Any) -> Hashable:
-        (holder, *tokens), (f, client, _) = state, call
+        (holder, *tokens) = state
+        (f, client, _) = call
         if f == "release" and holder != client:
             return (holder, *tokens)
         return super().after((None, *tokens) if f == "acquire" and holder == client else state, call)

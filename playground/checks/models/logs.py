@@ -59,7 +59,8 @@ class _Clients:
         for each in terms.in_time(operations):
             for partition, offset, value in _records(each):
                 name = f"{value_text(element(value))} of key {partition}"
-                record, at = (f"process {each.process}", partition, offset, name), len(self.records)
+                record = (f"process {each.process}", partition, offset, name)
+                at = len(self.records)
                 is_send = each.f in OWN_SENDS
                 self.records.append(Send(*record, each.outcome, at=at) if is_send else Poll(*record, True, True, at))
                 self.origins.append(each)

@@ -38,7 +38,8 @@ def check_long_fork(operations: list[Operation], terms: Terms) -> HistoryResult:
     result = from_proofs([*forks, *altered_steps(operations)])
     result.keys = len(set(writers).union(*groups))
     if result.holds and not any(len(keys) > 1 and len(reads) > 1 for keys, reads in groups.items()):
-        result.holds, result.vacuous = None, "no group of keys was read twice"
+        result.holds = None
+        result.vacuous = "no group of keys was read twice"
     elif result.holds and sum(map(len, groups)) > len(set[Atom]().union(*groups)):
         result.holds = None
         result.notes.append("The groups of keys overlap, and only reads of the same group were compared.")

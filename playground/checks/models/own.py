@@ -53,7 +53,9 @@ class ModelOperation:
     __slots__ = ("_result", "f", "key", "process", "unknown", "value")
 
     def __init__(self, operation: Operation) -> None:
-        self.process, self.f, self.value = operation.process, operation.f, plain(operation.argument)
+        self.process = operation.process
+        self.f = operation.f
+        self.value = plain(operation.argument)
         self.key = None if operation.key == NO_KEY else operation.key
         self.unknown = operation.outcome != "ok"
         """Whether the client never learnt the result. The search also tries the orders without this operation."""
@@ -78,7 +80,8 @@ def load_model(given: object) -> OwnModel:
     """The model in a Python file, in a pair `(init, step)`, or in any object with these functions. Raises BadInput."""
     if isinstance(given, str | os.PathLike):
         path = os.fspath(given)
-        name, given = visible(path), _imported(path, os.path.abspath(path), read_text(path))
+        name = visible(path)
+        given = _imported(path, os.path.abspath(path), read_text(path))
     else:
         name = "(init, step)" if isinstance(given, tuple) else getattr(given, "__name__", type(given).__name__)
     functions = (
@@ -93,7 +96,8 @@ def load_model(given: object) -> OwnModel:
 @lru_cache(maxsize=1)
 def _imported(name: str, path: str, source: str) -> ModuleType:
     """The file as a module. It runs once, however many histories are checked, and can import its neighbours."""
-    module, folder = ModuleType("_playground_model"), os.path.dirname(path)
+    module = ModuleType("_playground_model")
+    folder = os.path.dirname(path)
     module.__file__ = path
     sys.modules[module.__name__] = module  # A dataclass looks for its module there.
     sys.path.insert(0, folder)

@@ -119,13 +119,16 @@ def check_fifo_queue(operations: list[Operation], terms: Terms) -> HistoryResult
 def _overtaken(operations: list[Operation], traffic: _Traffic, queue: _Fifo) -> Iterator[Proof]:
     """Dequeues that returned a later element, or none, while an earlier one was certainly in the queue."""
     ended = sorted((each for each in operations if each.f == "enqueue" and each.outcome == "ok"), key=end_of)[::-1]
-    stays_until, ahead = 0, operations[0]
+    stays_until = 0
+    ahead = operations[0]
     for each in operations:
         while ended and end_of(ended[-1]) < each.began:
             if (earliest := queue.leaves[queue.call(ended[-1])[1]][0]) > stays_until:
-                stays_until, ahead = earliest, ended[-1]
+                stays_until = earliest
+                ahead = ended[-1]
             ended.pop()
-        (f, value), first = queue.call(each), atom(ahead.argument)
+        (f, value) = queue.call(each)
+        first = atom(ahead.argument)
         evidence = ahead, *traffic.deliveries.get(first, ())[:1]
         if f == "enqueue" and each.outcome != "fail" and queue.leaves[value][1] < stays_until:
             sentence = f"{short(atom(each.argument))} was enqueued after {short(first)}, and came out before it"

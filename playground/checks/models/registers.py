@@ -60,7 +60,8 @@ def _initial(accesses: Iterable[Access], terms: Terms) -> tuple[Any, list[str], 
         return terms.initial, [], None
     if (blank := _blank(accesses)) is None:
         return None, [], None
-    value, reason = short(blank[0]), f"line {blank[1]} finds it before it is written"
+    value = short(blank[0])
+    reason = f"line {blank[1]} finds it before it is written"
     if not terms.is_from_jepsen:
         return (
             None,

@@ -19,7 +19,9 @@ from playground.checks.histories.values import BadLine
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, atom, element
 
-SESSION, READ_FROM, OVERWRITTEN = 1, 2, 4
+SESSION = 1
+READ_FROM = 2
+OVERWRITTEN = 4
 CAUSAL = SESSION | READ_FROM
 
 Clock = dict[object, tuple[int, int]]
@@ -36,7 +38,9 @@ class _Sessions:
     """Operations are known by their places."""
 
     def __init__(self, operations: list[Operation], terms: Terms) -> None:
-        self.operations, self.terms, self.initial = operations, terms, element(terms.initial)
+        self.operations = operations
+        self.terms = terms
+        self.initial = element(terms.initial)
         self.graph: Graph = [{} for _ in operations]
         self.writers: dict[tuple[Atom, Atom], int] = {}
         self.writes: dict[object, dict[Atom, list[int]]] = {}
@@ -90,7 +94,8 @@ class _Sessions:
         latest: dict[object, dict[Atom, tuple[int, object]]] = {}
         """By process and key: its latest operation, and the session whose write that has left in the key."""
         for place in self.terms.in_time(sorted(range(len(component)), key=lambda place: -component[place])):
-            clock, operation = clocks.pop(place, {}), self.operations[place]
+            clock = clocks.pop(place, {})
+            operation = self.operations[place]
             if operation.f == "put":
                 clock[self._session(place)] = place, place
             else:
@@ -121,14 +126,20 @@ class _Sessions:
     def _missed(self, pairs: list[tuple[int, int]], cycle: list[int]) -> Proof:
         """The proof from reads and the writes that they knew. The way by which the last read knew names the rule."""
         ways = [self._turns(path(self.graph, known, read, CAUSAL, lambda _: True)) for read, known in sorted(pairs)]
-        write, second, read = ways[-1][0], ways[-1][1], ways[-1][-1]
+        write = ways[-1][0]
+        second = ways[-1][1]
+        read = ways[-1][-1]
         if write.process == read.process and write.outcome == "ok":
-            rule, how = "read-your-writes", "its session wrote"
+            rule = "read-your-writes"
+            how = "its session wrote"
         elif second.f == "get" and second.process == read.process:
-            rule, how = "monotonic-reads", "its session had read"
+            rule = "monotonic-reads"
+            how = "its session had read"
         elif second.process == write.process:
-            rule, how = "monotonic-writes", "its session had seen a later write of the session that wrote"
+            rule = "monotonic-writes"
+            how = "its session had seen a later write of the session that wrote"
         else:
-            rule, how = "writes-follow-reads", "its session had seen a write that followed a read of"
+            rule = "writes-follow-reads"
+            how = "its session had seen a write that followed a read of"
         sentence = f"the {words(read)} of line {read.began} is out of date: {how} {short(atom(write.argument))}"
         return Proof.of(rule, sentence, read, *(each for way in ways for each in way), *self._turns(cycle))

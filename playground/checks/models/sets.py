@@ -82,7 +82,8 @@ def check_set(operations: list[Operation], terms: Terms, full: bool = False, may
     proofs += history.missing(history.finals, "lost", "a final read")
     stale = list(history.missing(history.reads, "stale", "a later read")) if full and not proofs else []
     if terms.consistency == "linearizable":
-        proofs, stale = proofs + stale, []
+        proofs = proofs + stale
+        stale = []
     result = from_proofs(proofs)
     if result.holds and full and not history.known:
         return HistoryResult(None, vacuous="no element is known to have been added")
@@ -107,7 +108,8 @@ def check_echo(operations: list[Operation], terms: Terms) -> HistoryResult:
     """Maelstrom's echo. Its histories have the whole body of each answer, with the text under "echo"."""
 
     def is_echo(operation: Operation) -> bool:
-        sent, answer = plain(operation.argument), plain(operation.result)
+        sent = plain(operation.argument)
+        answer = plain(operation.result)
         return bool(answer == sent or (isinstance(answer, dict) and answer.get("echo") == sent))
 
     wrong = (each for each in terms.in_time(operations) if each.outcome == "ok" and not is_echo(each))

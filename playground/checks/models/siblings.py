@@ -48,7 +48,8 @@ class _Writes:
     """Some writes, by invocation."""
 
     def __init__(self, writes: list[Operation]) -> None:
-        self.writes, self._ends = writes, [-1, *accumulate(map(end_of, writes), max)]
+        self.writes = writes
+        self._ends = [-1, *accumulate(map(end_of, writes), max)]
 
     def last_end(self, get: Operation) -> int:
         """The latest end of those that the get may have seen; -1 if there are none."""

@@ -23,7 +23,8 @@ def _kind(value: Argument) -> str:
 
 
 def _contradicts(write: Operation) -> bool:
-    asked, answer = plain(write.argument), plain(write.result)
+    asked = plain(write.argument)
+    answer = plain(write.result)
     if isinstance(asked, dict) and isinstance(answer, dict):
         return any(answer.get(name, value) != value for name, value in asked.items())
     return _kind(write.argument) == _kind(write.result) and str(answer).lower() != "ok"
@@ -44,7 +45,8 @@ def settle_results(operations: list[Operation], ignore: bool) -> list[str]:
     for place in places:
         each = operations[place]
         if _contradicts(each):
-            asked, answer = shown(plain(each.argument)), shown(plain(each.result))
+            asked = shown(plain(each.argument))
+            answer = shown(plain(each.result))
             values = f"{answer}, but its invocation in line {each.began} has {asked}"
             raise BadLine(each.ended or 0, f"this {each.f} ends with {values}; --ignore-write-results takes the latter")
         if is_kept and each.f == "put":

@@ -22,7 +22,9 @@ from playground.checks.transactions.cycles import NAMES, ORDERS, PROCESS, REALTI
 from playground.checks.transactions.levels import PARTLY_CHECKED, boundary, forbidden, level_named
 from playground.checks.transactions.version_order import DeadEnd, VersionOrder
 
-READS, WRITES, APPENDS = ("r", "read"), ("w", "write"), ("append",)
+READS = ("r", "read")
+WRITES = ("w", "write")
+APPENDS = ("append",)
 MEANINGS = {
     "G0": "a cycle of writes",
     "G1c": "a cycle of writes and of reads that saw them",
@@ -30,8 +32,10 @@ MEANINGS = {
     "G-nonadjacent": "a cycle in which several transactions miss a write, but no two in a row",
     "G2-item": "a cycle in which two transactions in a row miss a write",
 }
-NO_ORDER, ALTERED = "no-version-order", "altered-steps"
-STEPS, STEPS_PER_TRANSACTION = 5_000_000, 200
+NO_ORDER = "no-version-order"
+ALTERED = "altered-steps"
+STEPS = 5_000_000
+STEPS_PER_TRANSACTION = 200
 """The limit of the search for an order of versions. A step takes about a microsecond."""
 DENSE = 4
 """Edges for each reader and writer from which on they form a bundle."""
@@ -45,7 +49,8 @@ Step = tuple[bool, Atom, Any]
 def steps_of(operation: Operation, writes: tuple[str, ...]) -> list[Step]:
     """The steps of a transaction; only its writes unless it is ok. `writes` are their names. Raises BadLine."""
     known = operation.outcome == "ok"
-    found, steps = plain(operation.result if known else operation.argument), []
+    found = plain(operation.result if known else operation.argument)
+    steps = []
     for step in found if isinstance(found, list) else [found]:
         match step:
             case [f, key, value] if f in writes:
@@ -63,7 +68,8 @@ def altered_steps(operations: Iterable[Operation]) -> Iterator[Proof]:
     """The transactions whose completion has other steps than their invocation."""
     for each in operations:
         if each.outcome == "ok" and each.f in WITH_STEPS and each.result != each.argument:
-            asked, done = plain(each.argument), plain(each.result)
+            asked = plain(each.argument)
+            done = plain(each.result)
             if isinstance(asked, list) and isinstance(done, list) and not _answers(asked, done):
                 clause = f"a transaction asked for {shown(asked)}, and was acknowledged as {shown(done)}"
                 yield Proof.of(ALTERED, clause, each)
@@ -90,7 +96,8 @@ class Analysis:
     """The transactions of a history, which are known by their places in `operations`."""
 
     def __init__(self, operations: list[Operation], writes: tuple[str, ...], terms: Terms) -> None:
-        self.operations, self.terms = operations, terms
+        self.operations = operations
+        self.terms = terms
         self.steps = [steps_of(each, writes) for each in terms.in_time(operations)]
         self.committed = [each.outcome == "ok" for each in operations]
         self.writers: dict[Atom, dict[Atom, int]] = {}
@@ -187,7 +194,8 @@ class Analysis:
 
         A history is only valid if the writes whose order is open can be given one.
         """
-        terms, level = self.terms, level_named(self.terms.consistency)
+        terms = self.terms
+        level = level_named(self.terms.consistency)
         places = [place for place, committed in enumerate(self.committed) if committed]
         for kind, order in ((PROCESS, process_order), (REALTIME, realtime_order)):
             for first, then in terms.in_time(order([self.operations[place] for place in places])):
@@ -264,7 +272,8 @@ class Analysis:
         return Proof(NO_ORDER, sentence, operations, operations[-1], (*reasons, *more))
 
     def _explained(self, anomaly: str, cycle: Cycle) -> Proof:
-        reasons, involved = [], [place for place, _ in cycle]
+        reasons = []
+        involved = [place for place, _ in cycle]
         for (first, kind), (then, _) in zip(cycle, cycle[1:] + cycle[:1], strict=True):
             in_order = "process {0} ran {a} and then {b}" if kind == PROCESS else "{a} ended before {b} began"
             why, values, by = self._reasons.get(

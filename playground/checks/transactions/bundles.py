@@ -77,7 +77,8 @@ def _through_hubs(cycle: list[int], first_hub: int, bundles: Sequence[Bundle], w
 
 def _single(graph: Graph, flow: int, component: list[int], bundle: Bundle) -> Edge | None:
     """An edge of the bundle from whose writer a path without rw edges leads back to its reader."""
-    readers, least = set(bundle.readers), min(component[each] for each in bundle.readers)
+    readers = set(bundle.readers)
+    least = min(component[each] for each in bundle.readers)
     origin = {each: each for each in bundle.writers}
     queue = list(origin)
     for vertex in queue:

@@ -19,7 +19,11 @@ from playground.checks.history_result import OutOfTime
 from playground.checks.search import never
 from playground.checks.transactions.levels import CYCLES
 
-WW, WR, PROCESS, REALTIME, RW = 1, 2, 4, 8, 16
+WW = 1
+WR = 2
+PROCESS = 4
+REALTIME = 8
+RW = 16
 """Kinds of edges. An edge of several kinds counts as the lowest, which makes for the worst anomaly."""
 NAMES = {WW: "ww", WR: "wr", PROCESS: "process", REALTIME: "realtime", RW: "rw"}
 ORDERS = {"": 0, "-process": PROCESS, "-realtime": PROCESS | REALTIME}
@@ -107,7 +111,8 @@ def _labelled(graph: Graph, vertices: list[int], kinds: int) -> Cycle:
     cycle: Cycle = []
     ordered = 0
     for place in range(first - len(edges), first):
-        kind, order = edges[place], edges[place] & (PROCESS | REALTIME)
+        kind = edges[place]
+        order = edges[place] & (PROCESS | REALTIME)
         if ordered and order:
             ordered = ordered & order & PROCESS or REALTIME
             cycle[-1] = cycle[-1][0], ordered

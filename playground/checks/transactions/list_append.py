@@ -49,7 +49,8 @@ def _follow(analysis: Analysis, place: int, reads: dict[Atom, list[Read]]) -> No
         if is_write:
             appended[key] = count + 1
             continue
-        found, own = elements(value, analysis.operations[place]), analysis.written[place].get(key, [])
+        found = elements(value, analysis.operations[place])
+        own = analysis.written[place].get(key, [])
         reads.setdefault(key, []).append((place, found))
         if not count and key not in before:
             analysis.began_with(place, key, tuple(found[-1:]), found)
@@ -69,7 +70,9 @@ class _List:
     """One key. `order` is its longest read without repetitions, and `witness` the transaction that read it."""
 
     def __init__(self, analysis: Analysis, key: Atom, reads: list[Read]) -> None:
-        self.analysis, self.key, self.reads = analysis, key, reads
+        self.analysis = analysis
+        self.key = key
+        self.reads = reads
         self.writers = analysis.writers[key]
         self.witness, self.longest = max(reads, key=lambda read: len(read[1]))
         self.order = list(dict.fromkeys(self.longest))
@@ -79,11 +82,14 @@ class _List:
         """The length up to which all reads agree. The order beyond it is not known."""
 
     def check_reads(self) -> None:
-        analysis, key, checked = self.analysis, self.key, 0
+        analysis = self.analysis
+        key = self.key
+        checked = 0
         for reader, found in analysis.terms.in_time(self.reads):
             new = found
             if found == self.order[: len(found)]:
-                new, checked = found[checked:], max(checked, len(found))
+                new = found[checked:]
+                checked = max(checked, len(found))
             else:
                 self._check_odd_read(reader, found)
             for value in new:
@@ -93,7 +99,8 @@ class _List:
                 analysis.saw_last(reader, key, found[-1])
 
     def _check_odd_read(self, reader: int, found: list[Atom]) -> None:
-        counts, report = Counter(found), self.analysis.report
+        counts = Counter(found)
+        report = self.analysis.report
         if len(counts) < len(found):
             report(
                 "duplicate-elements", (reader,), "{a} read {1} in key {0} {2} times", self.key, *counts.most_common()[0]
@@ -107,13 +114,15 @@ class _List:
 
     def check_order(self) -> None:
         """Each transaction's appends are in its own order, and no committed one is on top of an aborted one."""
-        analysis, key = self.analysis, self.key
+        analysis = self.analysis
+        key = self.key
         counts: Counter[int] = Counter()
         aborted: list[Atom] = []
         for value in self.order:
             if (writer := self.writers.get(value)) is None:
                 continue
-            due, reader = analysis.written[writer][key][counts[writer]], self.seen[value]
+            due = analysis.written[writer][key][counts[writer]]
+            reader = self.seen[value]
             counts[writer] += 1
             if due != value:
                 template = "{b} appended {1} and then {2} to key {0}, but {a} read {2} without {1} before it"
@@ -126,7 +135,9 @@ class _List:
                 analysis.report("dirty-update", places, template, key, value, aborted[-1])
 
     def add_dependencies(self) -> None:
-        analysis, key, writer = self.analysis, self.key, self.writers.get
+        analysis = self.analysis
+        key = self.key
+        writer = self.writers.get
         order = self.order[: self.agreed]
         unseen = [
             value for value, place in self.writers.items() if value not in self.seen and analysis.committed[place]
@@ -137,7 +148,8 @@ class _List:
         for later in unseen if order else ():
             why = "{c} read key {0} with {a}'s {1} and without {b}'s {2}"
             analysis.depend(writer(order[-1]), writer(later), WW, why, key, order[-1], later, by=self.seen[order[-1]])
-        why, complete = "{a} read key {0} without {b}'s {1}", []
+        why = "{a} read key {0} without {b}'s {1}"
+        complete = []
         for reader, found in analysis.terms.in_time(self.reads):
             if found:
                 analysis.depend(

@@ -50,13 +50,16 @@ class _Register:
     """One key, with the version that each transaction found and the one that it left."""
 
     def __init__(self, analysis: Analysis, key: Atom) -> None:
-        self.analysis, self.key, self.writers = analysis, key, analysis.writers[key]
+        self.analysis = analysis
+        self.key = key
+        self.writers = analysis.writers[key]
         self.found: dict[int, Atom] = {}
         self.left: dict[int, Atom] = {}
 
     def take(self, place: int, is_write: bool, value: Atom) -> None:
         """Take the next step on this key."""
-        analysis, key = self.analysis, self.key
+        analysis = self.analysis
+        key = self.key
         if not is_write:
             if value is not None:
                 analysis.saw(place, key, value)
@@ -74,11 +77,14 @@ class _Register:
 
     def installed(self) -> dict[Atom, int]:
         """The last write of each committed transaction."""
-        written, committed = self.analysis.written, self.analysis.committed
+        written = self.analysis.written
+        committed = self.analysis.committed
         return {written[place][self.key][-1]: place for place in self.writers.values() if committed[place]}
 
     def add_dependencies(self, assume: tuple[str, ...]) -> None:
-        depend, key, writer = self.analysis.depend, self.key, self.writers.get
+        depend = self.analysis.depend
+        key = self.key
+        writer = self.writers.get
         readers: dict[Atom, list[int]] = {}
         for place, value in self.found.items():
             readers.setdefault(value, []).append(place)
@@ -127,6 +133,7 @@ class _Register:
         operations = [self.analysis.operations[place] for place in places]
         for name, order in (("sequential-keys", process_order), ("linearizable-keys", realtime_order)):
             for earlier, later in order(operations) if name in assume else ():
-                first, then = places[earlier], places[later]
+                first = places[earlier]
+                then = places[later]
                 for version in (self.found.get(then, self.left[then]), self.left[then]):
                     yield self.left[first], version, (name, first, then)

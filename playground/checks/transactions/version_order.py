@@ -46,7 +46,10 @@ class _Choice:
     """That `first` writes the key before `then`. `refuted` says why the opposite is impossible, once that is known."""
 
     def __init__(self, key: Atom, first: int, then: int, refuted: _Conflict | None = None) -> None:
-        self.key, self.first, self.then, self.refuted = key, first, then, refuted
+        self.key = key
+        self.first = first
+        self.then = then
+        self.refuted = refuted
         self.edges: list[tuple[int, int]] = []
 
 
@@ -62,7 +65,8 @@ class _Order:
 
     def add(self, source: int, target: int, origin: int) -> list[int]:
         """Add an edge. If it would close a cycle, return the path from its target to its source instead."""
-        low, high = self.place[target], self.place[source]
+        low = self.place[target]
+        high = self.place[source]
         if low < high:
             self.steps += high - low
             came_from = self._reach(target, high)
@@ -77,7 +81,8 @@ class _Order:
         return []
 
     def _reach(self, start: int, last_place: int) -> dict[int, int]:
-        came_from, queue = {start: start}, [start]
+        came_from = {start: start}
+        queue = [start]
         for vertex in queue:
             for target in self.edges[vertex]:
                 if target not in came_from and self.place[target] <= last_place:
@@ -165,7 +170,8 @@ class VersionOrder:
         return sorted((each for each in pairs if self._is_contradicted(*each)), key=lambda each: self._time(each[2]))
 
     def _make(self, choice: _Choice) -> _Conflict | None:
-        depth, edges = len(self._choices), self._order.edges
+        depth = len(self._choices)
+        edges = self._order.edges
         self._choices.append(choice)
         for source, target in self._edges(choice.key, choice.first, choice.then):
             if target in edges[source]:

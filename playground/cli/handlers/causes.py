@@ -83,7 +83,8 @@ def traced(
 
     Without `since`, a sequence diagram that is neither unfolded nor searched has only the reaction to the faults.
     """
-    first, recording = read_duration("0s" if since is None else since), moment_of(run, until)
+    first = read_duration("0s" if since is None else since)
+    recording = moment_of(run, until)
     if not recording.until:
         cause = "the run ends at 0s" if until is None else f"--until is {until}"
         raise BadInput(f"there is nothing to draw, because {cause}")
@@ -148,10 +149,12 @@ def blamed(
             yield from _blamed_for_harm(running, jobs)
             return
         points = Graph.of(running.recording).points
-    recording, finding = running.recording_before_settling if isinstance(run, Scenario) else run, check.violations[0]
+    recording = running.recording_before_settling if isinstance(run, Scenario) else run
+    finding = check.violations[0]
     end = recording.until if finding.at is None or finding.lasting else min(finding.at, recording.until)
     points = [each for each in points if each.at <= end and (not check.service or each.service in ("", check.service))]
-    case, play = Case(recording, running.scenario.expect.settle, check.name, plant), partial(spread, fails, jobs=jobs)
+    case = Case(recording, running.scenario.expect.settle, check.name, plant)
+    play = partial(spread, fails, jobs=jobs)
     yield f"{check.name}: {finding}"
     for other_faults, title in enumerate(FUTURES):
         yield f"\nFutures with {title}:\n       from s    turn   failed   95% interval"

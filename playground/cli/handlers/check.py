@@ -105,10 +105,12 @@ class FileVerdict(msgspec.Struct, frozen=True):
 
 def check_files(files: tuple[str, ...], svg: str | None, html: str | None, force: bool, **typed: Any) -> int:
     """Print the verdict on each file, and write the pictures. Returns the exit code."""
-    options, several = Options(**typed), len(files) > 1
+    options = Options(**typed)
+    several = len(files) > 1
     pictures = outputs({"--svg": svg, "--html": html}, force, files)
     verdicts: Counter[Holds] = Counter()
-    kept, unread = [], 0
+    kept = []
+    unread = 0
     for path in files:
         try:
             checked = check_file(path, replace(options, quiet=False) if pictures else options)
@@ -160,7 +162,8 @@ def check_file(path: str, options: Options) -> FileVerdict:
 
     Raises BadInput for a file that cannot be read, is empty, or is not a history of the model.
     """
-    given, path = path, path if path == "-" else history_in(path)
+    given = path
+    path = path if path == "-" else history_in(path)
     name = "standard input" if path == "-" else visible(path)
     own = own_model(options.model)  # Only the option can name a file to run; a workload that a history states cannot.
     try:

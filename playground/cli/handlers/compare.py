@@ -72,7 +72,9 @@ class Comparison:
     def __init__(
         self, scenario: Scenario, settings: Sequence[str], designs: Sequence[Design], request: Request, seed: int | None
     ) -> None:
-        self._name, self._designs, self._request = scenario.name, designs, request
+        self._name = scenario.name
+        self._designs = designs
+        self._request = request
         self._seeds = _seeds(str(self.usual_seeds) if request.seeds is None else request.seeds, seed, scenario.seed)
         self.scenarios = [_under(scenario, settings, design) for design in designs]
         self._results: dict[str, dict[int, SeedResult]] = {each.typed: {} for each in self.scenarios}
@@ -222,12 +224,14 @@ def _summary(table: ComparisonTable, has_goal: bool) -> str:
 
 
 def _passing(table: ComparisonTable, has_goal: bool) -> str:
-    count, passing = len(table.columns), table.outcomes.count("pass")
+    count = len(table.columns)
+    passing = table.outcomes.count("pass")
     if passing < count:
         return f"{passing} of {count} designs {'passes' if passing == 1 else 'pass'}"
     return f"all {count} designs pass" if has_goal else f"{counted(count, 'design')} under the same faults"
 
 
 def _suite(scenario: Scenario, runs: Sequence[SeedResult]) -> Suite:
-    failures, seconds = sum(run.verdict == "fail" for run in runs), sum(run.cpu_seconds for run in runs)
+    failures = sum(run.verdict == "fail" for run in runs)
+    seconds = sum(run.cpu_seconds for run in runs)
     return Suite(name_for_ci(scenario), len(runs), failures, 0, seconds, map(as_case, runs))

@@ -34,7 +34,9 @@ class Recorder:
 
     def follow(self, session: Session) -> None:
         """Log the commands of this session, whose world has the observers."""
-        self.log.commands, self.log.world, self._session = session.interventions, session.world, session
+        self.log.commands = session.interventions
+        self.log.world = session.world
+        self._session = session
 
     def numbers(self) -> dict[str, Any]:
         """What only a measured run can count, for its report as JSON."""

@@ -127,7 +127,9 @@ def _bounded(model: Model, options: Options) -> Model:
 
 def _run(search: Search, options: Options) -> str:
     """Returns what has stopped the search, in case it has not come to its end."""
-    began, said, memory = time.process_time(), 0.0, peak_memory()
+    began = time.process_time()
+    said = 0.0
+    memory = peak_memory()
     with interrupts_noted() as interrupted:
         for progress in search.run():
             seconds = time.process_time() - began

@@ -84,7 +84,8 @@ def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool, e
 
 
 def _check_lab(name: str, folder: str, part: str | None) -> int:
-    lab, expected = find(name), 0
+    lab = find(name)
+    expected = 0
     found = solutions.solutions_in(Path(folder), lab, part)
     for outcome in solutions.check(lab, found, cores()):
         expected += outcome.is_as_expected
@@ -96,7 +97,8 @@ def _check_lab(name: str, folder: str, part: str | None) -> int:
 def _grade_class(
     name: str, download: str, part: str | None, folder: str | None, layout: str | None, export: Export | None
 ) -> int:
-    lab, rows = find(name), list[Row]()
+    lab = find(name)
+    rows = list[Row]()
     folder = folder or f"{ARCHIVE.sub('', Path(os.path.abspath(download)).name)}-reports"
     with closing(Gradebook(lab, download, part, folder, layout)) as book:
         places = export.places(book.submissions, book.layout) if export else []
@@ -126,7 +128,8 @@ def grade_lab(
     name: str, submission: str | None, part: str | None, json: bool, files: dict[str, str | None], full: bool = False
 ) -> int:
     """Print the marks, and write the `files`, which are by option. Returns the exit code."""
-    found, options = find(name), OPTIONS.get()
+    found = find(name)
+    options = OPTIONS.get()
     if options.changes:
         raise BadInput("a lab's tests are graded as they are; leave out --with")
     if (submission is None) != bool(options.node):

@@ -33,7 +33,8 @@ def list_runs(number: int | None, failed: bool, store: str | None, json: bool) -
 def list_flaky(store: str | None, json: bool) -> int:
     """Print the equal runs whose digests differ. Returns 1 if there are any."""
     with existing(store) as stored:
-        flakes, (repeated, across) = list(stored.flakes()), stored.repeated()
+        flakes = list(stored.flakes())
+        (repeated, across) = stored.repeated()
     if json:
         say_json(dumps({"repeated": repeated, "across_pythons": across, "flaky": [each._asdict() for each in flakes]}))
     else:

@@ -40,7 +40,8 @@ ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("che
 
 def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     """Do what the mode among the `options` asks for. Returns the exit code."""
-    mode, course = _mode(options), Course(options["course"], options["lang"])
+    mode = _mode(options)
+    course = Course(options["course"], options["lang"])
     if mode != "new" and options["course"] is None:
         lessons = tuple(map(_lesson_for, lessons))
     if mode == "check":
@@ -126,7 +127,8 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
     lessons = {name: course.original(name) for name in names or (cover.name for cover in course.covers)}
     for lesson in lessons.values():
         ask_about_programs(lesson, confirm)
-    misplaced, proofs = [] if names else course.misplaced(), []
+    misplaced = [] if names else course.misplaced()
+    proofs = []
     choices = []
     for name, lesson in lessons.items():
         proofs.append(proof := prove(lesson, seeds or SEEDS))

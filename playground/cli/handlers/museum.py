@@ -25,7 +25,8 @@ def hunt_bugs(
     """Print a row for each bug as soon as its hunt ends. Returns 1 if a bug is not caught."""
     if first + seeds * repeat - 1 not in WHOLE:
         raise BadInput(f"{seeds * repeat} seeds from {first} on exceed the largest seed, {WHOLE.most}")
-    names, scenario = chosen(bugs), options["scenario"]
+    names = chosen(bugs)
+    scenario = options["scenario"]
     profiles = options["profiles"] or ("" if scenario and not (options["vary"] or options["ablate"]) else "swarm",)
     methods = [
         Method(range(first, first + seeds), scenario, each, options["vary"], options["ignore"]) for each in profiles
@@ -34,7 +35,8 @@ def hunt_bugs(
     refuse_bad(names, methods)
     paths = {"--json": None if json == "-" else json, "--heat-map": options["picture"]}
     written = outputs(paths, options["force"], (scenario or "",))
-    found, show = [], say if json != "-" else lambda line: None
+    found = []
+    show = say if json != "-" else lambda line: None
     for method in methods:
         for each in hunt_all(names, method, jobs, repeat):
             found.append(each)
@@ -58,7 +60,9 @@ def _as_json(found: list[HuntResult], first: int, seeds: int) -> str:
 def show_coverage(scenario: str, seeds: int, profile: str | None, jobs: int, vary: bool) -> int:
     """Print what the seeds have reached. Returns 1 if a check fails."""
 
-    total, loaded, wanted = Coverage(), load(scenario), range(1, seeds + 1)
+    total = Coverage()
+    loaded = load(scenario)
+    wanted = range(1, seeds + 1)
     plain = partial(reached, loaded.with_profile(profile))
     for each in guided(loaded, profile or "swarm", wanted, jobs) if vary else spread(plain, wanted, jobs):
         total.add(each)

@@ -135,7 +135,8 @@ def opened(
 
 def to_play(stored: StoredRun) -> Recording:
     """The recording with the bug that it will be played with: its own, or that of `--plant`. Raises BadInput."""
-    own, asked = stored.recording.plant, planted_now()
+    own = stored.recording.plant
+    asked = planted_now()
     if own and asked and own != asked:
         raise BadInput(
             f'the run was saved with the planted bug "{brief(own)}", and plants it itself; leave out --plant'
@@ -146,11 +147,15 @@ def to_play(stored: StoredRun) -> Recording:
 class ReplayProgress:
     """Tells on standard error how far a replay has come, if it will take more than some seconds. Times are in us."""
 
-    QUIET, LONGEST_PAUSE = 2.0, 30.0
+    QUIET = 2.0
+    LONGEST_PAUSE = 30.0
 
     def __init__(self, until: int, hint: str = "Ctrl-C stops it", clock: Callable[[], float] = time.monotonic) -> None:
-        self._until, self._hint, self._clock = until, hint, clock
-        self._began, self._next = clock(), self.QUIET
+        self._until = until
+        self._hint = hint
+        self._clock = clock
+        self._began = clock()
+        self._next = self.QUIET
 
     def __call__(self, now: int) -> None:
         taken = self._clock() - self._began

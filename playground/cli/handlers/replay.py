@@ -50,9 +50,11 @@ def replay(argument: str, options: Options) -> ReplayReport:
     """Repeat a recording or a share line, and compare it with the saved run. Raises BadInput and RunFailed."""
     options.events.check()
     try:
-        stored, unavailable = read_stored(argument, confirm), None
+        stored = read_stored(argument, confirm)
+        unavailable = None
     except ProgramUnavailable as error:
-        stored, unavailable = error.stored, error
+        stored = error.stored
+        unavailable = error
     recording = to_play(stored)
     end = _end(options.until) if options.until else recording.until
     paths = {FILE: options.events.file, HISTORY: options.history}
@@ -71,7 +73,10 @@ def replay(argument: str, options: Options) -> ReplayReport:
 
 class _Replay:
     def __init__(self, stored: StoredRun, recording: Recording, end: int, options: Options) -> None:
-        self._stored, self._recording, self._end, self._options = stored, recording.up_to(end), end, options
+        self._stored = stored
+        self._recording = recording.up_to(end)
+        self._end = end
+        self._options = options
         self._recorder = Recorder(recording.spec) if options.events.wanted else None
         self._running: Run | None = None
         """None if the run could not be played to its end."""
@@ -80,17 +85,20 @@ class _Replay:
 
     def play(self) -> None:
         """Digests are taken at checkpoints, so a replay to another end than the saved one is compared by itself."""
-        comparison, is_whole = Comparison(self._stored), self._end == self._stored.recording.until
+        comparison = Comparison(self._stored)
+        is_whole = self._end == self._stored.recording.until
         if not is_whole:
             self.divergence = compare(
                 self._stored, self._end, ReplayProgress(min(self._end, self._stored.recording.until))
             )
         observers = (comparison.observe, *(self._recorder.observers if self._recorder else ()))
-        spec, seed = self._recording.spec, self._recording.seed
+        spec = self._recording.spec
+        seed = self._recording.seed
         try:
             with crash_handler(spec, seed) as handler, comparison.watching():
                 running = Run.of(self._recording, observers=observers)
-                comparison.world, handler.recording = running.session.world, running.session.recording
+                comparison.world = running.session.world
+                handler.recording = running.session.recording
                 self._drive(running)
                 self._running = running
         except RunFailed:
@@ -107,7 +115,8 @@ class _Replay:
         instants = running.go_on()
         if self._options.as_typed:
             typed = AsTyped(running, self._recording)
-            instants, self._changes = typed.play(), typed.changes
+            instants = typed.play()
+            self._changes = typed.changes
         show = ReplayProgress(self._end, "--until TIME stops earlier")
         for now in instants:
             show(now)
@@ -127,7 +136,9 @@ class _Replay:
 
     def write(self, files: dict[str, Output]) -> None:
         """Hand out the events and the history: those of the saved run, wherever the file has them."""
-        origin, spec, running = self._stored.origin, self._recording.spec, self._running
+        origin = self._stored.origin
+        spec = self._recording.spec
+        running = self._running
         if self._options.events.wanted and self._shows_saved and origin.events is not None:
             tell("These events are those of the saved run, from its file.")
             lines = [each for each in saved_events(origin, spec.services) if each.at <= self._end]
@@ -150,7 +161,8 @@ class _Replay:
 
     def lines(self) -> Iterator[str]:
         """The report."""
-        origin, running = self._stored.origin, self._running
+        origin = self._stored.origin
+        running = self._running
         if self.divergence is not None:
             yield str(self.divergence)
             yield from account(self._stored, self.divergence)

@@ -76,7 +76,8 @@ class JointReports:
     """The reports that all runs of a command share: annotations, a JUnit file and a page."""
 
     def __init__(self, outputs: dict[str, Output], speak: Callable[[str], None]) -> None:
-        self._outputs, self._speak = outputs, speak
+        self._outputs = outputs
+        self._speak = speak
         self._suites: list[Suite] = []
         self._chapters: list[Chapter] = []
 
@@ -305,7 +306,8 @@ def _hand_out(
         say_json(as_json(result, wall_seconds, counted).decode())
     else:
         failed = result.verdict == "fail" and not options.events.shown
-        story, advice = _story(running, result) if failed else (), _advice_if_unique(running, result, outputs)
+        story = _story(running, result) if failed else ()
+        advice = _advice_if_unique(running, result, outputs)
         print_report(result, wall_seconds, Report(), options.verbose, story, advice)
 
 

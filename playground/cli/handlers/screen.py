@@ -88,7 +88,8 @@ def _cluster_to_watch(name: str, scenario: Scenario) -> Spec | None:
 
     Its clients look for a server that answers, or the refusals of followers would look like an outage.
     """
-    options, spec = OPTIONS.get(), scenario.spec
+    options = OPTIONS.get()
+    spec = scenario.spec
     asked = {change.partition("=")[0].strip() for change in options.changes.split(",")}
     is_bare = name.lower().endswith(".py") or (bool(options.node) and name in built_in())
     if not (is_bare and is_hosted(spec) and asked.isdisjoint(SCRIPTING)):

@@ -82,7 +82,8 @@ class Options(msgspec.Struct, frozen=True):
 def serve_cluster(what: Sequence[str], options: Options) -> int:
     """Serve until the person, the user's program or the control API ends it. Returns the exit code."""
     if not what and options.program and names_a_cluster(options.program[0]):  # Here `--` only ends the options.
-        what, options = options.program, msgspec.structs.replace(options, program=None)
+        what = options.program
+        options = msgspec.structs.replace(options, program=None)
     scenario = served_scenario(what, options.nodes, options.settings, _notice, options.real_timings)
     scenario = allowing(scenario, options.allow)
     chaos = _chaos(scenario, options)
@@ -98,7 +99,8 @@ def serve_cluster(what: Sequence[str], options: Options) -> int:
     if binding.warning:
         tell(f"playground: {binding.warning}")
     with ExitStack() as stack:
-        drivers, code = Drivers(stack, options.program or (), chaos, options.control_port), 0
+        drivers = Drivers(stack, options.program or (), chaos, options.control_port)
+        code = 0
         stack.enter_context(saved_after_an_error(lambda: drivers.run, files))
         if options.headless or options.json or options.duration is not None or not can_show_screen():
             run = _serve_headless(scenario, binding, options, drivers)
@@ -144,7 +146,8 @@ def _serve_headless(scenario: Scenario, binding: Binding, options: Options, driv
         warm_up(run)
         prompt = Prompt(run.session, tell if options.json else say)
         with closing(Ports(run.session, binding, Limits(), prompt.notice)) as ports:
-            server, end = Server(ports, run.play_to), run.session.world.now + duration
+            server = Server(ports, run.play_to)
+            end = run.session.world.now + duration
             give_up = real_now() + duration  # Time stands until the program connects, which it may never do.
             drivers.open(run, server)
             if options.json:
@@ -169,7 +172,8 @@ def _announce(ports: Ports, control: ControlPort, is_brief: bool) -> None:
     for title, group in ports.groups().items():
         adapter = ports.session.system(group[0].service).load_adapter()
         say(f"{title} speaks {adapter.protocol}: {', '.join(f'{each.server} {each}' for each in group)}")
-        (host, port), addresses = group[0].address, ",".join(map(str, group))
+        (host, port) = group[0].address
+        addresses = ",".join(map(str, group))
         examples.setdefault(adapter.protocol, adapter.example.format(host=host, port=port, addresses=addresses))
     for sentence in timings_in_words(ports.session.spec):
         say(sentence)
@@ -190,7 +194,8 @@ class Prompt:
     """Carries out the lines of standard input. Its end does not end the run, because a service may have none."""
 
     def __init__(self, session: Session, write: Callable[[str], None]) -> None:
-        self._session, self._write = session, write
+        self._session = session
+        self._write = write
         self._lines: Queue[bytes] = Queue(1)
         self._open: list[Done] = []
         self._notices = 0
@@ -251,7 +256,8 @@ def _in_words(done: Done, how: str, value: object) -> str:
 
 def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Output]) -> int:
     """Ctrl-C ends the checking early. The files are written all the same: real clients cannot be run again."""
-    server, wall_seconds = drivers.remote.server, time.perf_counter() - drivers.began
+    server = drivers.remote.server
+    wall_seconds = time.perf_counter() - drivers.began
     with interrupts_noted() as interrupted:
         own, result = drivers.finish(interrupted)
     if "--history" in files:

@@ -45,7 +45,8 @@ OTHER_SEEDS = range(900_000, 900_020)
 """The seeds under which a shrunk scenario is tried."""
 FEW = 10
 """A result with this many commands and operations can be read at a glance."""
-LATE, LAST = 0.7, 0.9
+LATE = 0.7
+LAST = 0.9
 """Shares of the limit: after the first the draws are named, and after the second the other seeds are tried."""
 
 
@@ -155,7 +156,8 @@ def _shrink_script(run: Recording | Scenario, end: float, output: Output | None)
 
 
 def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | None) -> None:
-    check, planting = shrinker.violation, f" --plant {plant}" if plant else ""
+    check = shrinker.violation
+    planting = f" --plant {plant}" if plant else ""
     paragraphs = (str(check.violations[0]), seeds + (f" It needs{planting}." if plant else ""))
     story = "".join(f"{textwrap.fill(each, 116, break_on_hyphens=False)}\n" for each in paragraphs)
     what = "ends in an exception" if check.name == EXCEPTION else f"breaks {check.name}"
@@ -168,7 +170,8 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
         output.write(text.encode())
     tell(seeds)
     if output is not None and check.name != EXCEPTION:
-        file, spec = as_argument(output.path), shrinker.best.spec
+        file = as_argument(output.path)
+        spec = shrinker.best.spec
         node = node_of(spec)
         # The screen cannot be opened with a user's class, and a scenario may not run one by itself.
         command = f"why {file} {check.name} --node {as_argument(node)}" if node else f"open {file} --check {check.name}"
@@ -177,7 +180,8 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
 
 def _expectations(shrinker: Shrinker) -> str:
     """What the scenario allowed stays allowed. What it demanded is only allowed, as a small run may not show it."""
-    kept, has_requests = shrinker.may_fail, bool(REQUESTS.of(shrinker.best))
+    kept = shrinker.may_fail
+    has_requests = bool(REQUESTS.of(shrinker.best))
     names = [*dict.fromkeys((*kept, *([STEPS] if has_requests else [])))]
     remark = "  # Once the bug is gone, other requests may be refused." if has_requests else ""
     because = tomli_w.dumps({"because": shrinker.expect.because}) if kept and shrinker.expect.because else ""
@@ -212,7 +216,8 @@ def shrunk(bug: str, seeds: int, seconds: float, first: int = 1) -> ShrinkResult
                 break
     else:
         return None
-    before, tried = shrinker.size, _shrink(shrinker, lambda: (time.process_time() - began) / seconds, str)
+    before = shrinker.size
+    tried = _shrink(shrinker, lambda: (time.process_time() - began) / seconds, str)
     return ShrinkResult(seed, before, shrinker.size, len(shrinker.best.spec.draws), tried, time.process_time() - began)
 
 
@@ -223,7 +228,8 @@ def museum_lines(bugs: Sequence[str], results: Iterator[ShrinkResult | None]) ->
         yield f"{bug:<{max(map(len, bugs))}}  {each or 'no failure to shrink'}"
         found += [each] if each else []
     if found:
-        size, took = median(each.after for each in found), median(each.cpu_seconds for each in found)
+        size = median(each.after for each in found)
+        took = median(each.cpu_seconds for each in found)
         free = sum(sum(each.tried) == len(OTHER_SEEDS) for each in found)
         small = sum(each.after <= FEW for each in found)
         yield f"{small} of {len(found)} end at {FEW} commands and operations or fewer"

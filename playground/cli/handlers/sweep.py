@@ -108,14 +108,17 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     refuse_empty(options.known)
     experiments, scenarios = _prepared(names, options, files.speak)
     evidence = [experiment.plan.evidence for experiment in experiments]
-    is_endless, failing = options.is_endless, None
+    is_endless = options.is_endless
+    failing = None
     if options.is_default and len(scenarios) == 1 and can_search(scenarios[0]):
         began = time.monotonic()
         with without_secret():
             failing, doubts = _searched(experiments[0], options, limit, files)
         evidence = [evidence[0].plus(doubts)]
         if failing is not None:
-            scenarios, seeds, is_endless = [failing], range(failing.seed, failing.seed + 1), False
+            scenarios = [failing]
+            seeds = range(failing.seed, failing.seed + 1)
+            is_endless = False
         limit = math.inf if failing else max(limit / 2, limit - (time.monotonic() - began))
     total = math.inf if is_endless else (seeds.stop - seeds.start) * len(scenarios)
     with without_secret(), open_store(path, is_optional=path == usual_path()) as store:
@@ -129,7 +132,8 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
             try:
                 state = follower.follow(sweep, workers, options.until_failure)
             except BadInput as error:
-                state, trouble = "broken off", error
+                state = "broken off"
+                trouble = error
             summary = store.end(state, follower.outcomes)
         if failing is None:  # The story has told that run, whose single messages no total of faults describes.
             files.speak(totals_text(summary))
@@ -246,7 +250,9 @@ class Follower:
         known: Sequence[str] = (),
     ) -> None:
         self._scenarios = {each.typed: each for each in scenarios}
-        self._store, self._progress, self._speak = store, progress, speak
+        self._store = store
+        self._progress = progress
+        self._speak = speak
         self.outcomes = {each.typed: Outcomes(known) for each in scenarios}
         self._printed = 0
         self.first_failure: SeedResult | None = None

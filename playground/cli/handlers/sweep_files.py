@@ -98,7 +98,8 @@ def _repeat(total: Total) -> str:
 
 
 def _suite(total: Total, runs: Iterator[SeedResult], figures: Mapping[str, Mapping[str, Any]]) -> Suite:
-    never, unseen = _never(total), _unseen(total)
+    never = _never(total)
+    unseen = _unseen(total)
     cases = chain(map(as_case, runs), never, unseen)
     failures = total.runs - total.passed - total.errors + len(never)
     tests = total.runs + len(never) + len(unseen)

@@ -73,10 +73,12 @@ def test_code(
     prints_json = options.json == STANDARD_OUTPUT
     files = _output_files(options, kind, file)
     untimed = _command(options.programs, {name: words for name, words in given.items() if name != "time"})
-    limits, began = limits_of(options, kind == "programs", untimed), monotonic()
+    limits = limits_of(options, kind == "programs", untimed)
+    began = monotonic()
     if file:  # A regression test must not depend on the speed of the computer.
         limits = limits._replace(total_time=math.inf)
-    console, again = Report(stderr=prints_json), _command(options.programs, given)
+    console = Report(stderr=prints_json)
+    again = _command(options.programs, given)
     LONG_COMPUTATIONS.forget()
     try:
         with _preparing(limits):
@@ -87,7 +89,8 @@ def test_code(
         _write(unprepared.facts, partial(unprepared.suite, again), files, prints_json)
         return unprepared.decision.exit_code
     _print(report.opening_rows(experiment.opening), console)
-    limits, memory = limits.after(monotonic() - began - LONG_COMPUTATIONS.wasted), Memory(options)
+    limits = limits.after(monotonic() - began - LONG_COMPUTATIONS.wasted)
+    memory = Memory(options)
     retrial = retrial or (None if options.is_exact else memory.recall())
     examination, rows = _examined(experiment, limits, retrial, console)
     failures = [_of_this_test(failure, options, experiment, examination) for failure in examination.failures]
@@ -97,14 +100,16 @@ def test_code(
         saved_at = list(_saved(failures, experiment.name, files.get("--to"), options.force))
     if not file:
         _remember(memory, failures, examination)
-    search, retry = again, ""
+    search = again
+    retry = ""
     if file:  # A search is refused beside the file, and needs the flags that the file has brought.
         search = _command(options.programs, as_typed(flags_of(options)) | given)
         retry = f"{again} {visible(as_argument(file))}"
     results = list(report.result_rows(examination, options, saved_at, search, retry))
     _print(results, console)
     rows += results
-    facts, suite = partial(report.facts, examination, saved_at), partial(report.suite, examination, rows, again)
+    facts = partial(report.facts, examination, saved_at)
+    suite = partial(report.suite, examination, rows, again)
     _write(facts, suite, files, prints_json)
     if options.pdb is not None and not examination.is_interrupted:
         from playground.extras.own_code.debugger import debug

@@ -33,7 +33,8 @@ from playground.session.recording import Recording
 def share(argument: str, at: str | None, seed: int | None = None, settings: Sequence[str] = ()) -> int:
     """Print the line of a run. That of a run which cannot be repeated keeps its origin, and so says the same."""
     found = opened(argument, seed, until=at, follows="", settings=settings).varied(None, None, settings)
-    run, stored = found.run, found.stored
+    run = found.run
+    stored = found.stored
     if found.divergence is not None and at is not None:
         tell("playground: the saved run cannot be cut at this moment; without --at, all of it is shared")
     elif stored and at is None and (found.divergence or stored.origin.verdict):

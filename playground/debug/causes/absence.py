@@ -36,9 +36,11 @@ class Absence(NamedTuple):
 
 def setter(point: Point) -> tuple[Point | None, int]:
     """The turn that set the point's timer going, and how often that had run out without a remark since."""
-    found, repeats = point.cause, 0
+    found = point.cause
+    repeats = 0
     while found is not None and found.timer == point.timer and not found.notes:
-        found, repeats = found.cause, repeats + 1
+        found = found.cause
+        repeats = repeats + 1
     return found, repeats
 
 
@@ -95,7 +97,8 @@ def _missing_quorum(graph: Graph, point: Point, peers: list[str]) -> Iterator[Ab
 
 def is_about_others(graph: Graph, point: Point, origin: Point) -> bool:
     """Whether an earlier round of the same periodic check has dealt with other peers, and so is no cause."""
-    ours, theirs = _named_peers(graph, point), _named_peers(graph, origin)
+    ours = _named_peers(graph, point)
+    theirs = _named_peers(graph, origin)
     return origin.timer == point.timer and bool(ours and theirs) and not {*ours} & {*theirs}
 
 

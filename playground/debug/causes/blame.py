@@ -81,7 +81,8 @@ Player = Callable[[Sequence[Future]], Iterable[bool]]
 
 def fails(future: Future) -> bool:
     """Whether the case's check fails in this future. Commands that have become impossible are left out."""
-    (run, settle, check, plant), at = future.case, future.at
+    (run, settle, check, plant) = future.case
+    at = future.at
     with with_bug(plant), Run.guarded(run, settle=settle) as running:
         running.replay([each for each in run.interventions if each.at <= at], max(0, at))
         if future.luck:
@@ -98,7 +99,8 @@ def fails(future: Future) -> bool:
 
 def _commands(future: Future) -> Iterator[Line]:
     """What is done after the moment. Other faults are chosen at random; the requests of clients stay."""
-    run, now = future.case.run, max(0, future.at)
+    run = future.case.run
+    now = max(0, future.at)
     later = [At(each.at - now, (StepAction(parse(each.text)),)) for each in run.interventions if each.at > future.at]
     if future.other_faults:
         chaos = Chaos(0, max(0, run.until - now), kinds=kinds_for(run.spec))

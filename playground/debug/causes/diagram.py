@@ -25,7 +25,10 @@ LOST_AFTER = 1_000
 COLORS = ("#0072b2", "#009e73", "#cc79a7", "#b07800", "#56b4e9", "#555555")
 TROUBLE = "#d55e00"
 """After Okabe and Ito's palette for colour-blind readers."""
-WIDTH, LEFT, TOP, ROW = 1_200, 70, 100, 64
+WIDTH = 1_200
+LEFT = 70
+TOP = 100
+ROW = 64
 MOST_LINES = 3_000
 """Messages in a picture. Beyond that it is a solid block anyway."""
 
@@ -117,7 +120,8 @@ class Diagram:
 
     def end_of(self, flight: Flight) -> tuple[int, float]:
         """Where its line ends: an instant and a row from 0. One that has not arrived ends just short of its target."""
-        source, target = self.rows.index(flight.sender.node), self.rows.index(flight.target)
+        source = self.rows.index(flight.sender.node)
+        target = self.rows.index(flight.target)
         if flight.receiver is not None:
             return flight.receiver.at, target
         at = max(flight.lost_at, flight.at + LOST_AFTER) if flight.loss else self.graph.recording.until
@@ -190,7 +194,8 @@ def _line(path: str, kind: int, width: int | None = None) -> Svg:
 def _lanes(diagram: Diagram) -> Iterator[Svg]:
     for row, node in enumerate(diagram.rows):
         for since, until, state in diagram.bands(node):
-            left, right = _x(diagram, since), _x(diagram, until)
+            left = _x(diagram, since)
+            right = _x(diagram, until)
             color = TROUBLE if state in (DOWN, PAUSED) else "#e69f00" if state.startswith("lead") else "#ccd3dc"
             dashes = "3 5" if color == TROUBLE else None
             yield element("path", d=f"M{left} {_y(row)}H{right}", stroke=color, stroke_width=5, stroke_dasharray=dashes)
@@ -227,7 +232,8 @@ def _marks(diagram: Diagram, bottom: int) -> Iterator[Svg]:
 def as_shiviz(diagram: Diagram) -> str:
     """A log with vector clocks. It has all turns of the chosen services, because ShiViz allows no gaps."""
     points = [each for each in diagram.graph.between(diagram.since, diagram.until) if each.service in diagram.services]
-    lines, notice = [SHIVIZ, ""], f" ({visible(diagram.notice)})" if diagram.notice else ""
+    lines = [SHIVIZ, ""]
+    notice = f" ({visible(diagram.notice)})" if diagram.notice else ""
     for point, _, vector in clocks(points):
         suffix = f"/{point.service}" if len(diagram.services) > 1 else ""
         clock = msgspec.json.encode({node + suffix: turns for node, turns in vector.items()}).decode()

@@ -37,7 +37,8 @@ def evidence(point: Point) -> list[list[Point]]:
     first = min(history.index(receipts[-REPEATS:][0]) for receipts in senders.values())
     machine = machine_after(history[0])
     _repeat(machine, history[1:first])
-    state, found = Snapshot(machine), []
+    state = Snapshot(machine)
+    found = []
     for receipts in senders.values():
         tails = (receipts[-count:] for count in range(1, min(REPEATS, len(receipts)) + 1))
         found.append(next((tail for tail in tails if _is_needed(tail, state, history[first:])), []))

@@ -202,7 +202,8 @@ class Graph:
         begin: Callable[[Watch], Session] | None = None,
         service: str = "",
     ) -> None:
-        self.recording, self.start = recording, start
+        self.recording = recording
+        self.start = start
         self.since = start.at if start else -recording.spec.head_start
         self.points: list[Point] = []
         self.faults: list[Point] = []
@@ -221,7 +222,8 @@ class Graph:
         self._own = [each.name for each in recording.spec.services if _is_own(each)]
         self._machines: dict[tuple[str, str], _Life] = {}
         self._requests: dict[int, str] = {}
-        self._command, self._command_point = "", -1
+        self._command = ""
+        self._command_point = -1
         self._idle: tuple[Fault, ...] = ()
         """The command's links that it has left as they were. They are told if it changes another."""
         self._is_booted = False
@@ -255,9 +257,11 @@ class Graph:
             yield from self._run(each.at)
             if not each.is_request:
                 self._note_leaders()
-            self._command, self._command_point = each.text, len(self.points)
+            self._command = each.text
+            self._command_point = len(self.points)
             request_id = self.session.do(each.text, "the recording").request_id
-            self._command, self._idle = "", ()
+            self._command = ""
+            self._idle = ()
             if request_id is not None:
                 self._requests[request_id] = each.text
             if len(self.points) > self._command_point:
@@ -273,9 +277,11 @@ class Graph:
                 self.leaders.setdefault((world.now, service), inspection.meant_by(world, service, "leader"))
 
     def _run(self, until: int) -> Iterator[Point]:
-        world, points = self.session.world, self.points
+        world = self.session.world
+        points = self.points
         while (at := world.next_at()) is not None and at <= until:
-            known, faults = len(points), len(self.faults)
+            known = len(points)
+            faults = len(self.faults)
             checkpoint(at)
             world.step()
             if len(self.faults) > faults:
@@ -292,7 +298,8 @@ class Graph:
             self._command_point = len(self.points)
             for each in faults:
                 self._disturb(each.seen, each.is_void)
-            self._command, self._idle = "", ()
+            self._command = ""
+            self._idle = ()
         self.points.clear()
         for number, point in enumerate(self.faults, UNTRACED - len(self.faults)):
             point.number = number
@@ -346,7 +353,8 @@ class Graph:
         self.points.append(self.faults[-1])
 
     def _turn(self, turn: Turn) -> None:
-        key, event = (turn.node, turn.service), turn.event
+        key = (turn.node, turn.service)
+        event = turn.event
         life = self._machines.get(key)
         point = Point(len(self.points), turn.at, *key, turn, before=life.last if life else None)
         point.system = self._kinds[turn.service]
@@ -357,7 +365,8 @@ class Graph:
             flight = point.received = self.flights.get(self.session.world.taken)
             if flight is not None:
                 point.cause = flight.sender if flight.sender.turn else None
-                flight.receiver, flight.loss = flight.receiver or point, ""
+                flight.receiver = flight.receiver or point
+                flight.loss = ""
             elif type(event.message) is Disconnected and event.message.cause in ("closed", "refused"):
                 point.cause = self.last_end(event.source, turn.service, turn.at)
         elif type(event) is TimerFired:
@@ -374,7 +383,8 @@ class Graph:
             point.clock = clock.read(turn.at), clock.wall_offset
             if life.turns % TURNS_PER_STATE == 0:
                 self._keep_state(point)
-        life.last, life.turns = point, life.turns + 1
+        life.last = point
+        life.turns = life.turns + 1
 
     def _effects(self, turn: Turn, point: Point, life: _Life) -> None:
         for each in turn.effects:
@@ -395,7 +405,8 @@ class Graph:
             if flight is not None and what in SENT_AGAIN.values():
                 flight.setbacks += (self.session.world.now,)
             elif flight is not None and flight.receiver is None:
-                flight.loss, flight.lost_at = what, self.session.world.now if self._is_booted else 0
+                flight.loss = what
+                flight.lost_at = self.session.world.now if self._is_booted else 0
             return
         life = self._machines.get((packet.source, packet.service))
         unsent = life.unsent if life else []

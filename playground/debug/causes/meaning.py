@@ -31,7 +31,8 @@ def _term(term: Term, session: Session, service: str) -> Term:
         return replace(term, left=_term(term.left, session, service), right=_term(term.right, session, service))
     if not isinstance(term, Call):
         return term
-    arguments, able = tuple(_term(each, session, service) for each in term.arguments), _able(term, session)
+    arguments = tuple(_term(each, session, service) for each in term.arguments)
+    able = _able(term, session)
     if (
         service
         and able not in ([], [service])
@@ -43,7 +44,8 @@ def _term(term: Term, session: Session, service: str) -> Term:
 
 def _able(call: Call, session: Session) -> list[str]:
     """The services that can answer; empty for a question that is not about one service."""
-    world, services = session.world, session.spec.services
+    world = session.world
+    services = session.spec.services
     readers = {each.name: session.system(each.name).inspection for each in services}.items()
     if call.function == "role":
         return [name for name, each in readers if each.roles]

@@ -96,7 +96,8 @@ def _is_missed(write: Operation, read: Operation) -> bool:
 
 
 def _shows(read: Operation, write: Operation) -> bool:
-    value, result = _value(write), plain(read.result)
+    value = _value(write)
+    result = plain(read.result)
     is_part = write.f == "append" and isinstance(result, str) and str(value) in result
     return write.key == read.key and (is_part or value == result or (isinstance(result, list) and value in result))
 
@@ -114,7 +115,8 @@ def _way(graph: Graph, write: Operation, begun: Point, acknowledged: Point, answ
 
     Of the client's tries only the one that succeeded counts. Another server may have got one, and refused it.
     """
-    server, clients = answer.node, graph.recording.spec.clients
+    server = answer.node
+    clients = graph.recording.spec.clients
     turns = [each for each in graph.points[begun.number : answer.number] if each.service == answer.service]
     carrying = [each for turn in turns for each in turn.sent if _carries(each.message, write)]
     tries = [each.receiver for each in carrying if each.sender.node in clients and each.target == acknowledged.node]
@@ -160,7 +162,8 @@ def _after_receiving(graph: Graph, receipt: Point, answer: Point) -> Iterator[Ab
 
 def _carries(message: object, write: Operation) -> bool:
     """A number such as 2 is in most messages, so it counts only outside counters, and together with its key."""
-    value, leaves = _value(write), list(_leaves(message, ""))
+    value = _value(write)
+    leaves = list(_leaves(message, ""))
     names = [name for name, each in leaves if type(each) is type(value) and each == value]
     if isinstance(value, str) and len(value) >= DISTINCTIVE:
         return bool(names)

@@ -117,7 +117,8 @@ def _reliances(
 
 def _decider(graph: Graph, point: Point) -> Callable[[Sequence[Effect]], list[object]]:
     """What counts as the decision: the rules that it cites, what it tells clients, and the kinds of other messages."""
-    system, clients = system_of(point.system), graph.recording.spec.clients
+    system = system_of(point.system)
+    clients = graph.recording.spec.clients
 
     def decision(effects: Sequence[Effect]) -> list[object]:
         found: list[object] = []
@@ -135,13 +136,15 @@ def _decider(graph: Graph, point: Point) -> Callable[[Sequence[Effect]], list[ob
 
 def _changes(machine: Any, turns: Sequence[Point]) -> dict[Path, _History]:
     """Give the machine these turns, and note which of its fields they change."""
-    before, found = _fields(machine), dict[Path, _History]()
+    before = _fields(machine)
+    found = dict[Path, _History]()
     for turn in turns:
         retake(machine, turn)
         now = _fields(machine)
         replaced = [path for path, value in now.items() if before.get(path, ABSENT) is not value]
         for path in (*replaced, *filterfalse(now.__contains__, before)):
-            old, new = before.get(path, ABSENT), now.get(path, ABSENT)
+            old = before.get(path, ABSENT)
+            new = now.get(path, ABSENT)
             if old is not new and not (isinstance(new, VALUES) and old == new):
                 first = found[path].first if path in found else ABSENT
                 found[path] = _History(turn, old if first is ABSENT else first, old)

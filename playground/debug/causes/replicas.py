@@ -34,7 +34,8 @@ class _Sample(NamedTuple):
 
 def diverged(graph: Graph, finding: Finding, service: str) -> Diverged | None:
     """None unless the finding names several servers, and stores have differed by its time."""
-    spec, world = graph.recording.spec, graph.session.world
+    spec = graph.recording.spec
+    world = graph.session.world
     servers = [each for each in finding.nodes if each in graph.nodes and each not in spec.clients]
     if finding.at is None or len(servers) < 2 or not any(_state(world, each, service) for each in graph.nodes):
         return None
@@ -51,7 +52,8 @@ def diverged(graph: Graph, finding: Finding, service: str) -> Diverged | None:
     others = [other for one, other in conflicts if one is first]
     agreeing = sorted({each.point.node for each in others if each.store == others[0].store})
     place, own, theirs = difference(first.store, others[0].store)
-    node, what = first.point.node, f"key {place}" if place[:1].isdigit() else place or "its store"
+    node = first.point.node
+    what = f"key {place}" if place[:1].isdigit() else place or "its store"
     text = f"{node} diverged at entry {first.entry}: {what} is {own} there, and {theirs} on {listed(agreeing)}"
     turns = (each for each in graph.between(first.point.at, first.point.at) if each.turn == first.point.turn)
     point = next(turns, None)
@@ -80,7 +82,8 @@ def _state(world: World, node: str, service: str) -> tuple[int, object] | None:
     """The index and the store, from the status that a user's server has reported, or else from a machine's view."""
     machine = world.machine(node, service)
     for source in (getattr(machine, "status", None), machine and machine.view()):
-        index, store = getattr(source, "last_applied", None), getattr(source, "store", None)
+        index = getattr(source, "last_applied", None)
+        store = getattr(source, "store", None)
         if index is not None and store is not None:
             return index, store
     return None

@@ -8,7 +8,8 @@ from nodes.world import World
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 
-DOWN, PAUSED = "down", "paused"
+DOWN = "down"
+PAUSED = "paused"
 
 
 class Roles:

@@ -132,7 +132,8 @@ def note_aside(graph: Graph, point: Point, text: str, notes: Sequence[Note], wei
 
 def trigger_words(point: Point) -> str:
     """`n1 gets Prepare from n2`."""
-    node, event = point.node, point.turn and point.turn.event
+    node = point.node
+    event = point.turn and point.turn.event
     if isinstance(event, Received):
         kind = f"{point.received.kind}{point.received.contents}" if point.received else type(event.message).__name__
         return f"{node} gets {kind} from {event.source}"

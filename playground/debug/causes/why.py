@@ -123,7 +123,8 @@ def chain(graph: Graph, point: Point) -> list[Reason]:
         if told.count(what) > 1 and not current.actions:  # One more round of a poll or a retry.
             if graph.untraced_cause(current) is not None:
                 reasons[-1] = reasons[-1]._replace(is_cut=True)
-            carried, current = current.received, current.cause
+            carried = current.received
+            current = current.cause
             continue
         told.append(what)
         reasons += _turn(graph, current, is_asked_about=current is point)
@@ -139,9 +140,11 @@ def chain(graph: Graph, point: Point) -> list[Reason]:
         if _begins_operation(current):
             break
         if not current.timer:
-            current, carried = current.cause, flight
+            current = current.cause
+            carried = flight
         else:
-            current, carried = _news(current, carried) or _timeout(graph, current, reasons, faults), None
+            current = _news(current, carried) or _timeout(graph, current, reasons, faults)
+            carried = None
     last = sorted(dict.fromkeys(filter(None, faults)), key=lambda each: -each.number)
     if last:  # How things stood before the first fault does not tell what the fault led to.
         is_old = [each.weight is Weight.BACKGROUND and each.point.number < last[-1].number for each in reasons]
@@ -241,7 +244,8 @@ def _turn(graph: Graph, point: Point, is_asked_about: bool) -> Iterator[Reason]:
     said = "" if is_client and point.timer and not decision else decision or passing_words(point)
     flights: tuple[Flight, ...] = (point.received,) if point.received else ()
     if is_asked_about:
-        said, weight = said or passing_words(point), Weight.ESSENTIAL
+        said = said or passing_words(point)
+        weight = Weight.ESSENTIAL
     needs = None if _begins_operation(point) else graph.untraced_cause(point)
     yield Reason(point, str(point), source, False, flights, said, weight, needs)
     for receipts in evidence(point):
@@ -259,7 +263,8 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
     if awaited:
         reasons += awaited
         return undone
-    (origin, repeats), missed = setter(point), list(absences(graph, point))
+    (origin, repeats) = setter(point)
+    missed = list(absences(graph, point))
     is_explained = any(each.fault for each in missed)
     if graph.start is not None:
         reasons[-1] = _with_limits(reasons[-1], graph, point, is_explained)
@@ -340,12 +345,11 @@ def of_role(graph: Graph, node: str, service: str) -> Explanation:
 def of_message(graph: Graph, flight: Flight) -> Explanation:
     """Why a message was sent, and why it was lost or held up by TCP if it was."""
     if flight.loss:
-        fault, fate = lost_by(graph, flight), "lost"
+        fault = lost_by(graph, flight)
+        fate = "lost"
     else:
-        fault, fate = (
-            stalled_by(graph, flight, flight.receiver.at if flight.receiver else graph.recording.until),
-            "late",
-        )
+        fault = stalled_by(graph, flight, flight.receiver.at if flight.receiver else graph.recording.until)
+        fate = "late"
     loss = [_fault(graph, fault, f"{fate} because of: ")._replace(flights=(flight,))] if fault else []
     return Explanation(graph, str(flight), loss + chain(graph, flight.sender))
 
@@ -417,10 +421,8 @@ def of_violation(graph: Graph, check: CheckResult) -> Explanation:
     at = graph.recording.until if finding.at is None else finding.at
     nodes = tuple(each for each in finding.nodes if each in graph.nodes)
     if (origin := diverged(graph, finding, check.service)) is not None:
-        at, reasons = (
-            origin.point.at,
-            [Reason(origin.point, origin.text, said=f"{origin.text}."), *chain(graph, origin.point)],
-        )
+        at = origin.point.at
+        reasons = [Reason(origin.point, origin.text, said=f"{origin.text}."), *chain(graph, origin.point)]
     else:
         reasons = [] if finding.at is None else of_event(graph, at, nodes, check.service).reasons
         if reasons and reasons[0].point.at < at == graph.recording.until:
@@ -462,7 +464,8 @@ def _last_change(graph: Graph, subject: str, probe: Probe, since: int) -> Explan
     if change is not None and (role := ROLE.match(subject)):  # After a restart, it is the boot that gives the role.
         boots = [each for each in graph.between(change.at, change.at) if each.is_boot and each.cause is change]
         change = next((each for each in boots if (each.node, each.service) == role.groups()), change)
-    now, subject = probe(graph.session), ROLE.sub(r"\1's role in \2", subject)
+    now = probe(graph.session)
+    subject = ROLE.sub(r"\1's role in \2", subject)
     if values and now != values[-1]:
         return Explanation(graph, f"{subject} is {_told(now)}: time has changed it since the last turn", [])
     if change is None and now is None:
@@ -486,7 +489,8 @@ def _change(subject: str, before: object, now: object, when: str) -> str:
         return f"{subject} was {_told(before)} until {when}, and has had no value since"
     if before is None:
         return f"{subject} became {_told(now)} at {when}"
-    old, new = _told(before), _told(now)
+    old = _told(before)
+    new = _told(now)
     if max(len(old), len(new)) > WHOLE:
         place, old, new = difference(before, now)
         subject += f", at {place}," if place else ""

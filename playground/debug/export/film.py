@@ -29,8 +29,10 @@ from playground.status.details import Detail
 
 SAMPLES = 600
 """How often at most the figures of a service are noted, apart from changes of a role."""
-MOST_MESSAGES, MOST_EVENTS = 200_000, 12_000
-MOST_TILES, MOST_TILES_OF_A_CLIP = 600, 120
+MOST_MESSAGES = 200_000
+MOST_EVENTS = 12_000
+MOST_TILES = 600
+MOST_TILES_OF_A_CLIP = 120
 """Pictures of a tile, of all services together. A page may have many clips."""
 LONGEST = 400
 """Characters of an event or a status."""
@@ -77,7 +79,8 @@ class _Camera:
     ) -> None:
         from tui.filming.tiles import TileCamera  # The screen's painters are loaded only when a page is made.
 
-        self.recording, self.since = recording, since
+        self.recording = recording
+        self.since = since
         self.log = RunLog(recording.spec.services)
         self.messages: dict[int, _Message] = {}
         self.links = _Track()
@@ -123,7 +126,8 @@ class _Camera:
                 )
         elif (message := self.messages.get(packet.number)) and message.ended is None:
             # Machines send as they boot, before the session is there to tell the time.
-            message.ended, message.lost = self.session.world.now if packet.sent else 0, True
+            message.ended = self.session.world.now if packet.sent else 0
+            message.lost = True
 
     def _observe(self, seen: Observation) -> None:
         if type(seen) is not Turn:
@@ -131,7 +135,8 @@ class _Camera:
             return
         deciders = self._changed.setdefault(seen.service, [])
         if type(seen.event) is Received and (message := self.messages.get(self.session.world.taken)):
-            message.ended, message.lost = seen.at, False
+            message.ended = seen.at
+            message.lost = False
         for effect in seen.effects:
             if type(effect) is Note:
                 deciders.append(seen.node)
@@ -199,7 +204,8 @@ def film(
     replicas: Replicas | None = None,
 ) -> dict[str, Any]:
     """The run from the instant `since` on as JSON, with an event for each violation that the `checks` found."""
-    since, until = min(since, recording.until), recording.until
+    since = min(since, recording.until)
+    until = recording.until
     camera = _Camera(recording, since, most_tiles, hidden, replicas)
     camera.play()
     lines = merged(each for each in camera.log.lines if not is_routine(each))

@@ -28,7 +28,8 @@ from playground.session.recording import Recording, StoredRun
 from playground.status.details import Detail
 
 PAGE = "debug/export/page.html"
-STYLE, SCRIPT = "debug/export/player.css", "debug/export/player.js"
+STYLE = "debug/export/player.css"
+SCRIPT = "debug/export/player.js"
 LONGEST_LINE = 20_000
 """Characters of the longest line for `playground open` that a page offers."""
 
@@ -42,7 +43,8 @@ def page(
     """
     diverged = diverged or {}
     branches: list[dict[str, Any]] = []
-    origins, first = [], None
+    origins = []
+    first = None
     for name, run in runs.items():
         try:
             with with_bug(run.plant if isinstance(run, Recording) else None):
@@ -52,7 +54,8 @@ def page(
             if name not in diverged:
                 raise
             continue
-        first, line = first or recording, as_line(recording, origin)
+        first = first or recording
+        line = as_line(recording, origin)
         branch = {
             "name": visible(name) + (" (not the saved run)" if name in diverged else ""),
             "about": _difference(first, recording) if branches else f"seed {recording.seed}",

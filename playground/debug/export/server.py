@@ -54,7 +54,8 @@ class ScreenServer(Server):
 
     async def handle_index(self, request: web.Request) -> web.Response:
         """The page with the terminal."""
-        server, size = f"{self.public_url.replace('http', 'ws', 1)}/ws", request.query.get("fontsize")
+        server = f"{self.public_url.replace('http', 'ws', 1)}/ws"
+        size = request.query.get("fontsize")
         page = render("debug/export/app_index.html", title=self.title, scripts=[FOCUS], server=server, font_size=size)
         return web.Response(text=page, content_type="text/html")
 

@@ -74,7 +74,8 @@ def suite_of(result: RunResult, seconds: float) -> Suite:
         for service, own in result.figures.items()
         for name, value in _properties(own).items()
     }
-    failures, errors = verdicts.count("fail"), verdicts.count("unknown")
+    failures = verdicts.count("fail")
+    errors = verdicts.count("unknown")
     return Suite(result.scenario, len(cases), failures, errors, seconds, cases, properties)
 
 
@@ -110,7 +111,8 @@ def _element(suite: str, case: Case) -> str:
     opening = f'<testcase classname="{_xml(suite)}" name="{_xml(case.name)}" time="{case.seconds:.3f}"'
     if case.verdict == "pass":
         return f"{opening}/>\n"
-    tag, message = "failure" if case.verdict == "fail" else "error", case.complaint.partition("\n")[0]
+    tag = "failure" if case.verdict == "fail" else "error"
+    message = case.complaint.partition("\n")[0]
     return f'{opening}><{tag} message="{_xml(message)}">{_xml(case.text)}</{tag}></testcase>\n'
 
 

@@ -47,7 +47,8 @@ LARGE = 1.25
 """The ratio of two medians above which any other figure gets a row, unless the difference may be chance."""
 VERY_LARGE = 2
 """The ratio of two medians above which a figure gets a row although the difference may be chance."""
-FEW_POINTS, MANY_POINTS = 5, 20
+FEW_POINTS = 5
+MANY_POINTS = 20
 """By so many points the busiest server's share must differ for a row: if that is clear, and if it may be chance."""
 DESCRIBES = {SHARDS_DOWN: OUTAGE, RANGES: "imbalance", "even_share": "moved_share"}
 """The rows that stand right below another, which they describe."""
@@ -166,7 +167,8 @@ class ComparisonTable:
         grid = [(corner, *(visible(column.heading) for column in self.columns))]
         if self._shows_verdicts:
             grid.append(("verdict", *map(_verdict, self.columns)))
-        width, last = max((len(row.service) for row in self.rows), default=0), ""
+        width = max((len(row.service) for row in self.rows), default=0)
+        last = ""
         for row in self.rows:
             grid.append((f"{'' if row.service == last else row.service:<{width}}  {row.label}", *self.cells(row)))
             last = row.service

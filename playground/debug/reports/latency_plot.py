@@ -13,11 +13,16 @@ from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
 from playground.status.words import fitted, lasting
 
-LEFT, WIDTH, RIGHT = 60, 1_060, 30
-LANE, TITLE, HEIGHT = 20, 34, 96
+LEFT = 60
+WIDTH = 1_060
+RIGHT = 30
+LANE = 20
+TITLE = 34
+HEIGHT = 96
 LETTER = 7
 """These are pixels: the plot and its margins, a lane of faults, a service's heading and plot, and a character."""
-MOST_LANES, LONGEST_LABEL = 10, 40
+MOST_LANES = 10
+LONGEST_LABEL = 40
 
 
 def fault_lanes(faults: Sequence[FaultSpan], end: int) -> list[list[tuple[FaultSpan, str]]]:
@@ -42,7 +47,9 @@ class LatencyPlot:
         self._decades = ceil(log10(max([SECOND, *waits]) / MS))
 
     def svg(self) -> Svg:
-        overview, parts, top = self._overview, list[Svg](), 0
+        overview = self._overview
+        parts = list[Svg]()
+        top = 0
         for lane in fault_lanes(overview.faults, overview.until):
             for fault, label in lane:
                 x = min(self._x(fault.since) + 4, LEFT + WIDTH + RIGHT - len(label) * LETTER)

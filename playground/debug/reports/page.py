@@ -47,7 +47,8 @@ from playground.session.events.sentences import sentence
 from playground.session.language.conditions import Word
 from playground.session.recording import Recording
 
-NEAR, FAR = 25, 90
+NEAR = 25
+FAR = 90
 """How many messages the diagram has on the less and on the more interesting side of its moment."""
 EARLIER = 8
 """How many operations before a violation are drawn: about as many as fit without scrolling."""
@@ -74,7 +75,8 @@ def chapter(
     moved = [each for each in developments(result.figures, only_changed=False) if each.moves]
     check, finding = first_violation(result.checks) or (None, Finding(""))
     service, focus = _focus(running, result, check, finding)
-    overview, spans = result.overview, running.fault_spans()[:MOST_COMMANDS]
+    overview = result.overview
+    spans = running.fault_spans()[:MOST_COMMANDS]
     notes = Notes(recording.spec, whole=False)
     trace = observed or traced(running, notes, service, _moment(focus, spans, recording), check is not None)
     graph = trace.graph

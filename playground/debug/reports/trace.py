@@ -39,7 +39,8 @@ class RunTrace:
     def __init__(self, recording: Recording, begin: Callable[[Observers], Session]) -> None:
         self.log = RunLog(recording.spec.services)
         self.graph = Graph(recording, begin=lambda watch: begin((watch, self.log)))
-        self.log.commands, self.log.world = self.graph.session.interventions, self.graph.session.world
+        self.log.commands = self.graph.session.interventions
+        self.log.world = self.graph.session.world
         self.roles = self.graph.roles
 
     @classmethod
@@ -68,7 +69,8 @@ class Excerpt:
 
         logging = (self.log,) if is_logged else ()
         self._session = session = _booting(running)((*observers, *logging))
-        self.log.commands, self.log.world = session.interventions, session.world
+        self.log.commands = session.interventions
+        self.log.world = session.world
         session.world.add_observer(Watch(self._observe, service, after_faults=self._look_at_all))
         self._look_at_all()
 

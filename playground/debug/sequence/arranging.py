@@ -208,7 +208,8 @@ def _set_orders(rows: list[Row]) -> None:
         arrows = row.arrows if isinstance(row, Messages) else []
         turns = [(node, each.point) for each in row.marks for node in each.nodes] if isinstance(row, Marks) else []
         for arrow in arrows:
-            flight, link = arrow.flight, (arrow.source, arrow.target)
+            flight = arrow.flight
+            link = (arrow.source, arrow.target)
             if newest.get(link, -1) > flight.number:
                 arrow.order = Order.OVERTAKEN
             elif _has_left_before(flight, heard.get((arrow.target, arrow.source))):

@@ -130,7 +130,8 @@ class Conversation:
         what these do.
         """
         for each in marks:
-            point, note = each.point, each.note
+            point = each.point
+            note = each.note
             if point.number < self._first or (point.is_boot and point.at <= 0):
                 continue
             if note is None:
@@ -154,7 +155,8 @@ def _continues(recording: Recording, earlier: Recording) -> bool:
 
 def _is_routine(flight: Flight) -> bool:
     """An answer is as routine as its question."""
-    speech, question = speech_of(flight), flight.sender.received
+    speech = speech_of(flight)
+    question = flight.sender.received
     if question is not None and speech.is_answer(flight.message) and not speech.is_routine(question.message):
         return False
     return speech.is_routine(flight.message)

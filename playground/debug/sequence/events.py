@@ -96,7 +96,8 @@ class EventLayout(SpreadLayout):
 
     def sentences(self) -> Iterator[str]:
         for event, label in zip(self._events, self._labels, strict=True):
-            source, target = self._named([event.arrow.source]), self._named([event.arrow.target])
+            source = self._named([event.arrow.source])
+            target = self._named([event.arrow.target])
             what = f"{source} sends to {target}" if event.is_sending else f"{target} receives from {source}"
             yield f"{label}: {what}: {event.words}"
 

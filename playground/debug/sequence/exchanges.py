@@ -169,7 +169,8 @@ def _struck(stretch: Stretch) -> list[Flight]:
 
 def _is_struck(stretch: Stretch, flight: Flight) -> bool:
     """What an earlier fault does to a message would be taken for the work of the action above it."""
-    graph, source = stretch.graph, flight.sender.node
+    graph = stretch.graph
+    source = flight.sender.node
     if source == flight.target or not (flight.loss or flight.setbacks or _is_slow(stretch, flight)):
         return False
     ended_at = flight.receiver.at if flight.receiver else stretch.until

@@ -15,8 +15,11 @@ from playground.debug.causes.roles import DOWN, PAUSED
 from playground.debug.sequence.rows import Fate, Fold, Marks, Messages, Row, SequenceDiagram
 from playground.debug.sequence.wording import remark_on, seconds, words_of
 
-SENDS, DECIDES, FAULT = "●", "◆", "!"
-SOLID, DASHED = "─", "╌"
+SENDS = "●"
+DECIDES = "◆"
+FAULT = "!"
+SOLID = "─"
+DASHED = "╌"
 LIFELINES = {DOWN: "┆", PAUSED: "║"}
 ENDS = {Fate.LOST: "✕", Fate.HELD_UP: "✕", Fate.UNDER_WAY: "?"}
 LEGEND = {
@@ -29,7 +32,8 @@ LEGEND = {
     LIFELINES[DOWN]: "down",
     LIFELINES[PAUSED]: "paused",
 }
-FEWEST_WORDS, ENOUGH_WORDS = 34, 72
+FEWEST_WORDS = 34
+ENOUGH_WORDS = 72
 """Cells for the sentences. With fewer, nodes share a column, and with more, the columns move apart."""
 WIDEST_GAP = 5
 OTHERS = "others"
@@ -187,7 +191,8 @@ class Layout:
         for x in range(min(places), max(places)):
             cells[x] = Span(DASHED if row.is_dashed else SOLID, Ink.NODE, speaker)
         for arrow in sorted(row.arrows, key=lambda each: each.fate is Fate.ARRIVED):
-            source, target = self._place(arrow.source), self._place(arrow.target)
+            source = self._place(arrow.source)
+            target = self._place(arrow.target)
             head = Span("►" if source < target else "◄", Ink.NODE, speaker)
             cells[target] = Span(ENDS[arrow.fate], Ink.TROUBLE) if arrow.fate in ENDS else head
         sources = [self._place(each.source) for each in row.arrows]

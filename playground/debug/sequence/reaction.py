@@ -158,7 +158,8 @@ def _last_word(follower: _Walk, stretch: Stretch) -> Mark | None:
 
 def _follow(graph: Graph, service: str, since: int, stops_when_over: bool) -> _Walk:
     """Play the graph, and walk through the service's steps from `since` on."""
-    recording, session = graph.recording, graph.session
+    recording = graph.recording
+    session = graph.session
     if since > session.world.now:
         _play_until(graph, recording, since - 1)
     follower = _Walk(session, service)

@@ -13,7 +13,8 @@ from playground.debug.sequence.wording import remark_on, words_of
 
 MOST_SPREAD = 4
 """With more columns, the words no longer fit between them."""
-USUAL_STEP, WIDEST_STEP = 24, 48
+USUAL_STEP = 24
+WIDEST_STEP = 48
 MARGINS = 46
 """The cells for marks outside the outer columns, unless that leaves less than the usual step."""
 SHORTFALL = 3
@@ -83,7 +84,8 @@ class SpreadLayout(Layout):
     def _draw_arrow(self, arrow: Arrow, cells: Line) -> tuple[int, int]:
         """Returns its left and right ends. Its head leaves the lifeline free, since another may come from beyond."""
         speaker = self._column_of[arrow.source].name
-        source, target = self._place(arrow.source), self._place(arrow.target)
+        source = self._place(arrow.source)
+        target = self._place(arrow.target)
         way = 1 if source < target else -1
         end = target - way * (1 if arrow.fate is Fate.ARRIVED else SHORTFALL)
         head = Span("►" if way > 0 else "◄", Ink.NODE, speaker)

@@ -33,7 +33,9 @@ class AsTyped:
     def __init__(self, running: Run, recording: Recording) -> None:
         self.changes: list[str] = []
         """A line for each command that came out otherwise than in the saved run."""
-        self._running, self._session, self._recording = running, running.session, recording
+        self._running = running
+        self._session = running.session
+        self._recording = recording
         self._given: dict[Name, Group] = {}
         """The nodes that `let` has chosen."""
         self._concerned: dict[int, Group] = {}
@@ -73,14 +75,16 @@ class AsTyped:
     def _do(self, place: int, command: Intervention, latest: int) -> None:
         typed = command.typed or command.text
         try:
-            names, parsed = {each.name: self._nodes_of(each) for each in command.names}, parse(typed, WHERE)
+            names = {each.name: self._nodes_of(each) for each in command.names}
+            parsed = parse(typed, WHERE)
             # Consent is given for the resolved command, which also has the file's digest.
             do = partial(self._session.do, command.text if reads_a_file(parsed) else parsed, WHERE, names)
             done = self._patiently(do, latest if command.typed else 0)
         except BadInput as error:
             outcome = f"is left out: {brief(str(error), 200)}"
         else:
-            self._concerned[place], now = done.nodes, self._session.world.now
+            self._concerned[place] = done.nodes
+            now = self._session.world.now
             if (done.text, now) == (command.text, command.at):
                 return
             when = f" at {now / 1e6:.6f} s" if now != command.at else ""

@@ -60,10 +60,12 @@ class Comparison:
         """Set it as soon as it exists, so that a refused command has its time."""
         self.agreed_until = 0
         """The instant of the last checkpoint that the replay has met."""
-        self._stored, self._saved_by = stored, stored.origin.release
+        self._stored = stored
+        self._saved_by = stored.origin.release
         self._left = deque(stored.origin.checkpoints)
         self._end = self._left.pop() if self._left else None
-        self._digest, self._count = Digest(), 0
+        self._digest = Digest()
+        self._count = 0
         self._extra_bug = planted_now() if planted_now() != stored.recording.plant else ""
         if self._end is None and (why := self._known_cause()):
             self.divergence = Divergence(0, 0, why)
@@ -172,11 +174,13 @@ def compare(
 
     `show` gets the virtual time at intervals. Raises BadInput and RunFailed.
     """
-    recording, comparison = stored.recording, Comparison(stored)
+    recording = stored.recording
+    comparison = Comparison(stored)
     until = recording.until if until is None else min(until, recording.until)
     with crash_handler(recording.spec, recording.seed) as handler, comparison.watching():
         session = Session(recording.spec, recording.seed, (comparison.observe,))
-        comparison.world, handler.recording = session.world, session.recording
+        comparison.world = session.world
+        handler.recording = session.recording
         for now in _played(session, stored):
             show(now)
             if comparison.divergence or (comparison.agreed_until if stored.origin.checkpoints else now) > until:

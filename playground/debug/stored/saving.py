@@ -37,7 +37,8 @@ class Checkpoints:
     def __init__(self) -> None:
         self._digest = Digest()
         self._taken: list[Checkpoint] = []
-        self._count, self._distance = 0, 4
+        self._count = 0
+        self._distance = 4
 
     def observe(self, observation: Observation) -> None:
         self._digest.observe(observation)
@@ -45,7 +46,8 @@ class Checkpoints:
         if self._count % self._distance == 0:
             self._taken.append(Checkpoint(self._count, observation.at, self._digest.hexdigest()[:PREFIX]))
             if len(self._taken) == MOST_CHECKPOINTS:
-                self._taken, self._distance = self._taken[1::2], self._distance * 2
+                self._taken = self._taken[1::2]
+                self._distance = self._distance * 2
 
     def up_to(self, end: int) -> tuple[Checkpoint, ...]:
         """All of them, for a run that has ended at the instant `end`."""
@@ -67,7 +69,8 @@ class Notes:
     def follow(self, session: Session) -> None:
         """Let the event log name the commands of this session."""
         if self._log is not None:
-            self._log.commands, self._log.world = session.interventions, session.world
+            self._log.commands = session.interventions
+            self._log.world = session.world
 
     def origin(self, running: Run, result: RunResult, checks: Sequence[CheckResult] | None = None) -> Origin:
         """The origin of the run, which has ended. `checks` replace those of the result."""

@@ -22,7 +22,8 @@ from playground.session.origin import Instant, Natural, Origin, PackedLines, Sav
 from playground.session.recording import ProgramUnavailable, StoredRun
 from playground.session.spec import ServiceSpec
 
-SHOWN, SCROLLED = 12, 2_000
+SHOWN = 12
+SCROLLED = 2_000
 """Lines of the history, and of the events, in a short account and in a whole one."""
 LONGEST_LINE = 500
 ENDS = {"invoke": "begins", "ok": "ok", "fail": "failed", "info": "outcome unknown"}

@@ -96,7 +96,8 @@ def _steps(run: Recording) -> str:
 
 def _actions(run: Recording) -> Iterator[Intervention]:
     """The recorded commands, in the user's own terms where those are certain to do the same."""
-    session, place = Session(replace(run.spec, script_rules=True), run.seed), 0
+    session = Session(replace(run.spec, script_rules=True), run.seed)
+    place = 0
     machines: list[Who] = [Named(name) for name in (*run.spec.nodes, *run.spec.clients)]
     while place < len(run.interventions):
         recorded = run.interventions[place]

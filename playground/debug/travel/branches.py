@@ -62,7 +62,8 @@ class Branch:
 
     def extend_to(self, session: Session) -> None:
         """Let the branch end where this session of it is now."""
-        self.interventions, self.end = tuple(session.interventions), session.world.now
+        self.interventions = tuple(session.interventions)
+        self.end = session.world.now
         self.recorded_spec = session.recorded_spec()
 
     def recording(self, seed: int | str) -> Recording:
@@ -113,7 +114,8 @@ class Branches:
 
     def fork(self, interventions: Sequence[Intervention]) -> None:
         """Leave the current branch by the last of these interventions."""
-        old, first = self.current, interventions[-1]
+        old = self.current
+        first = interventions[-1]
         new = self.current = self._child(old.spec, first)
         self.all.append(new)
         new.keyframes = old.keyframes

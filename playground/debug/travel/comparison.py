@@ -67,7 +67,8 @@ def _observations(recording: Recording) -> Iterator[Observation]:
     """A planted bug is in the whole process, so the two runs take turns with theirs."""
     seen: list[Observation] = []
     with with_bug(recording.plant), Run.guarded(recording, observers=(seen.append,)) as running:
-        instants, has_ended = running.go_on(), False
+        instants = running.go_on()
+        has_ended = False
     while not has_ended:
         with with_bug(recording.plant), running.guard():
             has_ended = not any(len(seen) >= AT_ONCE for _ in instants)
@@ -171,7 +172,9 @@ def median_interval(values: Sequence[float]) -> tuple[float, float] | None:
 
     They are order statistics (the sign test), so they assume nothing about the distribution.
     """
-    ordered, outside, ways = sorted(values), 0, 1
+    ordered = sorted(values)
+    outside = 0
+    ways = 1
     while 40 * ways <= 2 ** len(ordered):
         outside += 1
         ways += comb(len(ordered), outside)

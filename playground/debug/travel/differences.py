@@ -30,9 +30,13 @@ from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
-NETWORK, CHECK, SHOWN = "network", "check", "show"
+NETWORK = "network"
+CHECK = "check"
+SHOWN = "show"
 """What stands in place of a service in the rows about the whole run."""
-OUTAGE, SHARDS_DOWN, CLIENT_OUTAGE = "longest_outage", "shards_down", "outage_of_"
+OUTAGE = "longest_outage"
+SHARDS_DOWN = "shards_down"
+CLIENT_OUTAGE = "outage_of_"
 HARM = ("lost_writes", NEVER_READ, READ_TWICE, "stale_reads")
 """One run in which these are above 0 proves that a design allows them, so they are never put down to chance."""
 REQUESTS = {"served": "requests served", "failed": "requests failed", "unknown": "outcomes unknown"}
@@ -229,7 +233,8 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str]) -> Iterator
     if (figures := run.services.get(service)) is None:
         return
     for name, value in numbers_of(figures).items():
-        is_open, when = name in figures.at_least, " at start" * (name == OUTAGE and service in run.starting)
+        is_open = name in figures.at_least
+        when = " at start" * (name == OUTAGE and service in run.starting)
         yield name, Reading(value, written(name, value, is_open) + when, measure_of(name).label, is_open)
     for each in balance_of(figures):
         yield each.name, Reading(each.number, each.text, each.label, figures.is_lower_bound(each.name))
@@ -262,7 +267,8 @@ def _row(service: str, figure: str, readings: Sequence[Sequence[dict[str, Readin
     is_certain = figure in HARM or (figure in BALANCE_ROWS and all(cell.is_steady for cell in cells))
     for place, cell in enumerate(cells):
         clear = [is_certain or _clearly_differ(other, cell) for other in cells[:place] if other.text != cell.text]
-        cells[place], is_clear = cell._replace(may_be_chance=not all(clear)), is_clear or any(clear)
+        cells[place] = cell._replace(may_be_chance=not all(clear))
+        is_clear = is_clear or any(clear)
     return Row(service, figure, label, tuple(cells), is_clear)
 
 
@@ -273,7 +279,8 @@ def _cell(figure: str, readings: tuple[Reading | None, ...]) -> Cell:
     if not taken:
         return Cell("-", readings)
     taken.sort()
-    (*_, middle, median), (*_, last, worst) = taken[len(taken) // 2], taken[-1]
+    (*_, middle, median) = taken[len(taken) // 2]
+    (*_, last, worst) = taken[-1]
     return Cell(median if median == worst else f"{median} ({worst})", readings, -middle, -last)
 
 

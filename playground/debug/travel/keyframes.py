@@ -142,7 +142,8 @@ class _Writer(pickle.Pickler):
 
     def _freeze(self, container: Any, old: _Frozen | None) -> _Frozen | None:
         """Its content, in the slices of the `old` content where those will do. None if an item can change."""
-        kind, items = type(container), tuple(container)
+        kind = type(container)
+        items = tuple(container)
         columns = [items, tuple(container.values()) if kind is dict else ()]
         # A slice of values is recognised by its first key, since many values are the same object.
         known = {id(pair[0][0]): pair for pair in zip_longest(old.items, old.values, fillvalue=())} if old else {}
@@ -189,7 +190,8 @@ class Snapshot:
     def __init__(self, value: object) -> None:
         writer = _Writer(file := BytesIO(), (Record, Enum), {})
         writer.dump(value)
-        self._content, self._shared = file.getvalue(), writer.shared
+        self._content = file.getvalue()
+        self._shared = writer.shared
 
     def copy(self) -> Any:
         return _Reader(BytesIO(self._content), self._shared).load()
@@ -202,7 +204,8 @@ class Draft:
     """
 
     def __init__(self, constant: tuple[type, ...] = (), contents: Contents | None = None) -> None:
-        self._file, self._contents = BytesIO(), {} if contents is None else contents
+        self._file = BytesIO()
+        self._contents = {} if contents is None else contents
         self._writer = _Writer(self._file, (Record, System, Enum, *constant), self._contents)
         self._session: Session | None = None
         self.session_end = 0, 0
@@ -282,7 +285,8 @@ class Keyframe:
         contents: Contents | None = None,
         draft: Draft | None = None,
     ) -> None:
-        self.at, self.turns = session.world.now, session.world.turns
+        self.at = session.world.now
+        self.turns = session.world.turns
         self.interventions = tuple(session.interventions)
         self._kept = session.kept
         self.past = past_of(session)

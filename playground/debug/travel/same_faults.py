@@ -22,7 +22,8 @@ class SameFaults:
     """Carries commands of the session `old` over to `new`. The leader that counts is that of `service`."""
 
     def __init__(self, old: Session, new: Session, service: str) -> None:
-        self._old, self._new = old, new
+        self._old = old
+        self._new = new
         with_roles = [each.name for each in old.spec.services if old.system(each.name).inspection.roles]
         self._service = service if service in with_roles else next(iter(with_roles), "")
         self._counterparts: dict[str, str] = {}
@@ -34,7 +35,8 @@ class SameFaults:
 
     def awaits_leader(self, given: Intervention) -> bool:
         """Whether the command is aimed at a leader that the new cluster has yet to elect."""
-        leader, command = self._old_leader(given.at), parse(given.text)
+        leader = self._old_leader(given.at)
+        command = parse(given.text)
         is_aimed = bool(leader) and leader not in self._counterparts and leader in _named(command)
         return is_aimed and not self._new.leader(self._service)
 
@@ -80,7 +82,8 @@ class SameFaults:
         again = bind(command, self._names() | {name: () for name in servers if name not in self._counterparts})
         if isinstance(again, Partition) and set(servers) == set(self._old.spec.nodes):
             # A node on no side would bridge the partition.
-            largest, named = max(again.groups, key=self._count_servers), _named(again)
+            largest = max(again.groups, key=self._count_servers)
+            named = _named(again)
             further = tuple(Named(name) for name in self._new.spec.nodes if name not in named)
             return Partition(tuple((*group, *further) if group is largest else group for group in again.groups))
         return again
@@ -89,7 +92,8 @@ class SameFaults:
         """The leader's is the leader. Any other server keeps its name if it can, and gets none if no node is left."""
         free = [name for name in self._new.spec.nodes if name not in self._counterparts.values()]
         waiting = [name for name in dict.fromkeys(servers) if name not in self._counterparts]
-        old_leader, leader = self._old_leader(at), self._service and self._new.leader(self._service)
+        old_leader = self._old_leader(at)
+        leader = self._service and self._new.leader(self._service)
         pairs = {old_leader: leader} if old_leader in waiting and leader and leader in free else {}
         pairs |= {name: name for name in waiting if name not in pairs and name in free and name != leader}
         spare = sorted((name for name in free if name not in pairs.values()), key=lambda name: name == leader)
@@ -121,5 +125,6 @@ def _named(command: Command) -> tuple[str, ...]:
 
 def _belongs_to(command: Intervention, addition: Intervention) -> bool:
     """Whether a command was given together with the addition of a node, to give that its side or its share."""
-    given, (node,) = parse(command.text), _named(parse(addition.text))
+    given = parse(command.text)
+    (node,) = _named(parse(addition.text))
     return command.at == addition.at and isinstance(given, Ask | Partition | OnLinks) and node in _named(given)

@@ -40,7 +40,8 @@ LARGEST_TAR = 500 * MB
 CLUTTER = ("__MACOSX", "__pycache__", "venv", "site-packages", "node_modules")
 """Left out, like everything whose name begins with a dot."""
 DAMAGE = (OSError, EOFError, ValueError, RuntimeError, BadZipFile, tarfile.TarError, zlib.error, lzma.LZMAError)
-UTF8_NAME, ENCRYPTED = 0x800, 0x1
+UTF8_NAME = 0x800
+ENCRYPTED = 0x1
 """Flags of a zip's member."""
 
 
@@ -91,7 +92,8 @@ def in_zip(archive: ZipFile) -> Iterator[File]:
     """They can be read while the archive is open."""
     for member in archive.infolist():
         name = _name_of(member)
-        is_link, is_locked = stat.S_ISLNK(member.external_attr >> 16), member.flag_bits & ENCRYPTED
+        is_link = stat.S_ISLNK(member.external_attr >> 16)
+        is_locked = member.flag_bits & ENCRYPTED
         opener = None if name.endswith(("/", "\\")) else partial(archive.open, member)
         yield from _member(name, opener, "is a link" if is_link else "needs a password" if is_locked else "")
 

@@ -126,14 +126,17 @@ class Export:
 
     def enter(self, graded: Sequence[Row], places: Sequence[Sequence[int]]) -> list[str]:
         """Fill in the marks, scaled to the assignment's highest. Returns what the teacher must know."""
-        entered, replaced, left = 0, [], []
+        entered = 0
+        replaced = []
+        left = []
         for result, rows in zip(graded, places, strict=True):
             who = brief(result.submission.student)
             if not rows or result.status in ("missing", "unreadable", ERROR):
                 left.append(f"{who} ({result.status if rows else 'no row is certain to be theirs'})")
                 continue
             for cells in (self.table[row] for row in rows):
-                before, mark = cells[self.column].strip(), self._mark(result)
+                before = cells[self.column].strip()
+                mark = self._mark(result)
                 if before.upper() in KEPT:
                     left.append(f"{who} ({before})")
                     continue
@@ -142,8 +145,10 @@ class Export:
                     continue
                 if before and not (NUMBER.fullmatch(before) and _number(before) == _number(mark)):
                     replaced.append(f"{who} (was {brief(before)})")
-                cells[self.column], entered = mark, entered + 1
-        heading, absent = brief(self.table[0][self.column]), len(self.ids) - sum(map(len, places))
+                cells[self.column] = mark
+                entered = entered + 1
+        heading = brief(self.table[0][self.column])
+        absent = len(self.ids) - sum(map(len, places))
         remarks = [f'Entered {counted(entered, "mark")} under "{heading}", out of {self.most}.']
         remarks += [f"Replaced: {', '.join(replaced)}."] if replaced else []
         remarks += [f"Left for you to enter: {', '.join(left)}."] if left else []
@@ -194,7 +199,8 @@ def _text_of(path: str) -> str:
 
 def _table(text: str, where: str) -> list[list[str]]:
     """The rows that are not empty, all of one length. A spreadsheet may have saved them with another separator."""
-    text, tables = re.sub(r"\Asep=.\n", "", text), []
+    text = re.sub(r"\Asep=.\n", "", text)
+    tables = []
     for separator in ",;\t":
         with suppress(csv.Error):
             rows = csv.reader(io.StringIO(text), delimiter=separator, strict=True)
@@ -209,7 +215,8 @@ def _table(text: str, where: str) -> list[list[str]]:
 
 
 def _of_canvas(path: str, table: list[list[str]], wanted: str | None) -> Export:
-    headings, where = table[0], visible(path)
+    headings = table[0]
+    where = visible(path)
     found = {at: words for at, heading in enumerate(headings) if (words := ASSIGNMENT.fullmatch(heading))}
     most = next((cells for cells in table if cells[0].strip() == "Points Possible"), None)
     if most is None:

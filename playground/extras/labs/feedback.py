@@ -68,8 +68,10 @@ def feedback(
         kinds = MISCONDUCT, safety, (STEPS,)
         return check.verdict != "fail", *(check.name not in kind for kind in kinds), check.name in (LIVENESS, EXERCISED)
 
-    check, comments = min(failed, key=rank), _comments(source)
-    story, complaint = " ".join(running.scenario.story.split()), check.printable
+    check = min(failed, key=rank)
+    comments = _comments(source)
+    story = " ".join(running.scenario.story.split())
+    complaint = check.printable
     claim = next((claim for claim in running.script.checked_claims() if not claim.held), None)
     own = _with_names(comments.get(claim.line, {}), running) if claim else {}
     # A story is mostly about a wrong answer, so it comes second if there was no answer.
@@ -104,10 +106,12 @@ def _violation(running: Run, check: CheckResult) -> str:
 def _comments(source: str) -> dict[int, dict[str, str]]:
     """By the number of a line: the texts for `fails` and `hint`. A comment without a key continues the one before."""
     found: dict[int, dict[str, str]] = {}
-    texts, key = dict[str, str](), ""
+    texts = dict[str, str]()
+    key = ""
     for number, line in enumerate(source.splitlines(), 1):
         if not line.strip():
-            texts, key = {}, ""
+            texts = {}
+            key = ""
         elif not (comment := COMMENT.fullmatch(line)):
             key = ""
             found |= {number: texts} if texts else {}
@@ -168,7 +172,8 @@ def _why_nobody_leads(test: Scenario, begin: int, end: int) -> str:
         able = list(_with_a_majority(inquiry, test.spec.nodes))
         if any(inquiry.answer("role", [node]) == "leader" for node in able):
             return ""
-    idle, sentences = [node for node in able if not campaigns[node]], []
+    idle = [node for node in able if not campaigns[node]]
+    sentences = []
     if idle:
         reach, have = ("reaches", "has") if len(idle) == 1 else ("reach", "have")
         sentences.append(f"{listed(idle)} {reach} a majority, but {have} not stood for {(end - begin) / 1e6:g} s.")

@@ -62,7 +62,9 @@ class Gradebook:
     def __init__(
         self, lab: Lab, download: str, part: str | None, reports_folder: str, layout: str | None = None
     ) -> None:
-        self._lab, self._part, self._parts = lab, part, lab.chosen(part)
+        self._lab = lab
+        self._part = part
+        self._parts = lab.chosen(part)
         validate(lab)
         with ExitStack() as opened:
             files = in_download(download, reports_folder, opened)
@@ -168,10 +170,12 @@ def report_of(lab: Lab, row: Row) -> str:
 def as_csv(rows: Sequence[Row]) -> str:
     """With a line of headings, and a column for each part."""
     text = io.StringIO()
-    writer, parts = csv.writer(text, lineterminator="\n"), list(dict.fromkeys(each.part for each in rows[0].marks))
+    writer = csv.writer(text, lineterminator="\n")
+    parts = list(dict.fromkeys(each.part for each in rows[0].marks))
     writer.writerow(map(as_cell, ("student", "id", "late", "status", "score", "max_score", *parts, "note", "report")))
     for row in rows:
-        who, marks = row.submission, row.marks
+        who = row.submission
+        marks = row.marks
         by_part = (sum(each.points for each in marks if each.part == part) for part in parts)
         points = sum(each.points for each in marks), sum(each.worth for each in marks), *by_part
         name = f"'{who.student}" if NUMBER_OR_DATE.fullmatch(who.student) else who.student

@@ -153,7 +153,8 @@ def grade(lab: Lab, submission: str | None, part: str | None = None, jobs: int =
 
 def grade_part(lab: Lab, path: str | None, part: str) -> list[Mark]:
     """A mark for each test, and one more if the search finds a failure. Each part has a sandbox and a time limit."""
-    names, search = lab.parts()[part], lab.search(part)
+    names = lab.parts()[part]
+    search = lab.search(part)
     with ExitStack() as stack:
         try:
             admit: Callable[[Spec], Spec] = stack.enter_context(hosting().confined(path)) if path else lambda spec: spec
@@ -204,7 +205,8 @@ def _graded(lab: Lab, mark: Mark, test: Scenario, source: str, is_searched: bool
 
 def _searched(lab: Lab, marks: list[Mark], test: Scenario, search: PartSearch, command: str) -> list[Mark]:
     """The search's seed is no secret: its runs change with the code's behaviour, so nothing can be tuned to them."""
-    part, has_passed = marks[0].part, not any(mark.complaint for mark in marks)
+    part = marks[0].part
+    has_passed = not any(mark.complaint for mark in marks)
     steps = max(search.steps, search.full_marks_steps) if has_passed else search.steps
     if not hosting().class_file(test.spec):
         steps //= PROGRAM_SLOWDOWN

@@ -21,7 +21,8 @@ from playground.io.tables import Table, read_toml
 from playground.runs.scenarios.built_in import HANDOUT, LABS, RULES
 from playground.search.told import RESTARTED
 
-SEARCHES, MARKS = "search.toml", "marks.toml"
+SEARCHES = "search.toml"
+MARKS = "marks.toml"
 HINTS = "hints.toml"
 HINTED = ("one-leader", "same-store", "consistency", "liveness", RESTARTED)
 """What can have a hint, besides the lab's rules. The last is no check, but says what must survive a restart."""
@@ -96,7 +97,9 @@ class Lab(NamedTuple):
 
     def marking(self, part: str) -> Marking:
         """A part without a weight has that of its tests together. Raises BadInput if the file is wrong."""
-        file, weights, tests = self._settings(MARKS), {}, {}
+        file = self._settings(MARKS)
+        weights = {}
+        tests = {}
         is_weighted = any(file.table(name).has("weight") for name in self.parts())
         for name, paths in self.parts().items():
             table = file.table(name)
@@ -164,8 +167,10 @@ def _skeletons(folder: Path) -> list[Path]:
 
 
 def _search_in(table: Table) -> PartSearch:
-    steps, faults = table.whole("steps", PartSearch().steps, Range(0, 10**9)), table.line("faults", "")
-    servers, longer = _sizes_in(table), table.whole("full_marks_steps", 0, Range(0, 10**9))
+    steps = table.whole("steps", PartSearch().steps, Range(0, 10**9))
+    faults = table.line("faults", "")
+    servers = _sizes_in(table)
+    longer = table.whole("full_marks_steps", 0, Range(0, 10**9))
     hint = _prose(table, "hint")
     table.finish()
     return PartSearch(steps, faults or None, servers, longer, hint)

@@ -92,7 +92,8 @@ def read_class(files: Sequence[File], download: str, wanted: str, layout: str | 
     files = [file for file in files if file.path[0] != ".." and "/" not in file.path[0]]
     folder = ARCHIVE.sub("", os.path.basename(os.path.abspath(download)))
     while wrapper := _wrapper(files, wanted):
-        folder, files = wrapper, [file._replace(path=file.path[1:]) for file in files if file.path[1:]]
+        folder = wrapper
+        files = [file._replace(path=file.path[1:]) for file in files if file.path[1:]]
     top = _Top(files, folder, wanted)
     chosen = layout or top.layout()
     named = top.places(chosen)
@@ -301,7 +302,8 @@ def _canvas_readings(name: str) -> list[Place]:
     """There are two if the student's name ends in a number, as `team_2` does, or the file's name begins with one."""
     readings = []
     for start in (0, *(gap.end() for gap in re.finditer("_", name))):
-        student, words = name[: max(0, start - 1)], CANVAS.fullmatch(name, start)
+        student = name[: max(0, start - 1)]
+        words = CANVAS.fullmatch(name, start)
         # Canvas removes spaces and signs from a student's name, and numbers between underscores.
         if not words or re.search(r"[\s.]|_\d+_|(?:^|_)(?:LATE|late)$", student):
             continue

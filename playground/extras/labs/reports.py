@@ -21,7 +21,8 @@ QUOTED_LINES = 10
 
 
 def _score(marks: Sequence[Mark]) -> dict[str, float]:
-    points, worth = sum(each.points for each in marks), sum(each.worth for each in marks)
+    points = sum(each.points for each in marks)
+    worth = sum(each.worth for each in marks)
     return {"score": round(points, 2), "max_score": round(worth, 2)}
 
 

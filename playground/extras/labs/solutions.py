@@ -20,7 +20,8 @@ from playground.io.notices import warn
 from playground.io.processes import spread
 from playground.io.wording import listed
 
-CORRECT, WRONG = "correct", "wrong"
+CORRECT = "correct"
+WRONG = "wrong"
 LAYOUT = f"{CORRECT}/NAME.py or {WRONG}/PART/NAME.py"
 
 
@@ -43,7 +44,8 @@ class Outcome(NamedTuple):
 
 def solutions_in(folder: Path, lab: Lab, part: str | None) -> list[Solution]:
     """The correct solutions, and then the wrong ones of all parts or of this one. Raises BadInput."""
-    parts, where = lab.chosen(part), visible(str(folder))
+    parts = lab.chosen(part)
+    where = visible(str(folder))
     found = [Solution(f"{CORRECT}/{path.name}", path, True, part) for path in _entries(folder / CORRECT)]
     if not found:
         raise BadInput(f"{where} has no correct solution; a solution is {LAYOUT} in that folder")
@@ -79,7 +81,8 @@ def _outcome(lab: Lab, solution: Solution) -> Outcome:
         marks = list(grade(lab, str(solution.path), solution.part))
     except LabError as error:
         return Outcome(solution, False, str(error))
-    score, failed = reports.summary(marks), [mark for mark in marks if mark.complaint]
+    score = reports.summary(marks)
+    failed = [mark for mark in marks if mark.complaint]
     has_full_marks = all(mark.points == mark.worth for mark in marks)
     details = [f"    {_catch(mark)}" for mark in failed]
     details += dict.fromkeys(f"    {mark.part}: {mark.searched}" for mark in marks if mark.is_undecided)

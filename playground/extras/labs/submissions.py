@@ -24,7 +24,9 @@ COPY = re.compile(r"(?:-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|-\d+| ?\(\d+
 adds to one that is saved again."""
 NO_SOLUTION = re.compile(r"(?:tests?(?:_.*)?|.*_tests?|conftest|setup|__init__)\.py", re.IGNORECASE)
 NODE_CLASS = re.compile(rb"^class\s+\w+\s*\([^)]*Node\b", re.MULTILINE)
-LARGEST_FILE, LARGEST_SUBMISSION, MOST_FILES = MB, 10 * MB, 500
+LARGEST_FILE = MB
+LARGEST_SUBMISSION = 10 * MB
+MOST_FILES = 500
 MOST_ZIPS = 5
 """How many archives of one student are opened, one inside the other or side by side."""
 MOST_LISTED = 6
@@ -89,7 +91,8 @@ def copy_code(submission: Submission, target: Path) -> None:
     target.write_bytes(main.read(LARGEST_FILE))
     if main.path != (target.name,):
         submission.notes.append(f"graded {main.shown}")
-    folder, room = main.path[:-1], LARGEST_SUBMISSION
+    folder = main.path[:-1]
+    room = LARGEST_SUBMISSION
     beside = [each for each in files if each.open and each is not main and each.path[: len(folder)] == folder]
     beside.sort(key=lambda each: (not is_python(each.name), [-n for n in _rank(submission, each)]))
     for file in beside[:MOST_FILES]:
@@ -111,7 +114,8 @@ def copy_code(submission: Submission, target: Path) -> None:
 
 def _unzipped(submission: Submission, wanted: str) -> list[File]:
     """Archives are opened only until the lab's file is found, the latest first."""
-    files, opened = list(submission.files), set[tuple[str, ...]]()
+    files = list(submission.files)
+    opened = set[tuple[str, ...]]()
     while len(opened) < MOST_ZIPS and not _named(files, wanted):
         closed = [file for file in files if file.open and ARCHIVE.search(file.name) and file.path not in opened]
         if not closed:

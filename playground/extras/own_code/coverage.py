@@ -75,7 +75,8 @@ def checked(experiment: Experiment, evidence: Evidence, excused: Iterable[str] =
     seen = ("one-leader" if part.kind == LEADER else part.kind for part in evidence.seen if part.times)
     # Only the runs show whether two records have had an order.
     planned = {*experiment.plan.checks} - {*experiment.plan.unclaimed, IN_ORDER}
-    found, spec = {*planned, *seen}, experiment.scenario.spec
+    found = {*planned, *seen}
+    spec = experiment.scenario.spec
     if "one-leader" in found:  # The schedule search, which counts no leaders in the end, may then be all that has run.
         found.discard(ELECTED)
     if is_hosted(spec) and (settings_of(spec).workload != "own" or declared_in(settings_of(spec)).has_model):
@@ -106,7 +107,8 @@ def in_words(keys: list[str], evidence: Evidence) -> str:
 
 def fault_lines(experiment: Experiment, evidence: Evidence, verbose: bool) -> list[str]:
     """The faults that were injected, and those that were planned and never came. `verbose` adds all other kinds."""
-    counts, chaos = Counter[str](), experiment.scenario.chaos
+    counts = Counter[str]()
+    chaos = experiment.scenario.chaos
     for kind, times in evidence.faults:
         counts[SAME_FAULTS.get(kind, kind)] += times
     # The profiles for programs aim at what the programs do, and promise no kind.

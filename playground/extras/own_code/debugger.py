@@ -8,7 +8,8 @@ from playground.io.terminal import tell
 from playground.search.own_nodes import Counterexample
 from playground.session.debugging import BREAKPOINT
 
-WITH_A_MESSAGE, WITH_A_TURN = ("deliver", "ask"), ("deliver", "ask", "fire", "restart")
+WITH_A_MESSAGE = ("deliver", "ask")
+WITH_A_TURN = ("deliver", "ask", "fire", "restart")
 """Kinds of steps."""
 
 

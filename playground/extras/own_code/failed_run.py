@@ -110,7 +110,8 @@ def played(
     has_switches: bool = True,
 ) -> tuple[RunResult, FailedRun | None]:
     """The result of a run, and its first failure that is wanted. Raises RunFailed."""
-    transcript, boots = Transcript(), list[Turn]()
+    transcript = Transcript()
+    boots = list[Turn]()
 
     def note_boot(seen: Observation) -> None:
         if type(seen) is Turn and type(seen.event) is Started and seen.at:
@@ -158,7 +159,8 @@ def shrunk(failure: FailedRun, least_time: int, seconds: float, are_peers: bool 
         return failure
     if not failure.faults and any(finding.exception in OVER_LIMIT for finding in failure.check.findings):
         return failure  # There is no fault to remove, and each attempt would take seconds.
-    end, settle = time.monotonic() + seconds, failure.expect.settle
+    end = time.monotonic() + seconds
+    settle = failure.expect.settle
     try:
         shrinker = Shrinker(failure.run, settle, failure.check.name, expect=failure.expect)
     except BadInput:  # The check is undecided.
@@ -178,7 +180,8 @@ def without_drawn_settings(failure: FailedRun, usual: Spec) -> FailedRun:
 
 def without_harmless_switches(failure: FailedRun) -> FailedRun:
     """The failure without the lines about thread switches, if it also occurs when no thread is interrupted."""
-    run, switches = failure.run, failure.background.switches
+    run = failure.run
+    switches = failure.background.switches
     if not switches:
         return failure
     with suppress(TimeIsUp, BadInput):  # A fault may be impossible in the other run.

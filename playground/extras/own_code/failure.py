@@ -59,7 +59,8 @@ class Failure(NamedTuple):
 
     @classmethod
     def of_simulation(cls, found: Found) -> Failure:
-        smallest, check = found.smallest, found.smallest.check
+        smallest = found.smallest
+        check = found.smallest.check
         return cls(
             check=check.name,
             sentence=check.violations[0].sentence if check.violations else check.detail,

@@ -25,8 +25,10 @@ STATED_BY = {
 """What full simulations vary, unless `--with` has one of these keys."""
 OF_THE_LOAD = ("concurrency", "rate", "messages_per_operation", "median_latency", "max_latency")
 """The keys that set the load, and the goals that depend on it."""
-CLIENTS_PER_SERVER, MOST_CLIENTS = 3, 15
-USUAL_RATE, RATES = 60, {"broadcast": 30, "g-set": 30}
+CLIENTS_PER_SERVER = 3
+MOST_CLIENTS = 15
+USUAL_RATE = 60
+RATES = {"broadcast": 30, "g-set": 30}
 """Requests a second in real time. A read of a set grows with every write, so those get fewer."""
 EASIER_VARIANTS = {
     "g-counter": ("the counter only grows", "--workload pn-counter"),
@@ -48,11 +50,13 @@ def plan_node(stated: Mapping[str, str], syntax: NodeSyntax, seen: NodeObservati
     if "nodes" not in stated and _is_for_one_server(syntax, seen):
         reason = "the code never sends a message to another server, and its path names an exercise for a single one"
         choice = Choice("nodes", reason, "it gets one", f"--nodes {min(SIZES)}", narrows=True)
-        plan, seen = plan.choosing(choice, nodes="1"), seen._replace(servers=1)
+        plan = plan.choosing(choice, nodes="1")
+        seen = seen._replace(servers=1)
     else:
         plan = _with_servers(plan, stated, syntax, seen)
     if seen.is_real_time and seen.workload != "election" and stated.keys().isdisjoint(OF_THE_LOAD):
-        reason, what = "no schedule search can make requests overlap in real time", "each server gets several clients"
+        reason = "no schedule search can make requests overlap in real time"
+        what = "each server gets several clients"
         clients = min(CLIENTS_PER_SERVER * seen.servers, max(MOST_CLIENTS, seen.servers))
         choice = Choice("load", reason, what, f"--with concurrency={seen.servers}")
         plan = plan.choosing(choice, concurrency=str(clients), rate=str(RATES.get(seen.workload, USUAL_RATE)))
@@ -72,7 +76,8 @@ def _is_for_one_server(syntax: NodeSyntax, seen: NodeObservations) -> bool:
 
 def _with_servers(plan: Plan, stated: Mapping[str, str], syntax: NodeSyntax, seen: NodeObservations) -> Plan:
     if "nodes" not in stated and seen.needs_its_size:
-        reason, what = f"the code crashes on {min(SIZES)} servers", f"it gets {seen.servers}"
+        reason = f"the code crashes on {min(SIZES)} servers"
+        what = f"it gets {seen.servers}"
         choice = Choice("nodes", reason, what, f"--nodes {min(SIZES)}", narrows=True)
         plan = plan.choosing(choice, nodes=str(seen.servers))
     elif "nodes" not in stated:

@@ -40,10 +40,12 @@ class Line(NamedTuple):
 
 def timeline_rows(failure: FailedRun) -> Iterator[Row]:
     """The requests that prove the failure, or what a server got before it crashed, or else the last events."""
-    run, check = failure.whole or failure.run, failure.check
+    run = failure.whole or failure.run
+    check = failure.check
     finding = next(iter(check.violations), Finding(""))
     proof = [part for part in finding.evidence if isinstance(part, Operation)]
-    heading, lines = "", set[Line]()
+    heading = ""
+    lines = set[Line]()
     if proof:
         turns = _turns_of(failure)
         some = f", {MOST_REQUESTS} of {len(proof)}" if len(proof) > MOST_REQUESTS else ""

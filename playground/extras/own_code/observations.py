@@ -35,7 +35,8 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import SIZES
 from playground.session.spec import Spec
 
-LONGEST, LONGEST_IN_REAL_TIME = 20 * SECOND, 5 * SECOND
+LONGEST = 20 * SECOND
+LONGEST_IN_REAL_TIME = 5 * SECOND
 """The first election may be slow."""
 FIRST_SAVE = 5 * SECOND
 """The dry run waits so long for a server to save. A later save widens the plan."""
@@ -85,7 +86,8 @@ def observe_node(
     sizes += [EFFICIENT_BROADCAST] if settings.workload == "broadcast" and run.has_offended() else []
     if sizes and "nodes" not in stated and played_on(min(SIZES)).has_offended():
         run = next((larger for larger in map(played_on, sizes) if not larger.has_offended()), usual)
-    code, requests = class_in(settings.node), run.requests()
+    code = class_in(settings.node)
+    requests = run.requests()
     return NodeObservations(
         workload=settings.workload,
         servers=len(run.spec.nodes),
@@ -104,7 +106,8 @@ def observe_node(
 
 
 def _played(spec: Spec, stated: Mapping[str, str]) -> DryRun:
-    run, settings = DryRun(spec), settings_of(spec)
+    run = DryRun(spec)
+    settings = settings_of(spec)
     is_alone = len(spec.nodes) == 1 or settings.workload in INDEPENDENT
     awaits_save = "faults" not in stated and not SYSTEM.fault_model.has_targets(settings)
 

@@ -17,13 +17,18 @@ from playground.search.own_nodes import USUAL_STEPS
 
 SEEDS = 100
 STEPS = 600_000
-SEARCH_TIME, SWEEP_TIME = 18.0, 28.0
+SEARCH_TIME = 18.0
+SWEEP_TIME = 28.0
 """Real seconds. Unless the user sets a limit, the schedule search ends at the first and the sweep at the second."""
-LEAST_STEPS, LEAST_SEEDS, LEAST_SEEDS_OF_A_NODE = 20_000, 10, 3
+LEAST_STEPS = 20_000
+LEAST_SEEDS = 10
+LEAST_SEEDS_OF_A_NODE = 3
 """Slow code or a slow computer takes longer, until this much is done."""
 LONGEST_TIME = 240.0
 """Real seconds, after which even that work is broken off."""
-LONG_SHRINK_TIME, SHRINK_TIME, SHORT_SHRINK_TIME = 120.0, 30.0, 10.0
+LONG_SHRINK_TIME = 120.0
+SHRINK_TIME = 30.0
+SHORT_SHRINK_TIME = 10.0
 """Real seconds for shrinking a failure: without a limit of time, with one, and by default in real time."""
 REAL_TIME_JOBS = 4
 """Runs in real time mostly wait, so this does not depend on the cores."""
@@ -178,7 +183,8 @@ def limits_of(options: Options, are_programs: bool, untimed: str) -> Limits:
     `untimed` is the user's command without `--time`.
     """
     first = 1 if options.seed is None else options.seed
-    seconds, longest = options.time, max(LONGEST_TIME, SWEEP_TIME)
+    seconds = options.time
+    longest = max(LONGEST_TIME, SWEEP_TIME)
     is_one_run = options.seed is not None and are_programs
     count = options.seeds or (ENDLESS if seconds else 1 if is_one_run else SEEDS)
     is_usual = not (seconds or options.seeds or options.keep_going or is_one_run)

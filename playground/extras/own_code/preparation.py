@@ -59,7 +59,8 @@ def prepare(options: Options, kind: Kind) -> Experiment:
     """Raises BadInput."""
     if kind == "programs":
         return _of_programs(options)
-    line, stated = options.programs[0], options.node_settings
+    line = options.programs[0]
+    stated = options.node_settings
     given = NodeOptions(changes=_written(stated), real_time=options.real_time)
     with node_options(given):
         scenario, declared = hosting.declared(line, given.changes, is_node=True)
@@ -76,7 +77,8 @@ def prepare_scenario(name: str, profile: str | None = None, settings: Sequence[s
 
     Only a user's servers in a built-in scenario get a plan. Any other scenario states what it wants.
     """
-    scenario, given = load(name, settings), OPTIONS.get()
+    scenario = load(name, settings)
+    given = OPTIONS.get()
     node = node_of(scenario.spec)
     if node and (is_python_file(name) or (name in built_in() and profile is None)):
         return _of_node(given.node or name, name, given, read_changes(given.changes), profile)
@@ -114,7 +116,9 @@ def _of_node(
 
 def _opening(experiment: Experiment, kind: Kind, declared: Mapping[str, str], options: Options) -> tuple[str, str]:
     """What the code is taken for, and the command that states it. `declared` are the code's own settings."""
-    name, plan, spec = experiment.name, experiment.plan, experiment.scenario.spec
+    name = experiment.name
+    plan = experiment.plan
+    spec = experiment.scenario.spec
     varies = plan.sizes and can_search(experiment.scenario)
     sizes = f"{min(plan.sizes)} to {max(plan.sizes)} servers" if varies else counted(len(spec.nodes), "server")
     clock = "real" if hosting.is_real_time(spec) else "virtual"

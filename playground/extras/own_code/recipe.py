@@ -76,7 +76,8 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 
 def flags_of(options: Options) -> dict[str, Any]:
-    usual, left_out = asdict(Options()), (*OF_THE_CODE, *OF_THE_EFFORT, *OF_THE_REPORT)
+    usual = asdict(Options())
+    left_out = (*OF_THE_CODE, *OF_THE_EFFORT, *OF_THE_REPORT)
     return {name: value for name, value in asdict(options).items() if value != usual[name] and name not in left_out}
 
 

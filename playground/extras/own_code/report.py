@@ -65,7 +65,8 @@ def result_rows(
 
     `retry` is the user's command, if that has only tried a saved failure.
     """
-    experiment, failures = examination.experiment, examination.failures
+    experiment = examination.experiment
+    failures = examination.failures
     if examination.is_only_a_retrial and not failures:
         yield Row(f"  Nothing else was tried. To search for failures: {again}")
         return
@@ -93,7 +94,8 @@ def result_rows(
 
 def failure_rows(examination: Examination, failure: Failure, unfolded: bool = False) -> Iterator[Row]:
     """What has failed, the choices of the plan that it may be due to, and the trace."""
-    experiment, trace = examination.experiment, failure.trace
+    experiment = examination.experiment
+    trace = failure.trace
     questions = [
         Row(f"  {visible(choice.sentence)}", "fault")
         for choice in experiment.plan.choices
@@ -129,7 +131,8 @@ def _step_rows(
 
 def file_rows(examination: Examination, failure: Failure, path: str) -> Iterator[Row]:
     """The commands for the failure's file. `path` is empty if it could not be saved."""
-    experiment, file = examination.experiment, as_argument(path)
+    experiment = examination.experiment
+    file = as_argument(path)
     if not path:
         return
     if failure.seed is None:
@@ -187,7 +190,9 @@ def _remark_rows(evidence: Evidence) -> list[Row]:
 
 def verdict_rows(examination: Examination, verbose: bool = False, printed: int = 0) -> list[Row]:
     """The end of an examination that has no trace to show. `printed` counts the lines that have come before it."""
-    decision, evidence, name = examination.decision, examination.evidence, visible(examination.experiment.name)
+    decision = examination.decision
+    evidence = examination.evidence
+    name = visible(examination.experiment.name)
     if decision.outcome == "fail":
         held = (Row(f"  {line}") for line in _hoped_lines(examination))
         return [*_unrepeated_rows(examination), *held, *_remark_rows(evidence)]
@@ -333,7 +338,8 @@ class Unprepared:
     """The result, in all three forms, for code whose dry run has taken all the time."""
 
     def __init__(self, name: str, limits: Limits, remarks: tuple[Remark, ...] = ()) -> None:
-        self._name, self._seconds = name, limits.sweep_time
+        self._name = name
+        self._seconds = limits.sweep_time
         fact = f"its runs without faults have not ended in {span(self._seconds)}"
         self._evidence = blaming_a_flood(Evidence(doubts=(limits.lack_of_time(fact),), remarks=remarks))
         self.decision = decide((), self._evidence)

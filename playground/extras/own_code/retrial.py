@@ -52,7 +52,9 @@ class Retrial:
     """
 
     def __init__(self, recipe: Recipe, is_alone: bool = False, was_gone: bool = False) -> None:
-        self.recipe, self.is_alone, self.was_gone = recipe, is_alone, was_gone
+        self.recipe = recipe
+        self.is_alone = is_alone
+        self.was_gone = was_gone
         self.failure: Failure | None = None
         self._obstacle = ""
         """Why the code cannot follow the steps."""
@@ -117,7 +119,8 @@ class Retrial:
 
     def _recordings(self, scenario: Scenario) -> Iterator[Recording]:
         """The saved run on today's cluster, and then variants: with other seeds, and some faster or slower."""
-        recipe, rng = self.recipe, Random(0)
+        recipe = self.recipe
+        rng = Random(0)
         spec = scenario.under(recipe.seed).spec if recipe.has_drawn_settings else scenario.spec
         for number in range(1 + VARIANTS):
             stretch = rng.uniform(0.7, 2) if number % 2 else 1

@@ -30,7 +30,8 @@ from playground.session.language.values import OnNodes
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention
 
-BEFORE, AFTER = 3, 2
+BEFORE = 3
+AFTER = 2
 """Lines of output that are shown around each fault and around the violation."""
 MORE_PATIENCE = 300 * SECOND
 """Twice the wait that confirms a failure. A run against Kafka takes several real seconds for each virtual minute."""
@@ -61,7 +62,8 @@ class Moment(NamedTuple):
 
 def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = ()) -> Iterator[Row]:
     """`questions` are about the choices of the plan that the failure may be due to."""
-    check, faults = smallest.check, smallest.faults_before_it
+    check = smallest.check
+    faults = smallest.faults_before_it
     finding = check.violations[0] if check.violations else None
     verb = "breaks" if check.verdict == "fail" else "leaves undecided"
     yield Row(
@@ -72,7 +74,8 @@ def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = (
     yield from (Row(f"  {visible(pitfall.sentence)}") for pitfall in smallest.background.pitfalls)
     yield Row("")
     if faults:
-        count, at_first = len(groups := _groups(faults)), len(_groups(first.faults))
+        count = len(groups := _groups(faults))
+        at_first = len(_groups(first.faults))
         shrunk = f", of the {at_first} in that seed" if at_first > count else ""
         yield Row(f"It takes {counted(count, 'fault')}{shrunk}:", "heading")
         for group in groups:
@@ -139,7 +142,8 @@ def _forgetting_rows(failure: FailedRun) -> Iterator[Row]:
 
 def _crash_rows(failure: FailedRun) -> Iterator[Row]:
     """The other crashes and tracebacks of the run. A restart hides them, and the timeline may leave them out."""
-    crashes, is_crash = failure.background.crashes, failure.check.name == "no-crash"
+    crashes = failure.background.crashes
+    is_crash = failure.check.name == "no-crash"
     total = sum(times for _, _, times in crashes)
     if total > (1 if is_crash else 0):  # The crash that fails the check has been told.
         yield Row("")
@@ -187,7 +191,8 @@ def _groups(faults: Sequence[Fault]) -> list[list[Fault]]:
 
 
 def _fault_words(group: Sequence[Fault], failure: FailedRun) -> str:
-    first, commands = group[0], [command_of(fault.begin.text) for fault in group]
+    first = group[0]
+    commands = [command_of(fault.begin.text) for fault in group]
     whole = first.begin
     if len(group) > 1 and isinstance(command := commands[0], OnNodes):
         nodes = tuple(node for each in commands if isinstance(each, OnNodes) for node in each.nodes)
@@ -248,7 +253,8 @@ def _moments(failure: FailedRun) -> list[Moment]:
 
 def _with_few_switches(failure: FailedRun) -> list[Printed]:
     """The lines with only the last thread switches before the violation. Most switches are harmless."""
-    switches, at = failure.background.switches, next((finding.at for finding in failure.check.violations), None)
+    switches = failure.background.switches
+    at = next((finding.at for finding in failure.check.violations), None)
     last = [line for line in failure.lines if line.text in switches and (at is None or line.at <= at)][-MOST_SWITCHES:]
     return [line for line in failure.lines if line.text not in switches or line in last]
 

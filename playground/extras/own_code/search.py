@@ -38,7 +38,8 @@ from playground.search.causes import cause_of
 from playground.search.own_nodes import Searched, can_search, search_node
 from playground.search.sweeps.progress import SweepProgress, span
 
-ALONE, MOST_STEPS_ALONE = 0.2, 4_000
+ALONE = 0.2
+MOST_STEPS_ALONE = 4_000
 """The share of the schedule search that goes to a single server, if the plan has one. Little can happen there."""
 RETRIAL = 0.7
 """The share of the time for the runs that show whether the failure of a full simulation is gone."""
@@ -46,7 +47,8 @@ THIN = "thin"
 """The kind of remark on a pass with few seeds."""
 GIVEN_UP = "given-up"
 """The kind of remark on a seed whose run was broken off."""
-FEW_SEEDS, RARE = 20, 0.1
+FEW_SEEDS = 20
+RARE = 0.1
 """A pass on fewer seeds says how likely it is to have missed a bug that shows in this share of the runs."""
 OF_OUTAGES = {"no-crash", "progress", "liveness", "ends", "eventually"}
 LOOKING = "Looking for lost or contradictory data too; Ctrl-C reports this failure now..."
@@ -65,7 +67,8 @@ class Examination:
     """Call `run` once, perhaps after `try_first`. Ctrl-C ends it with what it has."""
 
     def __init__(self, experiment: Experiment, limits: Limits) -> None:
-        self.is_interrupted, self.seconds = False, 0.0
+        self.is_interrupted = False
+        self.seconds = 0.0
         self.retrial: Retrial | None = None
         self._remarks: tuple[Remark, ...] = ()
         self._doubts: tuple[Remark, ...] = ()
@@ -74,7 +77,8 @@ class Examination:
         self._begin(experiment, limits)
 
     def _begin(self, experiment: Experiment, limits: Limits) -> None:
-        self.experiment, self._began = experiment, monotonic()
+        self.experiment = experiment
+        self._began = monotonic()
         self.limits = limits = limits.in_real_time() if experiment.is_in_real_time else limits
         self.searched: Searched | None = None
         """The result of the schedule search; None if the code is not of a kind that it takes."""
@@ -93,7 +97,8 @@ class Examination:
 
     def try_first(self, retrial: Retrial) -> None:
         """Try an earlier failure. If it recurs, `run` has nothing left to do."""
-        self.retrial, self._doing = retrial, "Trying the earlier failure"
+        self.retrial = retrial
+        self._doing = "Trying the earlier failure"
         with self._at_work():
             retrial.run(self.experiment, self._end(RETRIAL * self.limits.sweep_time))
         self.seconds += self._progress.elapsed
@@ -156,12 +161,15 @@ class Examination:
         return self._began + seconds if self.limits.total_time < math.inf else math.inf
 
     def _show_progress(self) -> None:
-        limits, progress = self.limits, self._progress
+        limits = self.limits
+        progress = self._progress
         is_overtime = progress.limit < progress.elapsed < limits.sweep_time
         if is_overtime and not self._doing and self.sweep.tried < limits.least_seeds:
-            progress.total, progress.limit = limits.least_seeds, limits.sweep_time
+            progress.total = limits.least_seeds
+            progress.limit = limits.sweep_time
             progress.hide()
-            work, most = counted(limits.least_seeds, "seed"), span(limits.sweep_time - progress.elapsed)
+            work = counted(limits.least_seeds, "seed")
+            most = span(limits.sweep_time - progress.elapsed)
             tell(f"The runs are slow, so the test goes on until {work} have ended, for {most} more at most.")
         if self._doing:
             self._progress.show_words(f"{self._doing} ({span(self._progress.elapsed)})")
@@ -171,7 +179,8 @@ class Examination:
     # ------------------------------------------------------------ search
 
     def _search_schedules(self) -> None:
-        experiment, plan = self.experiment, self.experiment.plan
+        experiment = self.experiment
+        plan = self.experiment.plan
         if experiment.alone is not None and plan.alone is not None:
             steps = min(round(ALONE * self.limits.steps), MOST_STEPS_ALONE)
             self.searched = self._searched(experiment.alone, plan.alone, ALONE, steps)
@@ -182,14 +191,18 @@ class Examination:
 
     def _look_for_worse(self, first: Searched) -> None:
         """After a crash or a stall, search the remaining steps with neither counting as a failure."""
-        found, experiment, steps = first.failure, self.experiment, self.limits.steps - first.steps
+        found = first.failure
+        experiment = self.experiment
+        steps = self.limits.steps - first.steps
         if found is None or found.result is None or not is_outage(found.result) or steps <= 0:
             return
         self._progress.hide()
         tell(f"A run fails {found.check}: {summary(found.sentence)}\n{LOOKING}")
-        scenario, plan = experiment.scenario, experiment.plan
+        scenario = experiment.scenario
+        plan = experiment.plan
         if experiment.alone is not None and plan.alone is not None:  # Servers that never talk would only disagree.
-            scenario, plan = experiment.alone, plan.alone
+            scenario = experiment.alone
+            plan = plan.alone
         later = self._searched(scenario, plan, 1, steps, is_for_worse=True)
         if later.failure is None:
             self._past_crashes = later.evidence
@@ -201,7 +214,9 @@ class Examination:
         self, scenario: Scenario, plan: Plan, share: float, steps: int, is_for_worse: bool = False
     ) -> Searched:
         """`share` is that of the search's time."""
-        limits, progress, self._doing = self.limits, self._progress, "Searching"
+        limits = self.limits
+        progress = self._progress
+        self._doing = "Searching"
         end = self._end(share * limits.search_time)
 
         def goes_on(so_far: Searched) -> bool:
@@ -234,12 +249,16 @@ class Examination:
             )
 
     def _sweep(self) -> None:
-        limits, progress, sweep = self.limits, self._progress, self.sweep
-        is_real_time, end = self.experiment.is_in_real_time, self._end(limits.sweep_time)
+        limits = self.limits
+        progress = self._progress
+        sweep = self.sweep
+        is_real_time = self.experiment.is_in_real_time
+        end = self._end(limits.sweep_time)
         self._doing = "Waiting for the first runs, which take real time" if is_real_time else ""
 
         def goes_on() -> bool:
-            progress.done, progress.failed = sweep.tried, sum(group.runs for group in sweep.outcomes.groups.values())
+            progress.done = sweep.tried
+            progress.failed = sum(group.runs for group in sweep.outcomes.groups.values())
             self._doing = ""
             self._show_progress()
             has_time = progress.elapsed < limits.sweep_time or end < math.inf
@@ -259,7 +278,8 @@ class Examination:
 
     def _look_back(self) -> None:
         """Report a failure of the dry run or of the retrial, which the search has not met again. It is not shrunk."""
-        plan, limits = self.experiment.plan, self.limits
+        plan = self.experiment.plan
+        limits = self.limits
         runs = [*self.retrial.other_failures.values()] if self.retrial else []
         if any(doubt.kind == NO_CRASH for doubt in plan.evidence.doubts):
             runs.append((dry := scenario_of(plan.setup, with_faults=False), dry.seed))
@@ -294,7 +314,8 @@ class Examination:
 
     def _qualify(self) -> None:
         """Make the runs that only add remarks to a verdict."""
-        scenario, limits = self.experiment.scenario, self.limits
+        scenario = self.experiment.scenario
+        limits = self.limits
         if limits.seeds:
             with suppress(TimeIsUp):
                 self._remarks = stale_final_reads(scenario)
@@ -364,7 +385,8 @@ class Examination:
 
     def _thinness(self, evidence: Evidence) -> Iterator[Remark]:
         """Why a lack of failures may mean little. A test in real time has its own words for that."""
-        seeds, setup = self.sweep.tried, self.experiment.plan.setup
+        seeds = self.sweep.tried
+        setup = self.experiment.plan.setup
         if not seeds or evidence.doubts or self._has_failed or self.experiment.is_in_real_time:
             return
         if seeds < FEW_SEEDS and evidence.steps < LEAST_STEPS:

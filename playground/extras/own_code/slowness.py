@@ -30,11 +30,17 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.search.sweeps.progress import span
 from playground.session.plugin.catalogue import PROGRAM
 
-SHORTEST_LOOK, LONGEST_LOOK = 1.0, 20.0
+SHORTEST_LOOK = 1.0
+LONGEST_LOOK = 20.0
 """Real seconds. A run is watched for a tenth of the test's time, within these bounds."""
-PER_TURN, MOST_TURNS, EXTRA_LOOK = 0.005, 12_000, 10.0
+PER_TURN = 0.005
+MOST_TURNS = 12_000
+EXTRA_LOOK = 10.0
 """Each of so many first turns earns real seconds, up to a sum. A busy computer then gets as far as a storm too."""
-MESSAGE, TIMER, STARTING, OTHER = "message", "timer", "starting", "other"
+MESSAGE = "message"
+TIMER = "timer"
+STARTING = "starting"
+OTHER = "other"
 
 
 class SlowDryRun(TimeIsUp):
@@ -48,9 +54,11 @@ class Profile:
     """Charges the real time before each turn to the event of that turn. Raises TimeIsUp when it has seen enough."""
 
     def __init__(self, world: World, seconds: float, ends: Collection[str]) -> None:
-        self._world, self._allowed = world, seconds
+        self._world = world
+        self._allowed = seconds
         self.streaks = Streaks(ends)
-        self._lives, self._since = Lives[Activity](world, PROGRAM), monotonic()
+        self._lives = Lives[Activity](world, PROGRAM)
+        self._since = monotonic()
         self._seconds: dict[str, float] = {}
         self._events: dict[str, Counter[str]] = {}
         """By kind: how often each message has arrived, or else how often each node has had such a turn."""
@@ -61,11 +69,13 @@ class Profile:
         if seen.service == PROGRAM:
             self._lives.observe(seen)
             self.streaks.take(seen)
-        (kind, name), now = _event_of(seen), monotonic()
+        (kind, name) = _event_of(seen)
+        now = monotonic()
         self._seconds[kind] = self._seconds.get(kind, 0) + now - self._since
         self._events.setdefault(kind, Counter())[name] += 1
         self._since = now
-        spent, turns = sum(self._seconds.values()) - self._seconds.get(STARTING, 0), self._world.turns
+        spent = sum(self._seconds.values()) - self._seconds.get(STARTING, 0)
+        turns = self._world.turns
         if self.streaks.is_certain or spent > self._allowed + PER_TURN * turns * (turns < MOST_TURNS):
             raise TimeIsUp
 
@@ -109,7 +119,8 @@ def where_the_time_goes(scenario: Scenario, seed: int | None, time_of_test: floa
 
     Without a seed it is a dry run, which goes on past the scenario's steps.
     """
-    began, profile = monotonic(), None
+    began = monotonic()
+    profile = None
     seconds = min(max(time_of_test / 10, SHORTEST_LOOK), LONGEST_LOOK)
     has_programs = any(service.name == PROGRAM for service in scenario.spec.services)
     with suppress(TimeIsUp), traced(), Run.guarded(scenario, seed) as running:

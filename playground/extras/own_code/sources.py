@@ -44,7 +44,8 @@ FOR_ONE_SERVER = re.compile(r"(?i)single(?!.?(decree|leader))|(?<![a-z0-9])[356]
 
 def kind_of(options: Options) -> Kind:
     """Raises BadInput for code that `playground test` cannot take, with the command that can."""
-    lines, stated = options.programs, options.kind
+    lines = options.programs
+    stated = options.kind
     for line in filter(os.path.isdir, (*lines, *options.servers)):
         if not shutil.which(line):
             raise BadInput(f"{visible(line)} is a folder; {_candidates(Path(line))}")
@@ -126,7 +127,8 @@ def node_syntax(code: Sequence[str], command: str = "") -> NodeSyntax:
     is_named_for_one = bool(FOR_ONE_SERVER.search(command))
     if not code:
         return NodeSyntax(is_named_for_one=is_named_for_one)
-    main, whole = code[0], "\n".join(code)
+    main = code[0]
+    whole = "\n".join(code)
     servers = max((int(number) + 1 for number in re.findall(r"""["']n([0-9]{1,2})["']""", main)), default=0)
     return NodeSyntax(
         names_cas=mentions(whole, "cas"),

@@ -87,7 +87,9 @@ class SeedSweep:
         keeps_going: bool = False,
         may_find_worse: Callable[[Evidence], bool] = lambda evidence: False,
     ) -> None:
-        self._scenario, self._known, self._keeps_going = scenario, known, keeps_going
+        self._scenario = scenario
+        self._known = known
+        self._keeps_going = keeps_going
         self._may_find_worse = may_find_worse
         self._are_peers = scenario.chaos is not None and scenario.chaos.profile == PEERS
         self._is_real_time = is_real_time(scenario.spec)
@@ -244,7 +246,8 @@ class SeedSweep:
         if severity != Severity.FINAL and not self.found:
             on_failure(found.first, True)
         self.lesser += self.found
-        self.found, self._worst = [found], severity
+        self.found = [found]
+        self._worst = severity
 
     def _shrink(self, found: Found, seconds: float, on_failure: OnFailure) -> None:
         if self._is_real_time and found.first.result.virtual_time > seconds * SECOND:  # No attempt would end.
@@ -294,7 +297,8 @@ def has_deadline(check: CheckResult) -> bool:
 
 def _may_be_late(failure: FailedRun) -> bool:
     """Whether more patience could change the verdict. A lack of progress during a fault has had all of that fault."""
-    check, run = failure.check, failure.run
+    check = failure.check
+    run = failure.run
     is_during_a_fault = check.name == "progress" and (check.violations[0].at or 0) <= run.until
     return has_deadline(check) and not is_during_a_fault and _patient(run.spec) != run.spec
 

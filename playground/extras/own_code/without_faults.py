@@ -54,9 +54,11 @@ def without_faults(other: Failure, experiment: Experiment, limits: Limits) -> Fa
 
 def _of_schedules(experiment: Experiment, limits: Limits) -> Faultless:
     """That search demands only what has worked before. A full simulation also demands what never has."""
-    scenario, sizes = experiment.scenario, experiment.plan.sizes
+    scenario = experiment.scenario
+    sizes = experiment.plan.sizes
     if experiment.alone is not None:  # Servers that never talk would only disagree.
-        scenario, sizes = experiment.alone, ()
+        scenario = experiment.alone
+        sizes = ()
     searched = search_node(scenario, min(STEPS, limits.steps), "none", sizes, limits.seed)
     if searched.failure is not None:
         return Faultless(Failure.of_schedule(searched.failure))

@@ -15,7 +15,8 @@ from playground.runs.playing.run import Run
 from playground.session.spec import Spec
 from playground.session.timings import has_real_timings
 
-GAP, LONGEST = SECOND, 4 * SECOND
+GAP = SECOND
+LONGEST = 4 * SECOND
 """The mean time between two faults, and how long one lasts at most, if the servers notice a fault quickly."""
 LONGEST_REAL = 150 * SECOND
 """With real timings a fault can outlast the timeouts of clients, up to the 2 minutes in which Kafka's deliver."""
@@ -45,7 +46,8 @@ def longest_served_fault(spec: Spec) -> int:
 
 def begin_chaos(run: Run, chaos: Chaos) -> tuple[str, ...]:
     """Let the faults begin now. Returns what the seed has chosen, for the report."""
-    chaos, spec = replace(chaos, start=run.session.world.now), run.session.spec
+    chaos = replace(chaos, start=run.session.world.now)
+    spec = run.session.spec
     drawn = replace(draw(chaos, spec, "", run.seed)[0], core=0) if profile_of(chaos).draws_a_cluster else None
     run.script.add_schedule(random_faults(chaos, run.seed, spec, (), drawn))
     return () if drawn is None else (f"{next(drawn.lines())}; seed {run.seed}",)

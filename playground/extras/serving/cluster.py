@@ -119,7 +119,8 @@ def _suited(service: ServiceSpec, only_limits: bool) -> ServiceSpec:
     system = system_of(service.kind)
     if not system.adapter:
         return service
-    usual, own = system.machines.settings(), system.load_adapter().settings
+    usual = system.machines.settings()
+    own = system.load_adapter().settings
     limits = {key: value for key, value in own.items() if key.endswith("_timeout")}
     wanted = limits if only_limits else own
     unset = {key: value for key, value in wanted.items() if getattr(service.settings, key) == getattr(usual, key)}

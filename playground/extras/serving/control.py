@@ -49,7 +49,8 @@ class Control:
     """The routes. If it `is_strict`, a command that cannot be carried out also fails the run."""
 
     def __init__(self, remote: Remote, is_strict: bool) -> None:
-        self._remote, self._is_strict = remote, is_strict
+        self._remote = remote
+        self._is_strict = is_strict
         self._routes: dict[str, tuple[str, Callable[[bytes], Awaitable[Any]]]] = {
             "/do": ("POST", self._do),
             "/ask": ("POST", self._ask),
@@ -87,7 +88,8 @@ class Control:
             future.cancel()
 
     async def _do(self, body: bytes) -> Any:
-        command, remote = _read(body, Do, '{"command": "kill n1"}').command, self._remote
+        command = _read(body, Do, '{"command": "kill n1"}').command
+        remote = self._remote
 
         def carry_out() -> tuple[Done, float]:
             try:
@@ -101,7 +103,8 @@ class Control:
         reply: dict[str, Any] = {"text": done.text, "at": at}
         if done.request_id is None:
             return reply
-        outcome, value = "unknown", f"it has not ended within {LONGEST_REQUEST:g} s"
+        outcome = "unknown"
+        value = f"it has not ended within {LONGEST_REQUEST:g} s"
         with trio.move_on_after(LONGEST_REQUEST):
             outcome, value = await self._call(lambda: remote.outcome(done))
         return reply | {"outcome": outcome, "value" if outcome == "ok" else "reason": value}
@@ -137,7 +140,8 @@ class Control:
 
 
 async def _result(future: Future[T]) -> T:
-    is_done, token = trio.Event(), trio.lowlevel.current_trio_token()
+    is_done = trio.Event()
+    token = trio.lowlevel.current_trio_token()
 
     def wake(_: object) -> None:
         with suppress(trio.RunFinishedError):

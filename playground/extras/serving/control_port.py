@@ -23,8 +23,10 @@ class ControlPort:
             self._socket = socket.create_server((HOST, port))
         except OSError as error:
             raise BadInput(f"the control API cannot listen at port {port}: {error.strerror or error}") from None
-        self.url, self.token = f"http://{HOST}:{self._socket.getsockname()[1]}", secrets.token_hex(16)
-        self._remote, self._is_strict = remote, is_strict
+        self.url = f"http://{HOST}:{self._socket.getsockname()[1]}"
+        self.token = secrets.token_hex(16)
+        self._remote = remote
+        self._is_strict = is_strict
         self._closer, self._closed = socket.socketpair()
         """Closing the first makes the second readable, which wakes the thread."""
         self._thread = threading.Thread(target=self._serve, name="control API", daemon=True)

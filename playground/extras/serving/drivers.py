@@ -25,7 +25,10 @@ class Drivers:
     control: ControlPort
 
     def __init__(self, stack: ExitStack, command: Sequence[str], chaos: Chaos | None, control_port: int) -> None:
-        self._stack, self._command, self._chaos, self._control_port = stack, command, chaos, control_port
+        self._stack = stack
+        self._command = command
+        self._chaos = chaos
+        self._control_port = control_port
         self._program: Program | None = None
         self.run: Run | None = None
         """None until the ports are open."""
@@ -63,7 +66,9 @@ class Drivers:
 
     def finish(self, interrupted: Callable[[], bool]) -> tuple[RunResult, RunResult]:
         """End the run. Returns the result of the cluster alone, and that with the checks of script and program."""
-        remote, program, ports = self.remote, self._program, self.remote.server.ports
+        remote = self.remote
+        program = self._program
+        ports = self.remote.server.ports
         remote.close()
         if program is not None and not remote.is_finishing:
             program.close()

@@ -14,7 +14,8 @@ from playground.status.patience import SILENCE
 
 MOST_CLIENTS = 200
 """The most clients of one gateway. Further ones are counted together."""
-OTHERS, UNNAMED = "other clients", "unnamed clients"
+OTHERS = "other clients"
+UNNAMED = "unnamed clients"
 MOST_SUBJECTS = 10_000
 """How many things one client can be known to wait for."""
 STEADY = 1_000_000
@@ -47,7 +48,8 @@ class Experience:
 
     def note_wait(self, time: int) -> None:
         """It has waited this long for something other than a reply."""
-        self.longest_stall, self.longest_wait = max(self.longest_stall, time), max(self.longest_wait, time)
+        self.longest_stall = max(self.longest_stall, time)
+        self.longest_wait = max(self.longest_wait, time)
 
     def stuck(self) -> list[tuple[str, str, int]]:
         """The kinds of request on which the client is stuck, each with its error and how often that came."""
@@ -70,7 +72,11 @@ class Admitted:
     def __init__(
         self, client: Experience, kind: str, subjects: Sequence[Hashable], content: Hashable, began: int
     ) -> None:
-        self.client, self.kind, self.subjects, self.content, self.began = client, kind, subjects, content, began
+        self.client = client
+        self.kind = kind
+        self.subjects = subjects
+        self.content = content
+        self.began = began
         self.fault: RequestFault | None = None
         self.usual_wait: int | None = 0
         """How long its reply takes by design; None if the program does not wait for it."""
@@ -90,7 +96,8 @@ class Admitted:
 
     def succeed(self, now: int) -> None:
         """Its reply reaches the client."""
-        since, stalled = self.began, self.client.stalled_since
+        since = self.began
+        stalled = self.client.stalled_since
         for each in self.subjects if stalled else ():
             since = min(since, stalled.pop(each, since))
         self._stall(since, now)
@@ -151,18 +158,21 @@ class Progress:
     def block(self, under_way: Iterable[Admitted], now: int) -> None:
         """The client has sent something that stays in its socket for now."""
         if self._blocked_since is None:
-            self._blocked_since, self._was_blocked = now, True
+            self._blocked_since = now
+            self._was_blocked = True
             for each in under_way:
                 each.hold_up(each.began)
             self._interrupt(now)
 
     def arrive(self, now: int) -> None:
         """Bytes reach the gateway."""
-        self._waited, self._blocked_since = 0 if self._blocked_since is None else now - self._blocked_since, None
+        self._waited = 0 if self._blocked_since is None else now - self._blocked_since
+        self._blocked_since = None
 
     def began(self, now: int) -> int:
         """When the client has sent the request that is taken now."""
-        waited, self._waited = self._waited, 0
+        waited = self._waited
+        self._waited = 0
         return now - waited
 
     def answer(self, request: Admitted, now: int, has_ended: bool) -> None:
@@ -175,7 +185,8 @@ class Progress:
             request.succeed(now)
             self._was_blocked = self._blocked_since is not None
             if request.usual_wait is not None:
-                last, self._last = self._last, request
+                last = self._last
+                self._last = request
                 self._is_steady = last is not None and last.kind == request.kind and now - last.began < STEADY
 
     def end(self, under_way: Iterable[Admitted], now: int) -> None:

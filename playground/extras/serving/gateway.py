@@ -254,7 +254,8 @@ class Gateway(ABC, Generic[C]):
         fault = request.fault
         if fault is None or isinstance(fault, CutNext | DelayNext):
             return request
-        request.has_failed, slot = True, self.expect(connection)
+        request.has_failed = True
+        slot = self.expect(connection)
         if isinstance(fault, FailNext) and refusal is not None:
             request.error = fault.error.upper()
             words = sentences.INJECTED_ERROR.words(request=kind, client=connection.client, error=request.error)
@@ -330,7 +331,8 @@ class Gateway(ABC, Generic[C]):
     # ------------------------------------------------------------ faults at the wire
 
     def _deliver(self, connection: C, request: Admitted, data: bytes) -> None:
-        fault, arrives = request.fault, self.now
+        fault = request.fault
+        arrives = self.now
         if type(fault) is DelayNext:
             delay = read_duration(fault.time)
             arrives += delay
@@ -352,7 +354,8 @@ class Gateway(ABC, Generic[C]):
 
     def _end_delay(self, connection: C | None) -> None:
         if connection is not None and connection.delayed is not None:
-            data, connection.delayed = bytes(connection.delayed), None
+            data = bytes(connection.delayed)
+            connection.delayed = None
             self.write(connection, data)
             self.resume(connection)
 
@@ -360,7 +363,8 @@ class Gateway(ABC, Generic[C]):
         words = sentences.RESET.words(number=connection.number, client=connection.client)
         self.effects.append(Note(f"resets connection {connection.number} of {connection.client}", words=words))
         self.effects.append(Answer(OUTSIDE, Aborted(connection.number)))
-        connection.delayed, connection.progress.is_broken = None, True
+        connection.delayed = None
+        connection.progress.is_broken = True
         self.close(connection)
 
     def _disturb(self, fault: Record) -> None:
@@ -376,7 +380,8 @@ class Gateway(ABC, Generic[C]):
     # ------------------------------------------------------------ turns
 
     def handle(self, event: Event, now: int) -> list[Effect]:
-        self.effects, self.now = [], now
+        self.effects = []
+        self.now = now
         if type(event) is Received:
             self._receive(event.source, event.message)
         elif type(event) is TimerFired and event.name.startswith(DELAYED):

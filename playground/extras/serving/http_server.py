@@ -19,8 +19,10 @@ import trio
 
 from playground.extras.serving.ports import LOOPBACK
 
-LARGEST_HEAD, LARGEST_BODY = 16 << 10, 1 << 20
-MOST_UNKNOWN, MOST_KNOWN = 100, 100
+LARGEST_HEAD = 16 << 10
+LARGEST_BODY = 1 << 20
+MOST_UNKNOWN = 100
+MOST_KNOWN = 100
 """Connections that have not shown the token yet, and those that have."""
 PATIENCE = 10.0
 """Seconds in which a request must arrive, and in which its reply must be read."""
@@ -45,7 +47,8 @@ class HttpServer:
     """Answers one request on each connection, if it has the `token`."""
 
     def __init__(self, handler: Handler, token: str) -> None:
-        self._handler, self._token = handler, token
+        self._handler = handler
+        self._token = token
         self._unknown: dict[trio.CancelScope, None] = {}
         self._known = 0
 
@@ -100,7 +103,8 @@ class HttpServer:
             try:
                 with trio.fail_after(PATIENCE):
                     body = await _body(stream, protocol)
-                method, path = request.method.decode("latin-1"), request.target.decode("latin-1")
+                method = request.method.decode("latin-1")
+                path = request.target.decode("latin-1")
                 return await _unless_abandoned(stream, protocol, self._handler(method, path, body))
             finally:
                 self._known -= 1

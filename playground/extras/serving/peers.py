@@ -17,7 +17,9 @@ class Port:
     """The port of one server of one service, for the real clients of one client node."""
 
     def __init__(self, client: str, service: str, server: str, bound: socket.socket) -> None:
-        self.client, self.service, self.server = client, service, server
+        self.client = client
+        self.service = service
+        self.server = server
         self.socket: socket.socket | None = bound
         """It stays bound while the port refuses, so that no other program gets the number."""
         self.address: tuple[str, int] = bound.getsockname()[:2]
@@ -37,7 +39,9 @@ class Peer:
     """The socket of one real client."""
 
     def __init__(self, number: int, port: Port, accepted: socket.socket) -> None:
-        self.number, self.port, self.socket = number, port, accepted
+        self.number = number
+        self.port = port
+        self.socket = accepted
         self.unsent = bytearray()
         self.stuck_since: float | None = None
         """Since when it has read nothing of what waits for it, by the monotonic clock."""

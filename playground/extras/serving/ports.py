@@ -100,7 +100,9 @@ class Ports:
     """
 
     def __init__(self, session: Session, binding: Binding, limits: Limits, notice: Callable[[str], None]) -> None:
-        self.session, self.limits, self.notice = session, limits, notice
+        self.session = session
+        self.limits = limits
+        self.notice = notice
         self.ports: dict[tuple[str, str, str], Port] = {}
         """By client node, service and server."""
         self.peers: dict[int, Peer] = {}
@@ -108,7 +110,8 @@ class Ports:
         """How many connections there have been."""
         self.gateways: list[tuple[str, Gateway[Any]]] = []
         """Every gateway that there has been, with its service. A client node gets a new one at each boot."""
-        self._recorded, self._first_memory = 0, peak_memory()
+        self._recorded = 0
+        self._first_memory = peak_memory()
         self._is_half_full = self._is_full = False
         self._epoch = 0
         self.binding = binding
@@ -150,7 +153,8 @@ class Ports:
         """The addresses as environment variables. Those of a protocol are for the first service that speaks it."""
         found: dict[str, str] = {}
         for title, group in self.groups().items():
-            service, addresses = group[0].service, [str(each) for each in group]
+            service = group[0].service
+            addresses = [str(each) for each in group]
             own = {f"PLAYGROUND_{it.upper().replace(' ', '_')}_HOSTS": ",".join(addresses) for it in (service, title)}
             for name, value in (self.session.system(service).load_adapter().environment(addresses) | own).items():
                 found.setdefault(name, value)
@@ -210,7 +214,8 @@ class Ports:
 
     def _add_ports(self) -> None:
         """Give a port to every server that has none."""
-        spec, world = self.session.spec, self.session.world
+        spec = self.session.spec
+        world = self.session.world
         self._nodes = len(world.nodes)
         services = [each.name for each in spec.services if self.session.system(each.name).adapter]
         self._adapters = {each: self.session.system(each).load_adapter() for each in services}
@@ -250,12 +255,15 @@ class Ports:
         self._limit_run()
         is_full = self._is_full
         for port in self.ports.values():
-            client, server = world.nodes[port.client], world.nodes[port.server]
-            there, back = world.network.link(port.client, port.server), world.network.link(port.server, port.client)
+            client = world.nodes[port.client]
+            server = world.nodes[port.server]
+            there = world.network.link(port.client, port.server)
+            back = world.network.link(port.server, port.client)
             is_running = not (client.paused or server.paused)
             port.can_read = is_running and not (there.cut or there.parted) and len(client.inbox) < BACKLOG
             port.can_write = is_running and not (back.cut or back.parted)
-            gateway, machine = client.machines.get(port.service), None if is_full else server.machines.get(port.service)
+            gateway = client.machines.get(port.service)
+            machine = None if is_full else server.machines.get(port.service)
             if machine is not None and not self._adapters[port.service].is_serving(machine):
                 machine = None
             if gateway is not port.gateway or machine is not port.machine:
@@ -284,7 +292,8 @@ class Ports:
             self._feed(port, SocketListens(port.server, port.address[1]))
         if gateway is not None and not any(each is gateway for _, each in self.gateways):
             self.gateways.append((port.service, gateway))
-        port.gateway, port.machine = gateway, machine
+        port.gateway = gateway
+        port.machine = machine
 
     def _switch(self, port: Port) -> None:
         """Begin or cease to listen. If another program has taken the number meanwhile, the next exchange retries."""
@@ -292,7 +301,8 @@ class Ports:
             if port.is_listening and port.socket is not None:
                 self._ignore(port.socket)
                 port.socket.close()
-                port.socket, port.is_listening = None, False
+                port.socket = None
+                port.is_listening = False
                 port.socket = _bound(*port.address)
             else:
                 port.socket = port.socket or _bound(*port.address)
@@ -391,7 +401,8 @@ class Ports:
             return
         try:
             del peer.unsent[: peer.socket.send(peer.unsent)]
-            peer.stuck_since, peer.sent_at = None, time.monotonic()
+            peer.stuck_since = None
+            peer.sent_at = time.monotonic()
         except BlockingIOError:
             peer.stuck_since = peer.stuck_since or time.monotonic()
             if time.monotonic() - peer.stuck_since >= self.limits.patience:
@@ -409,7 +420,8 @@ class Ports:
         return f"slowed to {self.limits.ration:,} bytes a second"
 
     def _limit_run(self) -> None:
-        grown, limit = max(self._recorded, peak_memory() - self._first_memory), self.limits.run
+        grown = max(self._recorded, peak_memory() - self._first_memory)
+        limit = self.limits.run
         if grown > limit and not self._is_full:
             self._is_half_full = self._is_full = True
             self.notice(f"the run has grown by {limit:,} bytes of memory, so the ports close")

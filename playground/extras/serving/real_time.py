@@ -39,7 +39,8 @@ class Lag(NamedTuple):
     timeout: int
 
     def __str__(self) -> str:
-        lost, timeout = duration(self.lost), duration(self.timeout)
+        lost = duration(self.lost)
+        timeout = duration(self.timeout)
         return f"virtual time lagged by {lost} at {self.began / SECOND:.3f} s, with a session timeout of {timeout}"
 
     def explains(self, at: int | None) -> bool:
@@ -60,7 +61,8 @@ class RealTime:
 
     def stride(self, real: int, now: int, timeout: Callable[[], int], speed: float = 1.0) -> int:
         """How far the world, which is at `now`, has to run. `timeout()` is the shortest of a session; 0 without one."""
-        passed, self.real = real - self.real, real
+        passed = real - self.real
+        self.real = real
         stride = min(round(passed * speed), LONGEST_STRIDE)
         self._uncounted += passed - stride
         if self._uncounted >= GRAIN:

@@ -40,7 +40,9 @@ class Remote:
     """Any thread may call `submit` and `as_json`. The other methods are for the functions that are submitted."""
 
     def __init__(self, run: Run, server: Server) -> None:
-        self.run, self.server, self.session = run, server, run.session
+        self.run = run
+        self.server = server
+        self.session = run.session
         self.mistakes: list[str] = []
         """Why commands of a script could not be carried out. Each fails the run."""
         self.began = time.perf_counter()
@@ -72,8 +74,11 @@ class Remote:
     def close(self) -> None:
         """End what still waits."""
         with self._lock:
-            self._is_closed, left = True, [*self._due, *self._waiting, *self._new]
-            self._due, self._waiting, self._new = deque(), [], []
+            self._is_closed = True
+            left = [*self._due, *self._waiting, *self._new]
+            self._due = deque()
+            self._waiting = []
+            self._new = []
         for _, future in left:
             if future.set_running_or_notify_cancel():
                 future.set_exception(HasEnded("the run has ended"))
@@ -86,7 +91,9 @@ class Remote:
         if not self._new and not (self._waiting and real_now() >= self._looked_at + LOOK):
             return
         with self._lock:
-            self._due, self._waiting, self._new = deque(self._waiting + self._new), [], []
+            self._due = deque(self._waiting + self._new)
+            self._waiting = []
+            self._new = []
         self._looked_at = real_now()
         while self._due:  # If the world fails during a call, `close` must still find it and those after it.
             self._call(*self._due[0])

@@ -21,7 +21,8 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.folders import state_folder
 
-CONTROL, TOKEN = "PLAYGROUND_CONTROL", "PLAYGROUND_TOKEN"
+CONTROL = "PLAYGROUND_CONTROL"
+TOKEN = "PLAYGROUND_TOKEN"
 """The environment variables with the URL of the control API, and with its token."""
 WITHIN = "60s"
 """How long a wait lasts unless it says otherwise."""
@@ -78,7 +79,8 @@ def _only_one() -> int:
 
 
 def _token(port: int) -> str:
-    given, url = os.environ.get(TOKEN, ""), os.environ.get(CONTROL, "")
+    given = os.environ.get(TOKEN, "")
+    url = os.environ.get(CONTROL, "")
     if not given or (url and _port(url) != port):
         with suppress(OSError, UnicodeDecodeError):
             given = (_folder() / str(port)).read_text(encoding="ascii")

@@ -138,7 +138,8 @@ class Server:
 
     def time_left(self) -> int | None:
         """Microseconds until the first client has heard nothing for its session timeout; None if none has one."""
-        now, timed = time.monotonic(), (each for each in self.ports.peers.values() if each.timeout)
+        now = time.monotonic()
+        timed = (each for each in self.ports.peers.values() if each.timeout)
         return min((max(0, each.timeout - round((now - each.sent_at) * SECOND)) for each in timed), default=None)
 
     def _shortest_timeout(self) -> int:
@@ -165,10 +166,12 @@ class Server:
         systems = [run.session.system(each.service) for each in self.ports.ports.values()]
         timed = [f"{each.name}.{check}" for each in systems for check in each.load_adapter().timed]
         end = real_now() + patience
-        result, lags = run.result(lambda: real_now() > end or interrupted()), self.time.lags
+        result = run.result(lambda: real_now() > end or interrupted())
+        lags = self.time.lags
         checks = tuple(marked(each, timed, lags) for each in result.checks)
         warnings = (f"{each}: timeouts and expired sessions then are the host's fault" for each in lags)
-        drawn, clients = (*result.drawn, *(self._drawn or ())), tuple(self._clients())
+        drawn = (*result.drawn, *(self._drawn or ()))
+        clients = tuple(self._clients())
         # A history lacks what a real client has not got through to a server, so its waits are outages too.
         waits = (each.longest_wait for _, gateway in self.ports.gateways for each in gateway.experiences.values())
         outages = (each for each in waits if each >= patience_on(run.scenario.spec.network.slowest))

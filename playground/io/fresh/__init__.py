@@ -86,7 +86,8 @@ class Stuck(Ended):
         super().__init__(output)
         threads = output.split("\n\n")
         running = next((each for each in threads if "Current thread 0x" in each), threads[-1])
-        self.stack, self.stacks = _frames(running), [_frames(thread) for thread in threads]
+        self.stack = _frames(running)
+        self.stacks = [_frames(thread) for thread in threads]
 
 
 class TooLarge(Stuck):
@@ -108,12 +109,15 @@ class Child:
     """A fresh process. It ends when `kill` is called, when this object is dropped, or when this process ends."""
 
     def __init__(self, line: Line, errors: IO[bytes], process: subprocess.Popen[bytes] | None = None) -> None:
-        self._line, self._errors, self._processors = line, errors, affinity.allowed()
+        self._line = line
+        self._errors = errors
+        self._processors = affinity.allowed()
         self._close = weakref.finalize(self, _hang_up, line, errors, process)
         self.pid = 0
         self.most_memory = 0
         """Bytes; 0 for any amount. Only Linux enforces it."""
-        self._next_look, self._is_too_large = monotonic() + LOOK, False
+        self._next_look = monotonic() + LOOK
+        self._is_too_large = False
         if sys.platform == "linux":
             self._answer = select.poll()
             self._answer.register(line.reading, select.POLLIN)
@@ -272,7 +276,8 @@ def start(
     parent = _parents[key] = _parents.pop(key) if key in _parents else _WarmParent(prepare, preload, folders)
     if len(_parents) > MOST_PARENTS:
         _parents.pop(next(iter(_parents))).close()
-    before, now = parent.variables, dict(os.environ)
+    before = parent.variables
+    now = dict(os.environ)
     changes = {name: now.get(name) for name in before | now if before.get(name) != now.get(name)}
     child = parent.fork()
     try:

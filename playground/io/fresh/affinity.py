@@ -24,7 +24,8 @@ FREE_WAIT = 1_000
 _waits = count(1)
 
 # A simulated program gets stand-ins for much of `os`.
-_listdir, _set_affinity = os.listdir, getattr(os, "sched_setaffinity", None)
+_listdir = os.listdir
+_set_affinity = getattr(os, "sched_setaffinity", None)
 _current: Callable[[], int] | None = None
 if sys.platform == "linux":
     _current = getattr(ctypes.PyDLL(None), "sched_getcpu", None)

@@ -24,10 +24,19 @@ WALL_PATIENCE = 120.0
 ITIMER_REAL, ITIMER_PROF = (getattr(signal, name, 0) for name in ("ITIMER_REAL", "ITIMER_PROF"))
 
 # `prepare` may replace these for the code that runs in the children.
-_exit, _close, _dup2, _chdir, _environ = os._exit, os.close, os.dup2, os.chdir, os.environ
-_fork, _waitpid, _setitimer = getattr(os, "fork", None), os.waitpid, getattr(signal, "setitimer", None)
-_getpid, _write = os.getpid, os.write
-_set_handler, _enable, _register = signal.signal, faulthandler.enable, getattr(faulthandler, "register", None)
+_exit = os._exit
+_close = os.close
+_dup2 = os.dup2
+_chdir = os.chdir
+_environ = os.environ
+_fork = getattr(os, "fork", None)
+_waitpid = os.waitpid
+_setitimer = getattr(signal, "setitimer", None)
+_getpid = os.getpid
+_write = os.write
+_set_handler = signal.signal
+_enable = faulthandler.enable
+_register = getattr(faulthandler, "register", None)
 
 
 class Order(NamedTuple):
@@ -91,7 +100,9 @@ def serve(control: int, prepare: str, preload: list[str], folders: list[str]) ->
     if sys.platform == "win32" or _fork is None:
         raise NotImplementedError("There are warm parents only where there is fork.")
     requests = socket.socket(fileno=control)
-    receive, confirm, room = requests.recvmsg, requests.send, socket.CMSG_SPACE(3 * 4)
+    receive = requests.recvmsg
+    confirm = requests.send
+    room = socket.CMSG_SPACE(3 * 4)
     kill_group = os.killpg
     _warm_up(prepare, preload, folders)
     while passed := (message := receive(1, room))[1]:

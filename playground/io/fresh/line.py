@@ -14,14 +14,16 @@ HEAD = struct.Struct("=Qi")
 CHUNK = 1 << 16
 
 # A simulated program gets stand-ins for much of `os`.
-_read, _write = os.read, os.write
+_read = os.read
+_write = os.write
 
 
 class Line:
     """One end. The two ends take turns, so a pipe never holds more than one value."""
 
     def __init__(self, reading: int, writing: int) -> None:
-        self.reading, self.writing = reading, writing
+        self.reading = reading
+        self.writing = writing
         self.peer_processor = ANYWHERE
         """Where the other end has sent the last value from, if it stays there."""
 

@@ -71,7 +71,8 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
         return False
 
     refusal = problem_of(mistake)
-    line, problem = text.partition(" #")[0].strip(), refusal.place + refusal.fact
+    line = text.partition(" #")[0].strip()
+    problem = refusal.place + refusal.fact
     if len(line) > LONGEST:
         return str(mistake)
     if refusal.is_unknown("question"):  # The list of all would fill the screen.
@@ -98,7 +99,8 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
 
 
 def _meanings(situation: Situation, line: str, problem: Problem, names: Names) -> Iterator[str]:
-    hinted, line = as_hinted(line, problem), tidied(situation, line)
+    hinted = as_hinted(line, problem)
+    line = tidied(situation, line)
     if CONDITION.match(line):
         yield reduce(lambda text, pattern: re.sub(pattern, BARE_WORDS[pattern], text), BARE_WORDS, line)
         yield re.sub(r"\b([\w-]+)\(\)", lambda call: _with_subject(situation.session.spec, call[1]), line)

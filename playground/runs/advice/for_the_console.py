@@ -79,7 +79,8 @@ def _advice(situation: Situation, typed: str, told: Problem) -> Advice:
 
 def _after_mending(situation: Situation, typed: str, problem: Problem) -> Advice:
     """Takes one mistake after the other away, until the line is right or the next mistake has advice of its own."""
-    line, verb = tidied(situation, typed), ""
+    line = tidied(situation, typed)
+    verb = ""
     for _ in range(MOST_MENDED):
         if line != typed:
             if situation.is_the_screens(line):
@@ -143,7 +144,8 @@ def _meant_the_screens(situation: Situation, line: str) -> Advice:
 
 def _with_known_verb(situation: Situation, line: str) -> str:
     """Empty if the verb is known already, or is neither another word nor a slip for a known one."""
-    verb, verbs = _verb(line), dict.fromkeys(each.verb for each in (*language().commands, *situation.forms))
+    verb = _verb(line)
+    verbs = dict.fromkeys(each.verb for each in (*language().commands, *situation.forms))
     meant = "" if verb in verbs else synonym_of(verb) or typo_of(verb, verbs)
     return meant and re.sub(rf"(?i)(?<!\S){re.escape(verb)}", meant, line, count=1)
 
@@ -152,7 +154,8 @@ def as_hinted(line: str, problem: Problem) -> str:
     """The line as the parser's hint would have it; empty if there is none that keeps the intent."""
     if meant := problem.meant_line:
         return "" if re.search(r"\badd node [a-z]{2,}$", meant) else meant  # `add partition` names no machine.
-    word, meant = problem.word, problem.meant_word
+    word = problem.word
+    meant = problem.meant_word
     if meant and (typo_of(word, [meant]) or (word in meant and problem.is_unknown("message"))):
         return re.sub(rf"(?<![\w-]){re.escape(word)}(?![\w-])", lambda _: meant, line, count=1)
     return ""
@@ -169,12 +172,14 @@ def _one_at_a_time(situation: Situation, line: str) -> Advice | None:
     if len(parts) > 1 and not line.startswith("multi"):
         why = 'The console takes one command at a time; "then" is for the steps of a scenario.'
     elif (found := re.fullmatch(rf"(.+) for {time}", line)) and (ends := _with_its_end(situation, found[1])):
-        why, parts = "A fault lasts until you end it.", [ends[0], f"go +{found[2]}{found[3]}", ends[1]]
+        why = "A fault lasts until you end it."
+        parts = [ends[0], f"go +{found[2]}{found[3]}", ends[1]]
     elif found := re.fullmatch(rf"(?:(at|after|in) {time},? )?(.+?)(?: (at|after|in) {time})?", line):
         word, number, unit = found.group(1, 2, 3) if found[1] else found.group(5, 6, 7)
         if not word or not situation.accepts(found[4]):
             return None
-        why, parts = "A command takes effect at once.", [f"go {'' if word == 'at' else '+'}{number}{unit}", found[4]]
+        why = "A command takes effect at once."
+        parts = [f"go {'' if word == 'at' else '+'}{number}{unit}", found[4]]
     else:
         return None
     first, *later = (_without_commas(tidied(situation, each)) for each in parts if each)
@@ -211,7 +216,8 @@ def _no_machine(situation: Situation, word: str) -> str:
 
 def _explained(situation: Situation, line: str, problem: Problem) -> Advice:
     """The reason, without what the parser only guesses."""
-    verb, word = _verb(line), problem.word
+    verb = _verb(line)
+    word = problem.word
     if problem.is_unknown("node"):
         return Advice(_no_machine(situation, word))
     if problem.is_unknown("service"):
@@ -269,7 +275,8 @@ def intent_of(situation: Situation, line: str) -> Intent | None:
     def any_of(names: list[str]) -> str:
         return f"(?:{'|'.join(re.escape(name.lower()) for name in names)})"
 
-    nodes, services = any_of(list(situation.session.world.names)), any_of(situation.services)
+    nodes = any_of(list(situation.session.world.names))
+    services = any_of(situation.services)
     for intent in INTENTS:
         if re.search(intent.pattern.replace("NODE", nodes).replace("SERVICE", services), line.lower()):
             return intent
@@ -342,7 +349,8 @@ def tidied(situation: Situation, line: str) -> str:
     rest = re.sub(r"^(?:a )?(?:new )?(?:server|machine) (?=[a-z]+\d|[A-Z]$)", "node ", rest)
     names = {*situation.session.world.names, *situation.services}
     rest = re.sub(r"\b[A-Za-z]+\b", lambda word: _word(situation, word[0]) if word[0] not in names else word[0], rest)
-    roles, services = "|".join(language().roles), "|".join(map(re.escape, situation.services))
+    roles = "|".join(language().roles)
+    services = "|".join(map(re.escape, situation.services))
     rest = re.sub(rf"\b(?:the |a )?({roles}) (?:of|in) (?:the )?({services})\b", r"\1(\2)", rest)
     rest = re.sub(rf"\b(?:the |a )?({services})(?:(?:'s)? |[.])({roles})\b", r"\2(\1)", rest)
     rest = re.sub(rf"\b(?:a |the current |current )({roles}|random)(?: node| server| machine)?\b", r"\1", rest)
@@ -394,7 +402,8 @@ def _word(situation: Situation, word: str) -> str:
 
 def parts_of(situation: Situation, line: str) -> list[dict[str, str]]:
     """The values of the placeholders of `intents`: one table for each service that the line may be about."""
-    session, words = situation.session, re.findall(r"[\w/]+", line)
+    session = situation.session
+    words = re.findall(r"[\w/]+", line)
     spelt = {name.lower(): name for name in session.world.names}
     nodes = list(dict.fromkeys(spelt[each.lower()] for each in words if each.lower() in spelt))
     time = re.search(r"(?<![\w.])(\d+(?:\.\d+)?) ?(ms|s|min|h)?[a-z]*(?![\w%])", line)
@@ -418,8 +427,10 @@ def parts_of(situation: Situation, line: str) -> list[dict[str, str]]:
 
 
 def _of_service(situation: Situation, service: str, line: str) -> dict[str, str]:
-    session, title = situation.session, situation.title(service)
-    inspection, spec = session.system(service).inspection, next(s for s in session.spec.services if s.name == service)
+    session = situation.session
+    title = situation.title(service)
+    inspection = session.system(service).inspection
+    spec = next(s for s in session.spec.services if s.name == service)
     parts = {"service": service, "title": title, "Title": capital(title)}
     if consumers := [each.name for each in inspection.consumers(session.world, spec) if each.up]:
         parts["consumer"] = consumers[-1]

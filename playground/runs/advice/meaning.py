@@ -42,7 +42,8 @@ def _words(text: str) -> set[str]:
 
 def keeps_meaning(typed: str, advice: str, nodes: Collection[str]) -> bool:
     """Whether the advice has the amounts and the nodes of the typed line, and its words for faults and selectors."""
-    numbers, given = re.findall(_NUMBER, advice), words_in(advice)
+    numbers = re.findall(_NUMBER, advice)
+    given = words_in(advice)
     verb, _, rest = typed.partition(" ")
     rest = re.sub(r" --?[a-z]+\b", "", rest)  # The flag of `nodetool repair -full` names no fault.
     breaks = any(each.undo and each.name == verb != "stop" for each in DESCRIPTIONS)

@@ -57,15 +57,19 @@ class ClientActivity:
             self._open[seen.node].clear()
 
     def _turn(self, turn: Turn) -> None:
-        client, under_way, has_sent = turn.node, self._open[turn.node], False
+        client = turn.node
+        under_way = self._open[turn.node]
+        has_sent = False
         may_be_a_retry = type(turn.event) is TimerFired and bool(under_way)
         if type(turn.event) is Asked:
             under_way[turn.service, turn.event.request_id] = turn.event.command
         for effect in turn.effects:
             if type(effect) is Invoke:
-                under_way[turn.service, effect.request_id], may_be_a_retry = effect.command, False
+                under_way[turn.service, effect.request_id] = effect.command
+                may_be_a_retry = False
             elif type(effect) is Send:
-                self.peers[client], has_sent = effect.target, True
+                self.peers[client] = effect.target
+                has_sent = True
             elif type(effect) is Answer and (command := under_way.pop((turn.service, effect.request_id), None)):
                 self._ended(turn, command, effect.result)
         self.sent[client] += has_sent
@@ -81,4 +85,5 @@ class ClientActivity:
             write = Write(turn.service, *call[:2])
             others = (each for each in self.writes if (each.service, each.key) != (write.service, write.key))
             self.writes = [*others, write][-REMEMBERED:]
-            self.acknowledged, self.writer = self.acknowledged + 1, turn.node
+            self.acknowledged = self.acknowledged + 1
+            self.writer = turn.node

@@ -115,7 +115,9 @@ def further_variations(spec: Spec, is_light: bool, is_free: bool, unlimited: tup
     """
     cluster = cluster_table(spec)
     for service in spec.services:
-        name, model, work = service.name, system_of(service.kind).fault_model, spec.work(service.name)
+        name = service.name
+        model = system_of(service.kind).fault_model
+        work = spec.work(service.name)
         yield from _open_settings(cluster, name, ((*row, *[""] * (3 * len(row) - 1)) for row in model.rare_variations))
         yield from (("settings", _prefixed(name, row)) for row in model.small_variations if is_light)
         is_open = is_free and not spec.gateways
@@ -316,7 +318,8 @@ def _applied(spec: Spec, drawn: list[list[str]]) -> tuple[Spec, tuple[str, ...]]
     settings = ()
     for group in filter(None, drawn):
         with suppress(BadInput):
-            spec, settings = changed(spec, group), (*settings, *group)
+            spec = changed(spec, group)
+            settings = (*settings, *group)
     return spec, settings
 
 
@@ -348,7 +351,8 @@ def _core_time(chaos: Chaos, spec: Spec, kinds: tuple[str, ...]) -> int:
     """0 unless any majority of the nodes is one of every service, and clients keep asking until the end."""
     timeouts = [model.election_timeout(service.settings) or 0 for service, model in models_of(spec)]
     works = [spec.work(each.name) for each in spec.services]
-    end, time = chaos.start + chaos.duration, CORE_TIMEOUTS * max(timeouts)
+    end = chaos.start + chaos.duration
+    time = CORE_TIMEOUTS * max(timeouts)
     is_busy = all(each and each.start <= chaos.start and (each.until or end) >= end for each in works)
     may_change = any(each.members for each in spec.services) or not {*kinds} <= {*KINDS}
     is_wanted = "kill" in chaos.kinds and profile_of(chaos).core != "never" and not chaos.unfair

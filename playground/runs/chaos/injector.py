@@ -40,7 +40,8 @@ LOOK = 2 * MS
 PATIENT_LOOK = 50 * MS
 """The time between two looks where the exact moment does not matter."""
 
-NETWORK, ECHO = "the partition", "the echo"
+NETWORK = "the partition"
+ECHO = "the echo"
 """The names under which `end` knows the faults that concern no single node."""
 
 IMPLIED = {"kill": "bounce", "halves": "isolate", "reorder": "hold"}
@@ -80,7 +81,10 @@ class Injector(Watchful):
         requests: Sequence[Ask],
         schedule: Callable[[Injector], Lines],
     ) -> None:
-        self.chaos, self.profile, self.seed, self.spec = chaos, profile_of(chaos), seed, spec
+        self.chaos = chaos
+        self.profile = profile_of(chaos)
+        self.seed = seed
+        self.spec = spec
         self.picker = self.swarm = Picker(chaos, drawn, seed, spec, requests)  # `swarm` is the released name.
         self.now, self.until, self.longest = chaos.start, self.picker.end, longest_fault(chaos)
         self.spares_majority = "victims" in all_fixed(chaos, spec)
@@ -198,7 +202,8 @@ class Injector(Watchful):
 
     def fault_of_a_service(self, draws: FaultDraws, lasts: int) -> Generator[Line, None, int]:
         """One of the systems' own faults, if the seed has drawn any. It ends by itself. Returns how long it takes."""
-        lasts, kinds = min(lasts, self.until - self.now), self.picker.own_kinds()
+        lasts = min(lasts, self.until - self.now)
+        kinds = self.picker.own_kinds()
         if lasts <= 0 or not kinds:
             return 0
         line = self.picker.own_fault(self.picker.any(kinds), self.now, lasts, draws)
@@ -278,7 +283,9 @@ class Injector(Watchful):
         This may take longer than other faults, and may outlast the time for faults.
         """
         yield from self.end()
-        usual, self.longest, self.until = (self.longest, self.until), limit + 1, self.now + limit
+        usual = (self.longest, self.until)
+        self.longest = limit + 1
+        self.until = self.now + limit
         for node in outside:
             if (verb := self.picker.any(verbs)) == "deafen":
                 yield from self.cut(node, self.picker.present(), (node,))

@@ -36,7 +36,8 @@ class Moment(NamedTuple):
 
 def next_event(world: World, default: int) -> int:
     """The time until the next item on the agenda (us). Whether a task outside waits must not matter."""
-    heap, timers = world.agenda.heap, world.agenda.timers
+    heap = world.agenda.heap
+    timers = world.agenda.timers
     if heap and timers and type(heap[0][2]) is not Wake:
         return min(heap[0][0], timers[0][0]) - world.now
     return min([at - world.now for at, _, item in (*heap, *timers[:1]) if type(item) is not Wake], default=default)
@@ -65,14 +66,16 @@ class Moments:
 
     def new(self, session: Session) -> list[Moment]:
         """The moments since the last look."""
-        world, found = session.world, []
+        world = session.world
+        found = []
         if (world.turns, world.messages) != (self._turns, self._sent):
             for name, node, message, target in self._activity(session):
                 if world.now - self._seen_at.get(name, -PAUSE) >= PAUSE:
                     self._times[name] += 1
                     found.append(Moment(node, message, target, min(1.0, ROUTINE / self._times[name])))
                 self._seen_at[name] = world.now
-            self._turns, self._sent = world.turns, world.messages
+            self._turns = world.turns
+            self._sent = world.messages
         return found
 
     def occasional(self) -> list[str]:
@@ -81,7 +84,9 @@ class Moments:
         return [name for name, times in self._between_servers.items() if times * 5 < most]
 
     def _activity(self, session: Session) -> Iterator[tuple[str, str, str, str]]:
-        world, clients, sent = session.world, self._clients, self._sent
+        world = session.world
+        clients = self._clients
+        sent = self._sent
         for each in sorted([each for each in world.agenda.packets() if each.number > sent], key=attrgetter("number")):
             name = session.system(each.service).message_name(each.message)
             self.messages[name] = None

@@ -23,7 +23,8 @@ class Nemesis(Record, frozen=True):
 
     def lines(self, seed: int | str, servers: tuple[str, ...], start: int, end: int) -> Iterator[Line]:
         """The commands from `start` to `end` (us). The first is a partition, and clients always reach every server."""
-        rng, at = RandomStream(seed, "nemesis"), start
+        rng = RandomStream(seed, "nemesis")
+        at = start
         while at < end and len(servers) > 1:
             order = [name for _, name in sorted((rng.random(), name) for name in servers)]
             shapes = _partitions(order)

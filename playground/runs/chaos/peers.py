@@ -47,7 +47,8 @@ class Traffic:
     """Who sends to whom. Attach `observe` to the turns of the servers."""
 
     def __init__(self, servers: Names, silence: int) -> None:
-        self._servers, self._silence = servers, silence
+        self._servers = servers
+        self._silence = silence
         self.sent_at: dict[tuple[str, str], int] = {}
         self.fresh = 0
         """How often a link has carried a packet after a `silence`, as when a follower asks another for its vote."""
@@ -70,7 +71,9 @@ class PeerSchedule:
     """The faults of one seed."""
 
     def __init__(self, injector: Injector) -> None:
-        self._injector, self._chaos, self._servers = injector, injector.chaos, injector.spec.nodes
+        self._injector = injector
+        self._chaos = injector.chaos
+        self._servers = injector.spec.nodes
         self._random = Choices(RandomStream(injector.seed, "chaos", "peers"))
         self._service = program_services(injector.spec)[0]
         self._settings = next(service.settings for service in injector.spec.services if service.name == self._service)
@@ -92,8 +95,12 @@ class PeerSchedule:
         return self._injector.session.world
 
     def lines(self) -> Lines:
-        injector, chaos, random = self._injector, self._chaos, self._random
-        injector.now, injector.until = 0, sys.maxsize  # A fault may outlast the time in which faults begin.
+        injector = self._injector
+        chaos = self._chaos
+        random = self._random
+        # A fault may outlast the time in which faults begin.
+        injector.now = 0
+        injector.until = sys.maxsize
         yield from injector.wait(0)
         injector.watch(Watch(self._traffic.observe, self._service, self._servers))
         yield from injector.wait(random.any((chaos.start, chaos.start, chaos.start, random.between(0, chaos.start))))
@@ -114,7 +121,8 @@ class PeerSchedule:
             if not possible:
                 yield from injector.end()
                 continue
-            aim, earlier = random.any(possible), injector.nodes_with_faults()
+            aim = random.any(possible)
+            earlier = injector.nodes_with_faults()
             if aim.kind == "bounce":
                 yield from self._restart_between_rivals(victims[aim])
                 continue
@@ -127,8 +135,11 @@ class PeerSchedule:
 
     def _round(self, aim: Aim, victims: Names) -> Lines:
         """Begin a fault, and wait until it has lasted long enough."""
-        injector, random, leaders = self._injector, self._random, self._leaders()
-        has_new_leader, fresh = self._sees_new_leader(), self._traffic.fresh
+        injector = self._injector
+        random = self._random
+        leaders = self._leaders()
+        has_new_leader = self._sees_new_leader()
+        fresh = self._traffic.fresh
         is_test_of_election = aim.kind == "kill" and aim.hits == "leader" and len(self._servers) > 2 and bool(leaders)
         if is_test_of_election and random.sometimes(0.5):
             # The others can only be held to electing a new leader while nothing else is wrong.
@@ -155,9 +166,11 @@ class PeerSchedule:
 
     def _restart_between_rivals(self, voter: Names) -> Lines:
         """The others time out apart. The voter hears one half, restarts and hears the other: it must know its vote."""
-        injector, random = self._injector, self._random
+        injector = self._injector
+        random = self._random
         others = random.shuffled(tuple(node for node in self._servers if node not in voter))
-        first, second = others[: len(others) // 2], others[len(others) // 2 :]
+        first = others[: len(others) // 2]
+        second = others[len(others) // 2 :]
         halves = {"the first half": first, "the second half": second}
         yield from injector.end()
         yield from injector.cut(NETWORK, first, second, both=True)
@@ -192,7 +205,8 @@ class PeerSchedule:
 
     def _ranked(self) -> Names:
         """The leader first: that of the highest term, or else the server that talks to most others."""
-        terms, now = self._leaders(), self._injector.now
+        terms = self._leaders()
+        now = self._injector.now
 
         def rank(node: str) -> tuple[int, str, int]:
             return len(term := terms.get(node, "")), term, self._traffic.partners(node, now)
@@ -201,7 +215,8 @@ class PeerSchedule:
 
     def _victims(self, aim: Aim) -> Names:
         """Empty if the fault is not possible now."""
-        ranked, world = self._ranked(), self._world
+        ranked = self._ranked()
+        world = self._world
         victims = {
             "leader": ranked[:1],
             "program": (self._random.any(ranked),),
@@ -226,7 +241,9 @@ class PeerSchedule:
     # ------------------------------------------------------------ what
 
     def _begin(self, aim: Aim, victims: Names) -> Lines:
-        injector, random, servers = self._injector, self._random, self._servers
+        injector = self._injector
+        random = self._random
+        servers = self._servers
         key = f"{NETWORK} at {injector.now}"
         victims = tuple(node for node in servers if node in victims)
         others = tuple(node for node in servers if node not in victims) or injector.spec.clients

@@ -34,12 +34,15 @@ class Picker(Choices):
 
     def __init__(self, chaos: Chaos, drawn: SwarmDraw, seed: int | str, spec: Spec, requests: Sequence[Ask]) -> None:
         super().__init__(RandomStream(seed, "chaos"))
-        profile, self.drawn = profile_of(chaos), drawn
+        profile = profile_of(chaos)
+        self.drawn = drawn
         self.end = chaos.start + drawn.duration
         """When the time for faults is over (us)."""
         self._must_strike = "gap" in chaos.fitted and spec.rules.strikes_in_short_runs
-        self.servers, self.clients = spec.nodes, spec.clients
-        shuffled, minority = self.shuffled(spec.nodes), (len(spec.nodes) - 1) // 2
+        self.servers = spec.nodes
+        self.clients = spec.clients
+        shuffled = self.shuffled(spec.nodes)
+        minority = (len(spec.nodes) - 1) // 2
         self.liars = shuffled[:minority] if "lying-disk" in drawn.kinds else ()
         """The servers whose disks may lie. They are chosen once, and never lose power."""
         self.honest = shuffled[minority:]

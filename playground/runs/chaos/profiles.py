@@ -17,10 +17,17 @@ from playground.runs.chaos.fault_kinds import OF_ALL
 from playground.runs.chaos.nemesis import Nemesis
 from playground.session.language.names import no_such
 
-UNIFORM, SWARM, PROGRAMS, BLACKOUTS = "uniform", "swarm", "programs", "blackouts"
-DEPLOYMENTS, PEERS = "deployments", "peers"
+UNIFORM = "uniform"
+SWARM = "swarm"
+PROGRAMS = "programs"
+BLACKOUTS = "blackouts"
+DEPLOYMENTS = "deployments"
+PEERS = "peers"
 CONSUMERS = "consumers"
-RECOVERY, OUTAGES, RETRIES, ROUNDS = "recovery", "outages", "retries", "rounds"
+RECOVERY = "recovery"
+OUTAGES = "outages"
+RETRIES = "retries"
+ROUNDS = "rounds"
 
 CHOICES = (
     "nodes", "clients", "network", "disk", "workload", "settings", "kinds", "victims", "gap", "longest", "aim", "core",

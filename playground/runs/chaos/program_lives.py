@@ -81,7 +81,8 @@ class Lives(Generic[L]):
     """Attach `observe` to the turns of the service."""
 
     def __init__(self, world: World, service: str) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
         self.all: list[tuple[str, L]] = []
         """Each with its node, in the order of their first turns."""
         self._latest: dict[str, L] = {}

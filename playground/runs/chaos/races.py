@@ -36,8 +36,11 @@ class AimedDraws:
     """The `FaultDraws` for a system's own fault that should concern these servers, and not many others."""
 
     def __init__(self, picker: Picker, aim: Names) -> None:
-        self._picker, self._aim = picker, aim
-        self.servers, self.clients, self.honest = picker.servers, picker.clients, picker.honest
+        self._picker = picker
+        self._aim = aim
+        self.servers = picker.servers
+        self.clients = picker.clients
+        self.honest = picker.honest
 
     def between(self, least: int, most: int) -> int:
         return least if self._picker.sometimes(0.6) else self._picker.between(least, most)
@@ -64,7 +67,8 @@ def own_races(stage: Stage, spec: Spec) -> list[Race]:
 
 def general_races(stage: Stage) -> list[Race]:
     """The races for any system that the scenario permits. One that is listed twice is worth twice the time."""
-    injector, races = stage.injector, list[Callable[[Stage], Lines]]()
+    injector = stage.injector
+    races = list[Callable[[Stage], Lines]]()
     if len(stage.picker.servers) < 3 or not injector.permits("partition"):
         return []
     races += [_wake_the_old_leader, *[_interrupt_catching_up] * 2]
@@ -85,7 +89,9 @@ def general_races(stage: Stage) -> list[Race]:
 
 def _wake_the_old_leader(stage: Stage) -> Lines:
     """The leader sleeps through its successor's first write. Then it meets those who knew, after their restart."""
-    injector, picker, (old, middle, other) = stage.injector, stage.picker, stage.sides()
+    injector = stage.injector
+    picker = stage.picker
+    (old, middle, other) = stage.sides()
     yield from injector.begin("pause", old)
     yield from stage.split(old, (*middle, *other))
     yield from stage.wait_for_writes(1)
@@ -100,8 +106,11 @@ def _wake_the_old_leader(stage: Stage) -> Lines:
 
 def _keep_one_copy(stage: Stage) -> Lines:
     """A bare majority acknowledges a write. Only one of those servers is part of the next majority."""
-    injector, picker, (one, middle, stale) = stage.injector, stage.picker, stage.sides()
-    survivor, loses_power = picker.any((one[0], middle[0])), picker.sometimes(0.65)
+    injector = stage.injector
+    picker = stage.picker
+    (one, middle, stale) = stage.sides()
+    survivor = picker.any((one[0], middle[0]))
+    loses_power = picker.sometimes(0.65)
     yield from injector.partition((*one, *middle), stale)
     if loses_power:
         yield from injector.begin("disk slow", (survivor,), picker.scaled(60 * MS, 240 * MS))
@@ -122,8 +131,12 @@ def _recover_on_slow_disks(stage: Stage) -> Lines:
     Either it does so with the leader, loses power halfway, and forms a majority with the others. Or it does so with
     the others, and the leader returns before they have finished.
     """
-    injector, picker, steps, (one, middle, other) = stage.injector, stage.picker, stage.steps, stage.sides()
-    sync, is_with_leader = picker.between(60 * MS, 150 * MS), picker.sometimes(0.7)
+    injector = stage.injector
+    picker = stage.picker
+    steps = stage.steps
+    (one, middle, other) = stage.sides()
+    sync = picker.between(60 * MS, 150 * MS)
+    is_with_leader = picker.sometimes(0.7)
     yield from injector.partition((*one, *other), middle)
     yield from stage.wait_for_writes(2)
     yield from injector.crash((*middle, *other))
@@ -147,7 +160,9 @@ def _recover_on_slow_disks(stage: Stage) -> Lines:
 
 def _let_two_compete(stage: Stage) -> Lines:
     """Two servers speak up at once, and cannot hear each other. Between their requests the middle may restart."""
-    injector, picker, (one, middle, other) = stage.injector, stage.picker, stage.sides()
+    injector = stage.injector
+    picker = stage.picker
+    (one, middle, other) = stage.sides()
     one, middle = (middle[0], *one[1:]), (one[0], *middle[1:])  # The leader goes into the middle.
     rivals = one[0], other[0]
     yield from stage.split((*one, *middle), (*other, *middle))
@@ -172,7 +187,10 @@ def _let_two_compete(stage: Stage) -> Lines:
 
 def _delay_the_answers(stage: Stage) -> Lines:
     """A server asks the others for something, such as votes, and gets their answers only during its next try."""
-    injector, picker, steps, leader = stage.injector, stage.picker, stage.steps, stage.picker.leading()
+    injector = stage.injector
+    picker = stage.picker
+    steps = stage.steps
+    leader = stage.picker.leading()
     asking = None
     if leader and picker.sometimes(0.7):
         asking = yield from stage.favour(picker.any([each for each in picker.present() if each != leader]), leader)
@@ -182,7 +200,8 @@ def _delay_the_answers(stage: Stage) -> Lines:
     answer = yield from steps.wait_for(injector, lambda it: stage.answers(it, late), ROUND_TRIP)
     if asking is None or answer is None:
         return
-    others, shape = tuple(each for each in picker.present() if each != late), steps.shape(asking)
+    others = tuple(each for each in picker.present() if each != late)
+    shape = steps.shape(asking)
     yield from injector.end()
     if type(asking.event) is TimerFired or picker.sometimes(0.3):  # It also misses what the others decide meanwhile.
         yield from injector.hold("answers", others, (late,))
@@ -204,7 +223,9 @@ def _delay_the_answers(stage: Stage) -> Lines:
 
 def _bring_the_old_leader_back(stage: Stage) -> Lines:
     """The leader takes writes that the others replace. It catches up, and leads again without a restart."""
-    injector, picker, (old, middle, other) = stage.injector, stage.picker, stage.sides()
+    injector = stage.injector
+    picker = stage.picker
+    (old, middle, other) = stage.sides()
     yield from stage.split(old, (*middle, *other))
     yield from stage.wait_for_writes(picker.between(1, 2))
     # A retry would put the client's write into the others' log as well.
@@ -218,8 +239,11 @@ def _bring_the_old_leader_back(stage: Stage) -> Lines:
 
 def _split_during_a_change(stage: Stage) -> Lines:
     """One of the system's own faults favours the leader's minority, which is cut off after a few steps."""
-    injector, picker, (one, middle, other) = stage.injector, stage.picker, stage.sides()
-    steps, is_early = stage.steps, picker.sometimes(0.25)
+    injector = stage.injector
+    picker = stage.picker
+    (one, middle, other) = stage.sides()
+    steps = stage.steps
+    is_early = picker.sometimes(0.25)
     if is_early:
         yield from stage.split(one, (*middle, *other))
     yield from injector.fault_of_a_service(AimedDraws(picker, (*one, *middle)), injector.longest // 2)
@@ -232,7 +256,9 @@ def _split_during_a_change(stage: Stage) -> Lines:
 
 def _interrupt_catching_up(stage: Stage) -> Lines:
     """A server misses some writes. A few steps after its return it restarts, or is cut off again."""
-    injector, picker, steps = stage.injector, stage.picker, stage.steps
+    injector = stage.injector
+    picker = stage.picker
+    steps = stage.steps
     behind = picker.any((picker.leading(), "")) or picker.any(picker.present())
     others = tuple(each for each in picker.present() if each != behind)
     yield from stage.split((behind,), others)
@@ -254,8 +280,12 @@ def _interrupt_catching_up(stage: Stage) -> Lines:
 
 def _leave_a_gap(stage: Stage) -> Lines:
     """Of two requests in a row, the leader passes on only the second. Then it is cut off, before any repair."""
-    injector, picker, servers = stage.injector, stage.picker, stage.picker.leader_first()
-    leader, others, clients = servers[:1], servers[1:], picker.shuffled(picker.cut_clients)
+    injector = stage.injector
+    picker = stage.picker
+    servers = stage.picker.leader_first()
+    leader = servers[:1]
+    others = servers[1:]
+    clients = picker.shuffled(picker.cut_clients)
     for client in clients:
         yield from injector.hold(client, (client,), leader)
     yield from injector.pause(3 * ROUND_TRIP, 6 * ROUND_TRIP)
@@ -271,7 +301,9 @@ def _leave_a_gap(stage: Stage) -> Lines:
 
 def _answer_an_earlier_life(stage: Stage) -> Lines:
     """A client restarts twice, and gets the first answers of one life when it waits for those of the next."""
-    injector, picker, client = stage.injector, stage.picker, stage.picker.any(stage.picker.cut_clients)
+    injector = stage.injector
+    picker = stage.picker
+    client = stage.picker.any(stage.picker.cut_clients)
     yield from injector.begin("restart", (client,))
     yield from injector.hold("answers", picker.present(), (client,))
     yield from injector.pause(8 * ROUND_TRIP, 16 * ROUND_TRIP)

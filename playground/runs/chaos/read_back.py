@@ -25,8 +25,10 @@ def read_back(injector: Injector, servers: Names) -> Lines:
     If the system has no request that names a server, the client's other links are cut in half of the cases. In the
     others the client finds its own way, which reaches a new leader sooner.
     """
-    picker, writes = injector.picker, tuple(injector.activity.writes)
-    clients, session = picker.shuffled(picker.ordinary_clients), picker.session
+    picker = injector.picker
+    writes = tuple(injector.activity.writes)
+    clients = picker.shuffled(picker.ordinary_clients)
+    session = picker.session
     confines = bool(injector.permits("cut")) and picker.sometimes(0.5)
     for first in range(0, len(servers), len(clients)) if clients else ():
         confined = []
@@ -62,7 +64,8 @@ def _aimed_reads(session: Session, write: Write, server: str) -> list[Ask]:
 
 def _plain_reads(session: Session, write: Write) -> list[Ask]:
     """The command `get` with the workload's options, if the workload reads with that command."""
-    system, work = session.system(write.service), session.spec.work(write.service)
+    system = session.system(write.service)
+    work = session.spec.work(write.service)
     if work is None or "get" not in work.MIX or "get" not in system.requests.verbs or not isinstance(write.key, str):
         return []
     ask = system.requests.as_request(system.workloads.operations(work).operation("get", "k1", ""))

@@ -39,11 +39,14 @@ class Rounds:
     """`play` is the sequence of one round. Each run has its own odds for the faults, and leaves some of them out."""
 
     def __init__(self, injector: Injector) -> None:
-        self._injector, self._picker = injector, injector.picker
-        spec, spares_majority = injector.spec, injector.spares_majority
+        self._injector = injector
+        self._picker = injector.picker
+        spec = injector.spec
+        spares_majority = injector.spares_majority
         self.steps = Steps(spec)
         injector.watch(Watch(self.steps.observe))
-        odds, has_partitions = self._picker.any, bool(injector.permits("partition"))
+        odds = self._picker.any
+        has_partitions = bool(injector.permits("partition"))
         # A restart also repairs whatever was wrong only in memory, so some runs have none.
         has_crashes = self._picker.sometimes(0.6) or not has_partitions
         instead = 0 if has_partitions else 3
@@ -86,7 +89,8 @@ class Rounds:
         yield from injector.end()
 
     def play(self) -> Lines:
-        picker, activity = self._picker, self._injector.activity
+        picker = self._picker
+        activity = self._injector.activity
         self._idle_rounds = 0 if activity.succeeded > self._served else self._idle_rounds + 1
         self._served = activity.succeeded
         if picker.drawn.core and picker.sometimes(0.25):
@@ -104,7 +108,8 @@ class Rounds:
 
     def _rest(self) -> Lines:
         """End all faults until a client has been served and every service has recovered."""
-        injector, limit = self._injector, self._injector.now + LONGEST_REST
+        injector = self._injector
+        limit = self._injector.now + LONGEST_REST
         yield from injector.end_all_but([ECHO])
         if self._has_workload or self._idle_rounds > WITHOUT_SERVICE:
             yield from injector.wait_for(lambda: injector.activity.succeeded, LONGEST_REST, 20 * MS)
@@ -115,7 +120,8 @@ class Rounds:
 
     def _is_a_server_out(self) -> bool:
         """In a rest, that is due to the scenario's steps or to the server's own crash. Waiting would not help."""
-        world, servers = self._picker.session.world, self._picker.present()
+        world = self._picker.session.world
+        servers = self._picker.present()
         is_cut = any(world.network.blocked(*pair) for pair in permutations(servers, 2))
         return is_cut or any(world.nodes[each].paused or not world.nodes[each].up for each in servers)
 
@@ -140,7 +146,9 @@ class Rounds:
 
     def _leave_a_core(self) -> Lines:
         """Whatever state the last rounds have left, any majority must be able to serve a client."""
-        injector, began, limit = self._injector, self._injector.now, self._picker.drawn.core
+        injector = self._injector
+        began = self._injector.now
+        limit = self._picker.drawn.core
         outside = self._minority(self._picker.leading())
         verbs = (*injector.permits("kill", "isolate"), *["deafen"] * len(injector.permits("cut")))
         if not (yield from injector.wait_with_a_core(outside, verbs, limit)):
@@ -149,7 +157,8 @@ class Rounds:
 
     def _minority(self, *suspects: str) -> Names:
         """Mostly as many servers as a majority can do without. Each suspect is as likely as all others together."""
-        picker, servers = self._picker, self._picker.present()
+        picker = self._picker
+        servers = self._picker.present()
         first = picker.any((*filter(None, suspects), picker.any(servers)))
         most = 1 if self._injector.spares_majority else minority_of(servers)
         return tuple(
@@ -159,9 +168,13 @@ class Rounds:
     # ------------------------------------------------------------ what a round does
 
     def _begin(self) -> Lines:
-        injector, picker, servers = self._injector, self._picker, self._picker.present()
-        actor, leader = self.steps.latest.node if self.steps.latest else picker.any(servers), picker.leading()
-        way, apart = picker.any(self._ways), self._minority(actor, leader, leader)
+        injector = self._injector
+        picker = self._picker
+        servers = self._picker.present()
+        actor = self.steps.latest.node if self.steps.latest else picker.any(servers)
+        leader = picker.leading()
+        way = picker.any(self._ways)
+        apart = self._minority(actor, leader, leader)
         keeps = [NETWORK] if way in (self._partition, self._bridge) else []
         if picker.sometimes(self._restarts):
             yield from injector.restart((picker.any((actor, actor, picker.any(servers))),))
@@ -193,7 +206,8 @@ class Rounds:
         """A server that wrongly goes on alone does harm only if a client stays with it."""
         clients = self._picker.shuffled(self._picker.cut_clients)
         if len(clients) > 1 and self._picker.sometimes(0.6):
-            one, other = (*one, clients[0]), (*other, *clients[1:])
+            one = (*one, clients[0])
+            other = (*other, *clients[1:])
         yield from self._injector.partition(one, other)
 
     def _lose_messages(self, apart: Names) -> Lines:
@@ -203,7 +217,9 @@ class Rounds:
     def _cut_the_power(self, apart: Names) -> Lines:
         """Cut the power of all servers, right after an acknowledgement and while disks are slow. Those `apart` stay
         down."""
-        injector, picker, servers = self._injector, self._picker, self._picker.present()
+        injector = self._injector
+        picker = self._picker
+        servers = self._picker.present()
         slow = [each for each in servers if each not in apart or picker.sometimes(0.5)]
         yield from injector.begin("disk slow", slow, picker.scaled(20 * MS, 200 * MS))
         yield from injector.wait_for_a_write(SECOND)
@@ -223,7 +239,9 @@ class Rounds:
 
     def _lose_an_answer(self) -> Lines:
         """A client that joins a group or opens a session must repeat any of its requests if the answer is lost."""
-        injector, picker, client = self._injector, self._picker, self.steps.asking
+        injector = self._injector
+        picker = self._picker
+        client = self.steps.asking
         if client in picker.cut_clients and picker.sometimes(self._lost_answers):
             yield from injector.cut(client, picker.present(), (client,))
             yield from injector.pause(5 * MS, 40 * MS)
@@ -233,7 +251,9 @@ class Rounds:
     # ------------------------------------------------------------ when it ends
 
     def _wait_for_the_end(self) -> Lines:
-        injector, picker, steps = self._injector, self._picker, self.steps
+        injector = self._injector
+        picker = self._picker
+        steps = self.steps
         enough = picker.rng.random() * picker.any((3, 6, 12, 24))
         limit = min(injector.until, injector.now + picker.scaled(injector.longest // 8, injector.longest // 2))
         acknowledged = injector.activity.acknowledged

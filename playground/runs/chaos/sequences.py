@@ -103,7 +103,8 @@ def _recover(injector: Injector, bursts: SwarmSchedule) -> Lines:
 
 def _outlast_a_timeout(injector: Injector, bursts: SwarmSchedule, announced: ClientTimeouts) -> Lines:
     """Keep some servers, all of them or a client away until one of the timeouts has run out."""
-    picker, servers = injector.picker, injector.picker.leader_first()
+    picker = injector.picker
+    servers = injector.picker.leader_first()
     most = min(injector.longest, injector.until - injector.now) * 4 // 5
     timeouts = [each for each in announced.seen if each <= most] or stated_timeouts(injector.spec, most)
     timeouts += running_timeouts(injector.session.world, most)[-1:]
@@ -127,7 +128,8 @@ def _outlast_a_timeout(injector: Injector, bursts: SwarmSchedule, announced: Cli
 
 def _restart_all(injector: Injector) -> Lines:
     """Crash every server right after an acknowledgement. A bare majority returns first, and answers alone."""
-    picker, servers = injector.picker, injector.picker.shuffled(injector.picker.present())
+    picker = injector.picker
+    servers = injector.picker.shuffled(injector.picker.present())
     if picker.sometimes(0.5):  # Whatever is acknowledged before it is synced now stays unsynced for longer.
         slow = servers[: picker.between(1, len(servers))]
         yield from injector.begin("disk slow", slow, picker.scaled(20 * MS, 200 * MS))
@@ -150,9 +152,11 @@ def _restart_in_turn(injector: Injector) -> Lines:
 
 def _let_the_stalest_lead(injector: Injector) -> Lines:
     """A minority misses some writes. Then the others crash, and the minority's timers get a head start."""
-    picker, servers = injector.picker, injector.picker.leader_first()
+    picker = injector.picker
+    servers = injector.picker.leader_first()
     order = servers if picker.sometimes(0.4) else servers[::-1]  # A deposed leader is stale in another way.
-    stale, current = order[: minority_of(servers)], order[minority_of(servers) :]
+    stale = order[: minority_of(servers)]
+    current = order[minority_of(servers) :]
     yield from _take_out(injector, stale)
     yield from injector.pause(20 * MS, SECOND)
     yield from injector.wait_for_a_write(PATIENCE)
@@ -179,7 +183,8 @@ def _depose_the_leader(injector: Injector) -> Lines:
 
 
 def _return_in_order(injector: Injector, servers: Names) -> Lines:
-    majority, rest = servers[: len(servers) // 2 + 1], servers[len(servers) // 2 + 1 :]
+    majority = servers[: len(servers) // 2 + 1]
+    rest = servers[len(servers) // 2 + 1 :]
     yield from injector.end(majority)
     yield from read_back(injector, majority)
     yield from injector.wait_for_a_write(PATIENCE, PATIENT_LOOK)
@@ -204,7 +209,8 @@ def _take_out(injector: Injector, servers: Names) -> Lines:
 
 def _harass_a_client(injector: Injector) -> Lines:
     """Withhold a client's answers, and strike again when it retries, or when it gives up and cleans up."""
-    picker, activity = injector.picker, injector.activity
+    picker = injector.picker
+    activity = injector.activity
     if not picker.ordinary_clients:
         return
     client = picker.any(picker.ordinary_clients)
@@ -250,7 +256,8 @@ def fail_over_and_back(injector: Injector) -> Lines:
 
 def _replace_the_leader(injector: Injector) -> Outcome:
     """Returns whether another server leads now."""
-    picker, activity = injector.picker, injector.activity
+    picker = injector.picker
+    activity = injector.activity
     yield from injector.end()
     if not (yield from injector.wait_until_recovered(2 * SECOND)) or not (leader := picker.leading()):
         return False

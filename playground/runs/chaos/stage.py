@@ -42,7 +42,9 @@ class Stage:
     """What a race is written with. One serves all races of a run."""
 
     def __init__(self, injector: Injector, steps: Steps) -> None:
-        self.injector, self.picker, self.steps = injector, injector.picker, steps
+        self.injector = injector
+        self.picker = injector.picker
+        self.steps = steps
         self.swarm = self.picker  # The released name.
 
     def sides(self) -> Sides:
@@ -58,7 +60,9 @@ class Stage:
 
     def let_speak_first(self, chosen: Names) -> Awaited:
         """Silence all servers until the chosen ones have spoken up. Their words arrive when the faults end."""
-        injector, servers, silent = self.injector, self.picker.present(), {*chosen}
+        injector = self.injector
+        servers = self.picker.present()
+        silent = {*chosen}
         for each in servers:
             others = tuple(other for other in servers if other != each)
             yield from (injector.hold if each in chosen else injector.cut)(each, (each,), others)

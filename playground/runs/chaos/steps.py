@@ -16,7 +16,8 @@ from playground.session.spec import Spec
 Awaited = Generator[Line, None, Turn | None]
 """Lines that wait for a turn, and return it if it comes."""
 
-RARE, UNUSUAL = 0.9, 0.7
+RARE = 0.9
+UNUSUAL = 0.7
 """A step is called so if it was missing from this share of the earlier rounds."""
 
 
@@ -44,21 +45,25 @@ class Steps:
         if type(seen) is not Turn or not seen.effects:
             return
         if self._is_awaited is not None and self._is_awaited(seen):
-            self._is_awaited, self._found = None, seen
+            self._is_awaited = None
+            self._found = seen
         if (shape := self.shape(seen)) in self._seen:
             return
         self._seen.add(shape)
         rarity = 1 - self._rounds_with[shape] / self._rounds
         if seen.node not in self._clients:
             is_rare = rarity > RARE and self._rounds > 10
-            self.weight, self.latest = self.weight + rarity * rarity * (4 if is_rare else 1), seen
+            self.weight = self.weight + rarity * rarity * (4 if is_rare else 1)
+            self.latest = seen
         elif rarity > UNUSUAL and any(type(each) is Send for each in seen.effects):
             self.asking = seen.node
 
     def begin_round(self) -> None:
         self._rounds += 1
         self._rounds_with.update(self._seen)
-        self._seen, self.weight, self.latest = set(), 0.0, None
+        self._seen = set()
+        self.weight = 0.0
+        self.latest = None
 
     def shape(self, turn: Turn) -> Shape:
         return shape_of(turn, self._names[turn.service])
@@ -78,7 +83,8 @@ class Steps:
     def wait_for(self, injector: Injector, is_awaited: Callable[[Turn], bool], within: int) -> Awaited:
         """Wait until the instant of such a turn, and return it. Its messages have not arrived yet."""
         limit = min(injector.until, injector.now + within)
-        self._is_awaited, self._found = is_awaited, None
+        self._is_awaited = is_awaited
+        self._found = None
         while self._found is None and injector.now < limit:
             yield from injector.wait_for_the_next_event(limit)
         self._is_awaited = None

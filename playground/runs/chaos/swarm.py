@@ -58,7 +58,9 @@ class SwarmSchedule:
     """The faults of the kinds and at the rates that the seed has drawn. Times are microseconds."""
 
     def __init__(self, injector: Injector) -> None:
-        self._injector, self._picker, self._drawn = injector, injector.picker, injector.picker.drawn
+        self._injector = injector
+        self._picker = injector.picker
+        self._drawn = injector.picker.drawn
         self._picker.out = self._out
         self._end = injector.until
         self._plan: Timetable[Moment | Fault] = Timetable()
@@ -83,8 +85,10 @@ class SwarmSchedule:
 
     def during(self, start: int, end: int) -> Lines:
         """Faults that begin and end between these times."""
-        self._end, picker = end, self._picker
-        now, due = start, start + picker.exponential(self._drawn.gap)
+        self._end = end
+        picker = self._picker
+        now = start
+        due = start + picker.exponential(self._drawn.gap)
         while now < end or self._plan:
             yield Line(0, At(now, ()))  # The script asks for the next line when the world has reached this instant.
             if now < end:
@@ -145,7 +149,8 @@ class SwarmSchedule:
         if kind in KINDS and KINDS[kind].hits == "client":
             clients = picker.shuffled(picker.ordinary_clients)
             return clients[: picker.between(1, (len(clients) + 1) // 2)]
-        who, servers = picker.any(self._drawn.victims), picker.shuffled(picker.present())
+        who = picker.any(self._drawn.victims)
+        servers = picker.shuffled(picker.present())
         first = moment.node or (picker.leading() if who == "leader" or picker.sometimes(0.3) else "")
         minority = minority_of(servers)
         size = {"minority": minority, "majority": len(servers) // 2 + 1, "all": len(servers)}.get(who, 1)
@@ -158,7 +163,8 @@ class SwarmSchedule:
     # ------------------------------------------------------------ what
 
     def _strike(self, now: int, moment: Moment) -> Lines:
-        picker, drawn = self._picker, self._drawn
+        picker = self._picker
+        drawn = self._drawn
         if now >= self._end or not drawn.kinds:
             return
         self._strikes = [each for each in self._strikes if each.until > now]
@@ -166,7 +172,8 @@ class SwarmSchedule:
         kind = "power-loss" if is_in_a_write and picker.sometimes(0.7) else picker.any(drawn.kinds)
         if not self._make_room(now, kind, moment):
             return
-        victims, lasts = self._victims(kind, moment), picker.scaled(drawn.longest // 8, drawn.longest)
+        victims = self._victims(kind, moment)
+        lasts = picker.scaled(drawn.longest // 8, drawn.longest)
         out = victims if takes_out(kind) else ()
         if 0 < drawn.budget < len({*out, *self._out()}) and out and picker.sometimes(0.7):
             lasts //= BLACKOUT
@@ -198,7 +205,8 @@ class SwarmSchedule:
         assert fault.end is not None, "Only faults with an end are planned."
         yield line_of(now, fault.end)
         if now < self._end:
-            restored, lasting = _parts(fault.end), (what for at, _, what in self._plan if at > now)
+            restored = _parts(fault.end)
+            lasting = (what for at, _, what in self._plan if at > now)
             for each in lasting:
                 if isinstance(each, Fault) and _parts(each.end) & restored:
                     yield line_of(now, each.begin)
@@ -226,7 +234,8 @@ class SwarmSchedule:
             return [fault for each in victims for fault in self._links(kind, (each,), picker.present(), moment)]
         if kind.name == "halves" and picker.sometimes(0.5):
             clients = picker.shuffled(picker.cut_clients)
-            victims, others = victims + clients[::2], others + clients[1::2]
+            victims = victims + clients[::2]
+            others = others + clients[1::2]
         elif kind.name == "bridge":
             others = others[1:]
         elif kind.picks_a_message and picker.sometimes(0.6):
@@ -239,7 +248,8 @@ class SwarmSchedule:
     def _echo_everywhere(self) -> list[Fault]:
         """One of two copies is nearly always on time, so a late one meets a cluster that has moved on."""
         picker = self._picker
-        nodes, late = named((*picker.present(), *picker.cut_clients)), picker.scaled(100 * MS, 800 * MS)
+        nodes = named((*picker.present(), *picker.cut_clients))
+        late = picker.scaled(100 * MS, 800 * MS)
         begins = (
             OnLinks("duplicate", nodes, nodes, False, (1.0,)),
             OnLinks("reorder", nodes, nodes, False, (0.15, late)),
@@ -247,7 +257,8 @@ class SwarmSchedule:
         return [Fault(each, ending(each)) for each in begins]
 
     def _links(self, kind: Kind, ones: Names, others: Names, moment: Moment) -> list[Fault]:
-        picker, longest = self._picker, self._drawn.longest
+        picker = self._picker
+        longest = self._drawn.longest
         others = tuple(each for each in others if each not in ones)
         arguments = kind.amount(picker) if kind.amount else ()
         message = self._message(moment) if kind.picks_a_message else ""
@@ -275,9 +286,12 @@ class SwarmSchedule:
 
     def _leave_a_core(self) -> Lines:
         """Heal a majority and break the others for good, so that progress cannot depend on their return."""
-        injector, picker, end = self._injector, self._picker, self._end
+        injector = self._injector
+        picker = self._picker
+        end = self._end
         # Those that were out until now know least, so a core with them has most to do.
-        late, leader = self._out(), picker.leading()
+        late = self._out()
+        leader = picker.leading()
         ordered = sorted(picker.shuffled(picker.present()), key=lambda each: (each != leader, each in late))
         outside = ordered[: (len(ordered) - 1) // 2]
         injector.core = tuple(each for each in picker.present() if each not in outside)

@@ -14,7 +14,8 @@ from playground.runs.chaos.subject import kinds_for, program_services, service_f
 from playground.session.recording import Intervention
 from playground.session.spec import Spec
 
-PARTITION, ALL_DOWN = "partition", "all servers down"
+PARTITION = "partition"
+ALL_DOWN = "all servers down"
 ALIKE = {
     **dict.fromkeys(("halves", "bridge", "isolate", "cut", "one-way-cut", "mute", "deafen"), PARTITION),
     **dict.fromkeys(("slow-link", "hold"), "delay"),
@@ -33,7 +34,9 @@ def countable(spec: Spec, is_live: bool = False) -> tuple[str, ...]:
 
 def injected(commands: Iterable[Intervention], spec: Spec) -> Counter[str]:
     """How often each kind has begun. It reads words, because parsing would slow a sweep down."""
-    counts, down, clients = Counter[str](), set[str](), {*spec.clients}
+    counts = Counter[str]()
+    down = set[str]()
+    clients = {*spec.clients}
     for command in commands:
         verb, *rest = command.text.split()
         if verb == "calm":

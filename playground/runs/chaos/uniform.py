@@ -63,7 +63,8 @@ def _disorder(injector: Injector) -> Line:
 
 
 def _independent(injector: Injector, kinds: tuple[str, ...]) -> Lines:
-    chaos, picker = injector.chaos, injector.picker
+    chaos = injector.chaos
+    picker = injector.picker
     service = service_with_leader(injector.spec)
     at = picker.in_time(chaos.start, chaos.start + picker.exponential(chaos.gap))
     while kinds and at < injector.until:
@@ -75,7 +76,8 @@ def _independent(injector: Injector, kinds: tuple[str, ...]) -> Lines:
 
 def one_fault(picker: Picker, kinds: tuple[str, ...], service: str, at: int, longest: int) -> Line:
     """A random fault with its end. A fault that aims at a leader takes that of `service`."""
-    kind, leader = picker.any(kinds), (InRole("leader", service),)
+    kind = picker.any(kinds)
+    leader = (InRole("leader", service),)
     lasts = picker.between(min(50 * MS, longest), longest)
     if kind not in KINDS:
         return picker.own_fault(kind, at, lasts)
@@ -123,7 +125,8 @@ def _partition(kind: Kind, picker: Picker, leader: Group) -> Command:
             friends = (Some(Choice.RANDOM),) * ((len(picker.servers) - 1) // 2 - 1)
             return Partition(((*leader, *friends), (Some(Choice.REST),)))
         case "bridge":
-            order, middle = picker.shuffled(picker.servers), len(picker.servers) // 2
+            order = picker.shuffled(picker.servers)
+            middle = len(picker.servers) // 2
             return Partition((named(order[: middle + 1]), named(order[middle:])))
         case _:  # The leader can still send, so the followers remain calm, but nothing commits.
             return OnLinks("cut", EVERYONE, leader)

@@ -16,7 +16,9 @@ class CheckedService:
     """The history exists before the world does. The checkers need the world, so the run adds them later."""
 
     def __init__(self, name: str, kind: System, history: HistoryRecorder) -> None:
-        self.name, self.kind, self.history = name, kind, history
+        self.name = name
+        self.kind = kind
+        self.history = history
         self.checkers: tuple[Checker, ...] = ()
 
     def results(self, world: World, expired: Callable[[], bool] = never) -> list[CheckResult]:

@@ -96,7 +96,8 @@ class CheckedSession:
 
     def _attach_checkers(self) -> None:
         """Create the checkers of each service. They observe everything after the boot."""
-        world, spec = self.session.world, self.session.spec
+        world = self.session.world
+        spec = self.session.spec
         for service, checked in zip(spec.services, self._services, strict=True):
             checkers = checked.kind.checking.all_checkers(world, service, spec.clients, checked.history)
             checked.checkers = tuple(each for each in checkers if not self._left_out or each.names != self._left_out)
@@ -245,7 +246,8 @@ class CheckedSession:
     ) -> dict[str, ServiceFigures]:
         found = {}
         for service in (service for service in self._services if service.name in results):
-            name, checking = service.name, service.kind.checking
+            name = service.name
+            checking = service.kind.checking
             figures = self.measurements[name].with_harm(experiences[name], checking, service.checkers, results[name])
             if name in self._deliveries and figures.groups:
                 figures = with_misread(figures, self._deliveries[name].misread())

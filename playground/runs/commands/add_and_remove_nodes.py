@@ -38,7 +38,8 @@ def carry_out(session: Session, command: str | Command, where: str, names: Mappi
 def add_everywhere(session: Session, command: Ask, where: str, names: Mapping[str, Group]) -> Done:
     """Carry out an `add node`, and give the node its side of a partition and its share of every service."""
     session.run_until(session.world.now)  # The plan must see what earlier commands of this instant have done.
-    name, first = name_of(nodes_of(command.request)[0]) or free_name(session), session.spec.services[0].name
+    name = name_of(nodes_of(command.request)[0]) or free_name(session)
+    first = session.spec.services[0].name
     is_new = name not in names and name not in session.world.names
     if resizing_service(session.spec) and name in session.world.names and name not in removed_nodes(session):
         raise BadInput(f"{name} is in the cluster already")
@@ -100,14 +101,16 @@ def removed_nodes(session: Session) -> list[str]:
 
 def farewells(session: Session, node: str) -> list[Farewell]:
     """How the services do without a node that has been removed."""
-    removed, services = removed_nodes(session), (each.name for each in session.spec.services)
+    removed = removed_nodes(session)
+    services = (each.name for each in session.spec.services)
     found = (session.system(each).inspection.farewell(session.world, each, node, removed) for each in services)
     return list(filter(None, found))
 
 
 def free_name(session: Session) -> str:
     """The name of the next new server."""
-    world, spec = session.world, session.spec
+    world = session.world
+    spec = session.spec
     servers = [name for name in world.names if name not in spec.clients]
     return next_name(servers[-1], (*world.names, *(each.name for each in spec.services)))
 
@@ -124,7 +127,8 @@ def welcomes(session: Session, name: str) -> list[Welcome]:
 
 def behind_the_wall(session: Session, new: str, beside: str = "") -> Iterator[str]:
     """The commands that put a new node, whose links are open, on the side of `beside` or else on the largest."""
-    world, clients = session.world, session.spec.clients
+    world = session.world
+    clients = session.spec.clients
     servers = tuple(name for name in world.names if name not in clients)
     sides = topology_of(world, servers, clients).sides
     if len(sides) < 2:

@@ -75,7 +75,9 @@ def _from_a_live_client(session: Session, ask: Ask) -> Ask:
 
     A client with a program or settings of its own is no substitute, and neither is a gateway.
     """
-    world, spec, row = session.world, session.spec, request_of(type(ask.request))
+    world = session.world
+    spec = session.spec
+    row = request_of(type(ask.request))
     if is_hosted(spec) or (row is not None and row.picks_client):
         return ask
     try:

@@ -30,7 +30,8 @@ from playground.status.words import listed, they
 MOST_NAMED = 12
 NOT_ADDED = "not added"
 """The kind of remark on a new node that a service does not use."""
-ASSUMED, UNTESTED = "assumed", "untested"
+ASSUMED = "assumed"
+UNTESTED = "untested"
 """The kinds of remark that qualify a run's answer, and so stand beside it."""
 
 
@@ -119,7 +120,8 @@ class Shortfalls:
     """Carry out each command inside `watching`, and add it to the `standing` faults there."""
 
     def __init__(self, session: Session, standing: StandingFaults) -> None:
-        self.session, self.standing = session, standing
+        self.session = session
+        self.standing = standing
         self._found: dict[tuple[int, str], Shortfall] = {}
         """By line and kind, so that a loop is told of once."""
         self._unmet: list[Standing] = []
@@ -193,7 +195,8 @@ class Shortfalls:
             self.note(line, "unread clock", f'"{_brief(command)}" has no effect: {listed(reasons, MOST_NAMED)}')
 
     def _look_for_bridges(self, partition: Partition, line: int) -> None:
-        world, clients = self.session.world, self.session.spec.clients
+        world = self.session.world
+        clients = self.session.spec.clients
         named = {name for group in partition.groups for name in names_in(group)}
         bridges = [name for name in world.names if name not in (*named, *clients) and world.node(name).up]
         if bridges and named - {*clients}:
@@ -231,7 +234,8 @@ class Shortfalls:
 
     def at_last_step(self) -> list[Shortfall]:
         """All of `so_far`, and the changes of members that are incomplete."""
-        session, now = self.session, self.session.world.now
+        session = self.session
+        now = self.session.world.now
         blocked = ((name, text) for name in session.timelines for text in session.state(name).blocked_moves())
         moves = (Shortfall(0, now, "blocked move", f"{name}, at the last step: {text}") for name, text in blocked)
         kept = (found for node in removed_nodes(session) if node in self._removed for found in kept_by(session, node))

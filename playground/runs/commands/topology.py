@@ -117,7 +117,8 @@ def arrange(servers: Names, clients: Names, blocked: frozenset[tuple[str, str]],
 
 def _connected(servers: Names, touch: Callable[[str, str], bool]) -> list[Names]:
     """The connected components, each in the order of `servers`."""
-    left, groups = list(servers), []
+    left = list(servers)
+    groups = []
     while left:
         found = [left.pop(0)]
         for name in found:  # The list grows while it is walked.

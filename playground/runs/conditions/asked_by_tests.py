@@ -24,7 +24,9 @@ class TextQuestion:
     """A text such as `leader(raft)` or `term(raft) > 2`. Making or asking one raises BadInput for a mistake."""
 
     def __init__(self, text: str, session: Session, names: dict[str, Group]) -> None:
-        self._text, self._session, self._names = text, session, names
+        self._text = text
+        self._session = session
+        self._names = names
         self._condition: Condition = parse_condition(text, "the condition", 1, names_now(session, names))
         if mistake := next(misread(self._condition, session.spec), ""):
             raise BadInput(mistake)

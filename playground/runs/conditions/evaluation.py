@@ -59,7 +59,8 @@ def holds(condition: Condition, inquiry: Inquiry, bound: Bound) -> bool:
     """`evaluate`, for a caller that asks about one session again and again."""
     # A waiting step comes here a thousand times in a virtual second, and `match` would take several times as long.
     if isinstance(condition, ValueComparison):
-        left, right = _value(condition.left, inquiry, bound), _value(condition.right, inquiry, bound)
+        left = _value(condition.left, inquiry, bound)
+        right = _value(condition.right, inquiry, bound)
         return _compare(condition.operator, left, right)
     if isinstance(condition, Either):
         return any(holds(part, inquiry, bound) for part in condition.conditions)

@@ -133,14 +133,20 @@ class _Kinds:
     def _of_term(self, term: Term) -> Iterator[str]:
         match term:
             case Sum(left, _, right):
-                parts, wanted, rule = [left, right], NUMBER, "a sum needs numbers"
+                parts = [left, right]
+                wanted = NUMBER
+                rule = "a sum needs numbers"
             case Call("max" | "min", arguments):
-                parts, wanted, rule = list(arguments), NUMBER, f"{term.function} takes numbers"
+                parts = list(arguments)
+                wanted = NUMBER
+                rule = f"{term.function} takes numbers"
             case Call("count", (Word() | Constant() as counted,)):
                 yield f"count takes a question about nodes{self._as_question(write_term(counted))}"
                 return
             case Call("count", arguments):
-                parts, wanted, rule = list(arguments), NODE, "count takes a question about nodes"
+                parts = list(arguments)
+                wanted = NODE
+                rule = "count takes a question about nodes"
             case _:
                 return
         for part in parts:
@@ -223,7 +229,8 @@ class _Examination(_Kinds):
             return gives.words, gives.kind == "word"
         assert isinstance(asked, Call), "Only a question gives a role."
         named = [each.text for each in asked.arguments[1:] if isinstance(each, Word)]
-        inquiry, world = Inquiry(self._session), self._session.world
+        inquiry = Inquiry(self._session)
+        world = self._session.world
         systems = {each: inquiry.system(each) for each in inquiry.services() if not named or each in named}
         reported = (
             system.inspection.current_role(world, service, node)

@@ -20,7 +20,8 @@ class Subjects:
 
     def __init__(self, session: Session, meant: str = "") -> None:
         self._meant = meant
-        self.session, self.world = session, session.world
+        self.session = session
+        self.world = session.world
         self._kinds = {each.name: each.kind for each in session.spec.services}
 
     def node(self, name: str) -> str:

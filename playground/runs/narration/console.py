@@ -67,10 +67,12 @@ def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str
 
 def answer_to(situation: Situation, line: str, do: Callable[[str], Done]) -> Answer:
     """Carry out a line, which `do` gives to the cluster. Raises its BadInput."""
-    session, given = situation.session, read(situation.session, line)
+    session = situation.session
+    given = read(situation.session, line)
     if given and session.spec.services[1:] and (whole := whole_shutdown(given)):
         line = write(whole)
-    aimed, shortfalls = in_view(session, line, situation.service), Shortfalls.after(session)
+    aimed = in_view(session, line, situation.service)
+    shortfalls = Shortfalls.after(session)
     before = {name: situation.condition(name) for name in session.world.names}
     with shortfalls.watching(0) as strikes:
         result = do(aimed)
@@ -155,7 +157,8 @@ def _role(situation: Situation, typed: Command, done: Command) -> str:
 
 
 def _about_fault(situation: Situation, typed: Command, done: Command) -> Iterator[str]:
-    world, names = situation.session.world, names_in(concerned(done))
+    world = situation.session.world
+    names = names_in(concerned(done))
     fault = typed.fault if isinstance(typed, OnNodes) else ""
     is_cut_off = fault == "isolate" or (isinstance(typed, Partition) and typed.groups[1:] == ((Some(Choice.REST),),))
     is_a_pair = len(names) == 2 and set(names) == set(names_in(concerned(typed)))
@@ -196,7 +199,8 @@ def _resizing(
 
 def _removal(situation: Situation, removed: Done, do: Callable[[str], Done]) -> Iterator[str]:
     """Take the node from the other services too, and say what it still is to them."""
-    session, (node,) = situation.session, names_in(removed.nodes)
+    session = situation.session
+    (node,) = names_in(removed.nodes)
     asked = [parse(do(line).text) for line in after_removal(session, removed)]
     for service, count in Counter(each.service for each in asked if isinstance(each, Ask)).items():
         yield f"Sent to {situation.title(service or '')}: {counted(count, 'request')} to move data away from {node}."
@@ -204,8 +208,10 @@ def _removal(situation: Situation, removed: Done, do: Callable[[str], Done]) -> 
 
 
 def _about_request(situation: Situation, typed: Command, done: Ask, before: dict[str, str]) -> Iterator[str]:
-    service, verb = done.service or situation.service, verb_of(done.request)
-    title, nodes = situation.title(service), names_in(nodes_of(done.request))
+    service = done.service or situation.service
+    verb = verb_of(done.request)
+    title = situation.title(service)
+    nodes = names_in(nodes_of(done.request))
     others = [situation.title(each) for each in situation.services if each != service]
     where = "" if service in situation.tiles else ", whose tile is not on the screen"
     is_diverted = service != situation.service and not (isinstance(typed, Ask) and typed.service)

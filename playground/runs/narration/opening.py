@@ -66,12 +66,15 @@ class _Rehearsal:
         self._first_message = 0
 
     def moment(self) -> int:
-        session, script = self.session, self.script
+        session = self.session
+        script = self.script
         serving_since: int | None = None
         while session.world.now < (LONGEST_START if serving_since is None else serving_since + WARM):
-            seen, was_playing = len(session.interventions), script.next_at() is not None
+            seen = len(session.interventions)
+            was_playing = script.next_at() is not None
             self._go_on()
-            now, acts = session.world.now, session.interventions[seen:]
+            now = session.world.now
+            acts = session.interventions[seen:]
             if serving_since is None and self._is_serving():
                 serving_since = now
             if long := next((each for each in acts if _verb(each) in LONG and serving_since is None), None):
@@ -90,7 +93,8 @@ class _Rehearsal:
         return [each for each in self.session.interventions if not each.at]
 
     def _go_on(self) -> None:
-        world, due = self.session.world, self.script.next_at()
+        world = self.session.world
+        due = self.script.next_at()
         self.session.run_until(min(world.now + LOOK, due) if due is not None else world.now + LOOK)
         self.script.advance()
         if not self._first_message and any(world.in_flight()):
@@ -98,7 +102,9 @@ class _Rehearsal:
 
     def _is_serving(self) -> bool:
         """A service that nobody has asked for anything does not count, if another one has been asked."""
-        spec, answers, services = self.session.spec, self.session.answers, self._monitor.services
+        spec = self.session.spec
+        answers = self.session.answers
+        services = self._monitor.services
         answers.look(self.session.world)
         busy = {name: services[name].requests.succeeded > 0 for name in services if spec.work(name) is not None}
         for number, ask in answers.requests.items():
@@ -111,7 +117,8 @@ class _Rehearsal:
     def _during(self, request: Intervention) -> int:
         """A moment at which the request is on its way, and before the next step."""
         session = self.session
-        seen, end = len(session.interventions), request.at + WARM
+        seen = len(session.interventions)
+        end = request.at + WARM
         while session.world.now < end and not self._is_serving() and self.script.next_at() is not None:
             self._go_on()
             if len(session.interventions) > seen:

@@ -31,7 +31,8 @@ class ProgramWatcher:
     """Watches the programs of a run for their gateways. A node gets new ones at each boot."""
 
     def __init__(self, run: Run) -> None:
-        self._world, self._gateways = run.session.world, list[Any]()
+        self._world = run.session.world
+        self._gateways = list[Any]()
         self._services = program_services(run.scenario.spec)
         for service in self._services:
             self._world.add_observer(Watch(self._observe, service))
@@ -89,17 +90,21 @@ def evidence_of(
     do not, unless the workload has hardly begun before that phase. `wants_faults` is for random faults that are
     not the scenario's.
     """
-    spec, programs = run.scenario.spec, programs or ProgramWatcher(run)
+    spec = run.scenario.spec
+    programs = programs or ProgramWatcher(run)
     real = _real_nodes(spec)
     counts = dict.fromkeys(countable(spec, bool(real)), 0) | injected(result.faults, spec) | run.script.own_faults
-    operations, which, end = list(run.operations), "", run.session.world.now
+    operations = list(run.operations)
+    which = ""
+    end = run.session.world.now
     healed_at = run.recording_before_settling.until
     if real:
         operations = [each for each in operations if each.client in real]
         which = " of real clients"
     elif any((each.invoked_at or 0) + FAIR_TIME <= healed_at for each in operations):
         operations = [each for each in operations if (each.invoked_at or 0) <= healed_at]
-        which, end = " before the final healing", healed_at
+        which = " before the final healing"
+        end = healed_at
     requests = len(operations)
     succeeded = sum(each.outcome in ("ok", "refused") and (each.ended_at or 0) <= end for each in operations)
     if not requests:  # A history has only the requests that its checks can use.
@@ -142,7 +147,8 @@ def must_show_work(run: Run) -> bool:
 
     Users' code must be seen to work. But a scenario that scripts every fault and request may mean to serve nothing.
     """
-    scenario, spec = run.scenario, run.scenario.spec
+    scenario = run.scenario
+    spec = run.scenario.spec
     is_scripted = not scenario.chaos and not busy_clients(spec) and bool(run.recording_before_settling.interventions)
     return bool(node_of(spec) or programs_of(spec)) and not is_scripted
 

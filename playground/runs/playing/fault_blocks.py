@@ -39,7 +39,8 @@ class FaultBlocks:
             self._end(own)
 
     def _begin(self, command: Command, names: Mapping[str, Group]) -> Standing:
-        session, world = self._session, self._session.world
+        session = self._session
+        world = self._session.world
         session.run_until(world.now)
         self._catch_up()
         # No command stands for a node that has crashed by itself, as after a failed write.

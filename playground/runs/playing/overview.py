@@ -43,6 +43,7 @@ class Overview(Record, frozen=True):
 
     def is_down_at_start(self, service: str) -> bool:
         """Whether the longest outage began with the first request, and so is no reaction to a fault."""
-        outage, requests = self.figures[service].outage, self.experiences[service].requests
+        outage = self.figures[service].outage
+        requests = self.experiences[service].requests
         is_first = outage is not None and outage.since == requests[0].began
         return is_first and all(requests[0].began < fault.since for fault in self.faults)

@@ -166,7 +166,8 @@ class Run(CheckedSession):
     @property
     def recording_before_settling(self) -> Recording:
         """The recording of a run that has ended, without its settle phase."""
-        (count, until), whole = self._last_step or (0, 0), self.recording
+        (count, until) = self._last_step or (0, 0)
+        whole = self.recording
         return replace(whole, interventions=whole.interventions[:count], until=until)
 
     story = recording_before_settling  # The released name.
@@ -204,7 +205,8 @@ class Run(CheckedSession):
 
     def continue_with(self, lines: tuple[Line, ...], schedule: Iterable[Line]) -> None:
         """Replace what is left to play by these steps and the timed faults in `schedule`. Times count from now."""
-        self._script, self._recorded = Script(self.session, lines, self.scenario.where, schedule), None
+        self._script = Script(self.session, lines, self.scenario.where, schedule)
+        self._recorded = None
 
     def go_on(self) -> Iterator[int]:
         """Run to the end like `play`, and yield the virtual time at intervals."""
@@ -468,7 +470,8 @@ def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
 
     Where a guarantee is shown to fail, so may the steps of its proof. Under unfair faults, so may liveness.
     """
-    expect, chaos = scenario.expect, scenario.chaos
+    expect = scenario.expect
+    chaos = scenario.chaos
     invariants = [check for check in checks_of(scenario.spec) if check.endswith(INVARIANTS) and expect.fails]
     return (*expect.may_fail, *invariants, *([LIVENESS] if chaos and chaos.unfair else []))
 

@@ -30,7 +30,8 @@ class Tally:
     """Counts what the machines of one service have sent."""
 
     def __init__(self, service: str, kind: System, clients: tuple[str, ...]) -> None:
-        self.service, self.kind = service, kind
+        self.service = service
+        self.kind = kind
         self._clients = clients
         self._encoder = msgspec.msgpack.Encoder()
         self.messages = 0

@@ -81,7 +81,9 @@ class _SettlePhase:
     """Which services have settled, and until when the others may take."""
 
     def __init__(self, session: Session, allowed: int, has_overtime: bool) -> None:
-        self._session, self._world, self._allowed = session, session.world, allowed
+        self._session = session
+        self._world = session.world
+        self._allowed = allowed
         self._checking = {each.name: session.system(each.name).checking for each in session.spec.services}
         self._repair = max(checking.repair_time(self._world, name) for name, checking in self._checking.items())
         self._began = self._measure_at = self._world.now
@@ -109,7 +111,8 @@ class _SettlePhase:
 
     def look(self) -> None:
         """Let each service go on with its healing, and note those that have settled."""
-        now, processes = self._world.now, self._processes()
+        now = self._world.now
+        processes = self._processes()
         for name in tuple(self.deadlines):
             if detail := self._waiting[name].look():
                 took = write_duration(now - self._began) if now > self._began else "right"

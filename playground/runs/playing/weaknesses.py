@@ -26,7 +26,8 @@ from playground.session.plugin.checking import Checker, Weakness
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 
-LOST, STALE = "lost write", "stale read"
+LOST = "lost write"
+STALE = "stale read"
 HANGING = "hanging transaction"
 HARMS = {
     **dict.fromkeys(("lost-write", "acknowledged-writes"), LOST),
@@ -189,7 +190,8 @@ def _harm_of(checks: Sequence[CheckResult], counted_by_figures: Mapping[str, int
     noticed: dict[str, int] = {}
     others: dict[str, int] = {}
     for check in checks:
-        name, count = check.name.rpartition(":")[2], check.total or len(check.findings) or 1
+        name = check.name.rpartition(":")[2]
+        count = check.total or len(check.findings) or 1
         if noun := HARMS.get(name):
             noticed[noun] = counted_by_figures.get(noun, count)
         elif name == LINEARIZABLE and counted_by_figures:

@@ -13,9 +13,11 @@ from playground.runs.playing.account import Kind, Moment, Reply
 from playground.status.patience import PATIENCE
 from playground.status.words import lasting
 
-MOST_ALIKE, MOST_UNLIKE = 3, 8
+MOST_ALIKE = 3
+MOST_UNLIKE = 8
 """More requests of one verb in a row are summed up: of one client and with one kind of answer, and otherwise."""
-LONGEST_REQUEST, LONGEST_ERROR = 100, 200
+LONGEST_REQUEST = 100
+LONGEST_ERROR = 200
 LONGEST_JOINED = 140
 """Characters up to which the confirmations of one instant share an entry."""
 

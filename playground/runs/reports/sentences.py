@@ -34,7 +34,8 @@ MOST_KINDS = 6
 """How many kinds of faults are counted by name."""
 LONGEST_FAULTS = 130
 """Characters up to which faults are listed one by one. More of them are counted by kind."""
-MOST_SHARDS, MOST_SHORTFALLS = 12, 5
+MOST_SHARDS = 12
+MOST_SHORTFALLS = 5
 LONGEST_STORY = 380
 """Characters, which make five lines."""
 MOST_BLAMED = 8
@@ -189,7 +190,8 @@ def guarantee_words(check: CheckResult) -> str:
 
 def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
     """The first violation that a check found, followed by its cause or its proof."""
-    detail, label = check.own_detail, "violation" if check.promise else "reason"
+    detail = check.own_detail
+    label = "violation" if check.promise else "reason"
     sentence, *drawing = detail.split("\n")
     first = check.findings[0] if check.findings else None
     if first is None or not (drawing or detail.startswith(str(first))):
@@ -202,7 +204,8 @@ def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
     # The detail begins with the first finding. Its guarantee and its count are told elsewhere, and the rest stays.
     rest = detail.removeprefix(str(first)).replace(f" [{check.promise}]", "", 1)
     if check.total > 1 and rest.startswith(in_total(check.total)):
-        label, rest = f"{label} (the first of {check.total})", rest.removeprefix(in_total(check.total))
+        label = f"{label} (the first of {check.total})"
+        rest = rest.removeprefix(in_total(check.total))
     if first.nodes and not any(node.partition(".")[0] in first.sentence for node in first.nodes):
         label = f"{label}, involving {listed(first.nodes)}"
     return [*f"{label}: {first.sentence}{rest}".split("\n"), *([f"cause: {first.cause}"] if first.cause else [])]
@@ -333,7 +336,8 @@ def _in_words(command: str) -> str:
         sides = command.removeprefix("partition ").split("|")
         return "partition the network into " + listed([f"({', '.join(side.split())})" for side in sides])
     if cut := re.fullmatch(r"cut ((?:\w+\d )+)(--|->)((?: \w+\d)+)", command):
-        one, other = listed(cut[1].split()), listed(cut[3].split())
+        one = listed(cut[1].split())
+        other = listed(cut[3].split())
         return f"cut {one} off from {other}" if cut[2] == "--" else f"cut traffic from {one} to {other}"
     return "heal the network" if command == "heal" else command
 
@@ -366,7 +370,8 @@ def _outage_details(service: str, figures: ServiceFigures) -> Iterator[str]:
 def _operations(result: RunResult) -> Iterator[str]:
     """What programs and real clients got. Their operations go on in the settle phase."""
     stats = result.stats
-    outage, wait = stats.longest_outage // MS * MS, stats.longest_wait // MS * MS
+    outage = stats.longest_outage // MS * MS
+    wait = stats.longest_wait // MS * MS
     lasted = f"the longest outage lasted {write_duration(outage)}" if outage else "there was no outage"
     if not outage and result.is_idle and result.faults and not result.clients:
         lasted = NOT_MEASURED

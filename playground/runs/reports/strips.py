@@ -24,7 +24,9 @@ STYLES = {
     Quality.OUTAGE: "bold red",
     Quality.NOT_ASKED: "dim",
 }
-LONG_LABEL, SHORT_LABEL, LONGEST_NAME = 32, 12, 18
+LONG_LABEL = 32
+SHORT_LABEL = 12
+LONGEST_NAME = 18
 MOST_LANES = 8
 
 
@@ -87,7 +89,8 @@ class Strips:
             elif (room := self._cells - start - len(bar)) >= min(start, len(label)):
                 text = bar + label[:room]
             else:
-                text, start = label[:start] + bar, max(0, start - len(label))
+                text = label[:start] + bar
+                start = max(0, start - len(label))
             number = next((number for number, lane in enumerate(lanes) if len(lane) <= start), len(lanes))
             if number == len(lanes):
                 lanes.append("")

@@ -45,7 +45,8 @@ if TYPE_CHECKING:
 
 WIDE = 1_000
 """Columns in which every table fits."""
-PLAIN, WIDEST = 80, 140
+PLAIN = 80
+WIDEST = 140
 """Columns of the overview in a file or a pipe, and at most on a terminal."""
 MOST_STEPS = 5
 """How many failed steps are told without -v."""

@@ -18,7 +18,8 @@ SUFFIX = ".toml"
 SCRIPT_SUFFIX = ".chaos"
 QUESTION_MARKS = ("?", "？", "؟", "\N{GREEK QUESTION MARK}")
 """Those of Latin, Chinese or Japanese, Arabic and Greek script."""
-HANDOUT, RULES = "README.md", "rules.py"
+HANDOUT = "README.md"
+RULES = "rules.py"
 """Files in the folder of a lab."""
 
 TOPICS = {

@@ -209,7 +209,8 @@ def refuse_unevaluable(lines: Sequence[Line], spec: Spec, where: str) -> None:
 
 
 def _lines_of(numbers: Collection[int], where: str) -> str:
-    first, last = min(numbers), max(numbers)
+    first = min(numbers)
+    last = max(numbers)
     return f"{where}, line {first}" if first == last else f"{where}, lines {first} to {last}"
 
 
@@ -233,7 +234,9 @@ def _read_header(texts: list[NumberedText], first_step: int, where: str) -> _Hea
     for number, text in texts:
         if not (found := _HEADER.fullmatch(text)):
             continue
-        word, value, place = found[1].lower(), found[2].strip(), f"{where}, line {number}"
+        word = found[1].lower()
+        value = found[2].strip()
+        place = f"{where}, line {number}"
         if number > first_step:
             other = '; to write a key, use "put x 1"' if word == "set" else ""
             raise BadInput(f'{place}: "{word}" applies to the whole run, so move it above line {first_step}{other}')
@@ -267,7 +270,8 @@ def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Nam
     Raises BadInput. In a script, its notes are the next few mistakes, so that one run shows them all.
     """
     __tracebackhide__ = True
-    names, mistakes = names or names_of(spec), list[str]()
+    names = names or names_of(spec)
+    mistakes = list[str]()
     for number, written in texts:
         text, is_followed = without_follow(written) if spec.script_rules else (written, False)
         try:
@@ -311,7 +315,8 @@ def _steps_in(text: str, spec: Spec, where: str, number: int, names: Names) -> t
 def _why_hopeless(step: Step, spec: Spec) -> str:
     """Why the step can never happen, or does not mean what it seems to; empty if it is sound."""
     if isinstance(step, Every) and step.duration < step.period:
-        period, duration = write_duration(step.period), write_duration(step.duration)
+        period = write_duration(step.period)
+        duration = write_duration(step.duration)
         reason = f"this never runs, since the loop ends after {duration} and its first turn is after {period}"
         return f'{reason}; how long each fault lasts comes behind it, as in "every 2s for 10s kill n1 for 1s"'
     if isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):

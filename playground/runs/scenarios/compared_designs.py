@@ -39,12 +39,14 @@ def read_alternatives(texts: Iterable[str], where: str) -> tuple[Alternatives, .
     for text in texts:
         if len(text) > LONGEST:
             raise BadInput(f"{where}: the values to compare have {LONGEST:,} characters at most, not {len(text):,}")
-        pieces, key = _PIECE.findall(re.sub(r"(?<=\w) ?= ?", "=", " ".join(text.split()))), ""
+        pieces = _PIECE.findall(re.sub(r"(?<=\w) ?= ?", "=", " ".join(text.split())))
+        key = ""
         if not (pieces and _SETTING.fullmatch(pieces[0])):
             raise BadInput(f'{where}: write a setting and its values, like {EXAMPLE}, not "{brief(text)}"')
         for piece in pieces:
             if setting := _SETTING.fullmatch(piece):
-                key, piece = key_of(piece), setting[2]
+                key = key_of(piece)
+                piece = setting[2]
             values.setdefault(key, {}).update(dict.fromkeys([piece] if piece else []))
     for key, own in values.items():
         if len(own) < 2:

@@ -182,7 +182,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
         """A scenario without steps and without random faults."""
-        expect, where = Expectations(settle), name or "recording"
+        expect = Expectations(settle)
+        where = name or "recording"
         return cls(
             name=name, where=where, title=title, story="", seed=1, spec=spec, lines=(), chaos=None, expect=expect
         )
@@ -308,7 +309,8 @@ def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
 
 def _from_standard_input(settings: Sequence[str]) -> Scenario:
     """A script is kept in the user's own folder, so that the commands which a report suggests can find it again."""
-    source, path = read_standard_input(), "-"
+    source = read_standard_input()
+    path = "-"
     found = read_file(source, "stdin", settings)
     if programs := programs_of(found.spec):
         inform(f"stdin starts {listed(programs)}")
@@ -359,7 +361,8 @@ def read_file(source: str, path: str, settings: Sequence[str] = (), edition: int
 
 
 def _read_script_file(source: str, path: str, settings: Sequence[str], edition: int | None) -> Scenario:
-    name, where = visible(Path(path).name), visible(path)
+    name = visible(Path(path).name)
+    where = visible(path)
     own = () if edition is None else (f"{PRODUCTION_EDITION}={edition}",)
     try:
         # With `use`, even the script's own settings apply to another cluster. With `fault`, it needs other waits.
@@ -516,7 +519,8 @@ def _first_line(root: Table, line: int) -> int:
 
 def read_chaos(table: Table, spec: Spec, usual: Chaos | None = None, has_programs: bool = False) -> Chaos:
     """Read the times and kinds of uniform random faults. The caller finishes the table. Raises BadInput."""
-    usual, kinds = usual or Chaos(), kinds_for(spec)
+    usual = usual or Chaos()
+    kinds = kinds_for(spec)
     only = table.all_of("only", kinds, kinds if has_programs else survived_kinds(spec))
     without = table.all_of("without", kinds, ())
     chaos = Chaos(
@@ -534,7 +538,8 @@ def read_chaos(table: Table, spec: Spec, usual: Chaos | None = None, has_program
 
 def _chaos_of(root: Table, spec: Spec, lines: Sequence[Line]) -> Chaos:
     """The chaos of a scenario. A file that has not asked for a profile keeps every value that it states."""
-    table, cluster = root.table("chaos"), root.table("cluster")
+    table = root.table("chaos")
+    cluster = root.table("cluster")
     stated = tuple(choice for choice in CHOICES if any(choice in place.values for place in (root, cluster, table)))
     is_for_programs = any(service.kind == PROGRAM for service in spec.services)
     name = table.one_of("profile", tuple(PROFILES), PROGRAMS if is_for_programs else Chaos().profile)

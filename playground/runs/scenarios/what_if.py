@@ -110,7 +110,8 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
     lines = with_fault(scenario.lines, spec, settings, scenario.where)
     settle = scenario.expect.settle
     if has_real_start(spec, settings):
-        lines, settle = after_real_start(lines), max(settle, REAL_SETTLE)
+        lines = after_real_start(lines)
+        settle = max(settle, REAL_SETTLE)
     elif time_to_settle(spec, 0) > time_to_settle(scenario.spec, 0):
         settle = time_to_settle(spec, settle)
     return replace(

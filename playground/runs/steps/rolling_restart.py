@@ -14,7 +14,8 @@ from playground.session.language.values import Command, OnNodes, Who
 from playground.session.production import longest_reaction
 from playground.session.session import Session
 
-LONGEST_RECOVERY, GRID = 30_000_000, 50_000
+LONGEST_RECOVERY = 30_000_000
+GRID = 50_000
 """How long it waits at most for a healthy cluster, and how often it looks, microseconds."""
 HEALTHY = ValueComparison("==", Call("health", ()), Word("ok"))
 
@@ -44,7 +45,8 @@ def _longest_wait(session: Session) -> int:
 
 
 def _why_halted(session: Session, node: Who | None) -> str:
-    within, why = f"not healthy within {write_duration(_longest_wait(session))}", explain(HEALTHY, session)
+    within = f"not healthy within {write_duration(_longest_wait(session))}"
+    why = explain(HEALTHY, session)
     if node is None:
         return f"{within} at the end: {why}"
     name = write_who(node)

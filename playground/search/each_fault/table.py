@@ -172,7 +172,8 @@ def outages_in_words(effects: Sequence[Effect]) -> str:
     outages = [effect.outage for effect in effects]
     if not all(outages):
         return f"up to {lasting(max(outages))}" if any(outages) else ""
-    shortest, longest = lasting(min(outages)), lasting(max(outages))
+    shortest = lasting(min(outages))
+    longest = lasting(max(outages))
     if shortest == longest:
         return longest
     number, unit = shortest.split()
@@ -185,7 +186,8 @@ def _lost(effects: Sequence[Effect]) -> str:
 
 
 def _range(numbers: Sequence[int]) -> str:
-    least, most = min(numbers), max(numbers)
+    least = min(numbers)
+    most = max(numbers)
     return f"{most:,}" if least == most else f"{least:,}-{most:,}"
 
 

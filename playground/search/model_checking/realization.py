@@ -42,7 +42,8 @@ class Stage:
         self.sent: dict[Envelope, None] = {}
         self.session = Session(spec, 1, (self._observe,))
         self._director = Director(self.session, model.machines)
-        self._world, self._service = self.session.world, spec.services[0].name
+        self._world = self.session.world
+        self._service = spec.services[0].name
         self._due: dict[tuple[str, str, int], int] = {}
         """By node, name and the time at which it was set: when a postponed timer would have run out."""
         self._wanted: Counter[tuple[str, Event | None]] = Counter()
@@ -71,7 +72,8 @@ class Stage:
 
     def _wait(self, duration: int) -> None:
         """What a node sends to itself crosses no link, so each such message is held by its number."""
-        world, end = self._world, self._world.now + duration
+        world = self._world
+        end = self._world.now + duration
         while world.now < end:
             for _, packet in world.in_flight():
                 self._director.do(f"hold #{packet.number}")

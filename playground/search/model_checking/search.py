@@ -47,17 +47,22 @@ class Search:
 
     def run(self) -> Iterator[SearchProgress]:
         """Search until a violation, the end or the limit, and report progress now and then."""
-        space, parents, depth = self.space, self._parents, 0
+        space = self.space
+        parents = self._parents
+        depth = 0
         level = [space.first()]
         parents[level[0]] = None
         if space.violation(level[0]) and self._ends_with(level[0]):
             return
         while level:
-            before, level, depth = level, [], depth + 1
+            before = level
+            level = []
+            depth = depth + 1
             for count, parent in enumerate(before, 1):
                 for state in space.successors(parent):
                     if state not in parents:
-                        parents[state], self._depth = parent, depth
+                        parents[state] = parent
+                        self._depth = depth
                         level.append(state)
                         if (space.violation(state) and self._ends_with(state)) or len(parents) >= self.limit:
                             return
@@ -68,7 +73,8 @@ class Search:
 
     def _ends_with(self, state: State) -> bool:
         """A violation counts only if it also happens in the model's cluster."""
-        model, violation = self.space.model, self.space.violation(state)
+        model = self.space.model
+        violation = self.space.violation(state)
         try:
             if model.spec is not None:
                 self.recording = realised(model, self.space.prelude, [move for move, _ in self.path()])

@@ -38,7 +38,10 @@ WIDTH = 26
 """Bits of each number in a state: the context, then for each node its state and its fact."""
 FIELD = (1 << WIDTH) - 1
 
-TURN, CRASH, CRASH_IN_TURN, TICK = "turn", "crash", "crash in the turn", "tick"
+TURN = "turn"
+CRASH = "crash"
+CRASH_IN_TURN = "crash in the turn"
+TICK = "tick"
 
 T = TypeVar("T", bound=Hashable)
 
@@ -121,7 +124,8 @@ class Space:
         """By node: the bits on which its moves depend."""
         self._checked_part = FIELD + sum(FIELD << place + WIDTH for place in self._places.values())
         """The bits on which a violation depends."""
-        self._envelopes, self._contexts = Numbers[Envelope](), Numbers[Context]()
+        self._envelopes = Numbers[Envelope]()
+        self._contexts = Numbers[Context]()
         self._keys = Numbers[Hashable]()
         self._facts = Numbers[tuple[Hashable, str]]()
         """Each with how the machine has raised, if it has."""
@@ -135,7 +139,8 @@ class Space:
 
     def first(self) -> State:
         """The state after every machine has booted, and after the prelude. Raises BadInput if that is impossible."""
-        state, sent = self._contexts.of(Context(self.model.history)), [*map(self._envelope, self.model.requests)]
+        state = self._contexts.of(Context(self.model.history))
+        sent = [*map(self._envelope, self.model.requests)]
         for name in self.names:
             number, more = self._boot(name, self.model.saved.get(name, Saved()))
             state += self._bits(name, number)
@@ -192,7 +197,8 @@ class Space:
         known = {
             name: self._facts.values[checked_part >> place + WIDTH & FIELD] for name, place in self._places.items()
         }
-        facts, context = {name: fact for name, (fact, _) in known.items()}, self._contexts.values[checked_part & FIELD]
+        facts = {name: fact for name, (fact, _) in known.items()}
+        context = self._contexts.values[checked_part & FIELD]
         under_way = (self._envelopes.values[number] for number in (*self._numbers(checked_part), *context.queue))
         messages = tuple(each for each in under_way if isinstance(each.message, self.model.watched))
         raised = max(failure for _, failure in known.values())
@@ -237,7 +243,9 @@ class Space:
         return 0, difference + sum(map(self._one, move.sent)) - (move.delivered >= 0 and self._one(move.delivered))
 
     def _context(self, before: Context, move: Move) -> Context:
-        model, envelopes, (history, crashes, timeouts, queue) = self.model, self._envelopes.values, before
+        model = self.model
+        envelopes = self._envelopes.values
+        (history, crashes, timeouts, queue) = before
         if move.delivered >= 0:
             history = model.received(history, envelopes[move.delivered])
         for number in move.sent:
@@ -282,8 +290,12 @@ class Space:
 
     def _moves(self, name: str, seen: State) -> Iterator[Move]:
         """What can happen to a node, given the bits of a state that it depends on."""
-        model, number, context = self.model, self.number_of(seen, name), self._contexts.values[seen & FIELD]
-        node, envelopes, may_crash = self.node_states[number], self._envelopes.values, context.crashes < model.crashes
+        model = self.model
+        number = self.number_of(seen, name)
+        context = self._contexts.values[seen & FIELD]
+        node = self.node_states[number]
+        envelopes = self._envelopes.values
+        may_crash = context.crashes < model.crashes
         oldest = {envelopes[each].source: each for each in reversed(context.queue) if envelopes[each].target == name}
         for delivered in (*self._numbers(seen), *oldest.values()):
             source, _, message = envelopes[delivered]
@@ -339,8 +351,12 @@ class Space:
 
     def _settle(self, name: str, machine: Machine, node: NodeState, effects: Sequence[Effect]) -> Outcome:
         """Perform the effects. Timers, disk and machine make the node's next state."""
-        timers, image, sent, at_once = {each.name: each for each in node.timers}, None, [], []
-        tick, is_fenced = self.model.tick, False
+        timers = {each.name: each for each in node.timers}
+        image = None
+        sent = []
+        at_once = []
+        tick = self.model.tick
+        is_fenced = False
         for effect in effects:
             match effect:
                 case Send(target, message) if self._matters(Envelope(name, target, message)):

@@ -56,8 +56,10 @@ class Question(msgspec.Struct, frozen=True):
     @property
     def least(self) -> int:
         """The fewest keys that can move if loads are even before and after: the sum by which shares grow."""
-        left, after = self.nodes - self.remove, self.nodes - self.remove + self.add
-        old, new = self.keys / self.nodes, self.keys / after
+        left = self.nodes - self.remove
+        after = self.nodes - self.remove + self.add
+        old = self.keys / self.nodes
+        new = self.keys / after
         return round(self.add * new + left * max(0.0, new - old))
 
 
@@ -113,11 +115,13 @@ def answer(strategy: str, asked: Question, clock: Clock) -> Answer:
 
 
 def _answer(strategy: str, asked: Question, clock: Clock) -> Answer:
-    make, keys = STRATEGIES[strategy], [f"key-{number}" for number in range(asked.keys)]
+    make = STRATEGIES[strategy]
+    keys = [f"key-{number}" for number in range(asked.keys)]
     before = make(asked, asked.before)
     after = _changed(before, asked)
     began = clock()
-    old, new = owners(before, keys), owners(after, keys)
+    old = owners(before, keys)
+    new = owners(after, keys)
     took = clock() - began
     counted = Counter(new)
     loads = {node: counted[node] for node in (*asked.before[asked.remove :], *asked.new)}

@@ -13,7 +13,8 @@ from playground.search.placement.comparison import Answer, Question
 
 BAR = 60
 """Characters of a bar for 100%."""
-MARK, DOT = "│", "●"
+MARK = "│"
+DOT = "●"
 LEAST_TOP = 1.5
 """The smallest end of the dots' axis, in means; a shorter axis would make even loads look uneven."""
 
@@ -68,11 +69,13 @@ def _cells(asked: Question, each: Answer) -> tuple[str, ...]:
 
 def written_bytes(size: int) -> str:
     """At least two digits, in the largest unit that allows them."""
-    amount, unit = float(size), "B"
+    amount = float(size)
+    unit = "B"
     for larger in ("kB", "MB", "GB"):
         if amount < 10_000:
             break
-        amount, unit = amount / 1000, larger
+        amount = amount / 1000
+        unit = larger
     return f"{amount:,.0f} {unit}"
 
 

@@ -40,7 +40,8 @@ def _count(text: str) -> int:
 
 @lru_cache(maxsize=64)
 def _moved(placement: str, before: int, after: int) -> float:
-    old, new = _of(placement, before), _of(placement, after)
+    old = _of(placement, before)
+    new = _of(placement, after)
     keys = [f"k{number}" for number in range(KEYS)]
     return round(100 * sum(old.owner(key) != new.owner(key) for key in keys) / KEYS, 1)
 

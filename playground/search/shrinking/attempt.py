@@ -106,7 +106,8 @@ class Attempt:
                 self.is_cut_short = any(grace is not None and now > run.until + grace for now in running.settle())
                 checks = [each for each in running.result(expired).checks if each.name != STEPS]
         except Crash as crash:
-            checks, self.is_cut_short = [crash.as_check()], False
+            checks = [crash.as_check()]
+            self.is_cut_short = False
         self.failed = {each.name: each for each in checks if each.verdict == "fail"}
         self.by_design = {each.name: replace(each, verdict="fail") for each in checks if each.is_expected_failure}
         """The checks that a documented weakness has broken, as if they had failed the run."""
@@ -115,7 +116,8 @@ class Attempt:
         """The run with its settle phase."""
         self.run = replace(run, interventions=self.whole.interventions[: player.done])
         """The run as it was played: without commands that were impossible, and with the nodes that were hit."""
-        self.operations, self.leaders = player.operations, player.leaders
+        self.operations = player.operations
+        self.leaders = player.leaders
         self.has_swapped = bool(player.names)
         """Whether following the leader has made a difference."""
         self.drawn: tuple[Draw, ...] = ()
@@ -146,7 +148,9 @@ class _Player:
     """Gives a run its commands, and notes the leaders and the operations of its workloads."""
 
     def __init__(self, running: Run, service: str) -> None:
-        self._running, self._session, spec = running, running.session, running.scenario.spec
+        self._running = running
+        self._session = running.session
+        spec = running.scenario.spec
         self._service = next((each for each in spec.services if each.name == service), spec.services[0]).name
         self.operations: list[WorkloadOperation] = []
         self.leaders: dict[tuple[int, str], str | None] = {}

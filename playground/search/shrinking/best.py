@@ -37,7 +37,9 @@ class Best:
     """`attempt` is the latest accepted run. The arguments are those of `Shrinker`. Raises BadInput."""
 
     def __init__(self, run: Recording, expect: Expectations, check: str, bug: str | None, play: Player) -> None:
-        self._expect, self._bug, self._play = expect, bug, play
+        self._expect = expect
+        self._bug = bug
+        self._play = play
         self.attempt = self._sound = play(Trial(run, expect.settle, bug))
         control = play(Trial(self.attempt.run, expect.settle)) if bug and self.attempt.failed else None
         by_design = self.attempt.by_design
@@ -51,7 +53,8 @@ class Best:
         self._is_by_design = chosen.name in by_design
         """A bug must not shrink to a documented weakness that breaks the same check, nor the other way round."""
         self.needs_bug = control is not None and chosen.name not in self._broken(control)
-        self.service, self._rule = chosen.service, _rule(chosen)
+        self.service = chosen.service
+        self._rule = _rule(chosen)
         self._excused = control.not_passed if control else ()
         """Checks that did not pass without the bug to begin with."""
         self._unconfirmed: list[Attempt] = []
@@ -102,7 +105,8 @@ class Best:
         if _setting_of_programs(run.spec) != _setting_of_programs(self.attempt.run.spec):
             return False
         leaders = self.attempt.leaders if follows_leader and not run.spec.draws else {}
-        follows, key = any(leaders.values()), _identity(run)
+        follows = any(leaders.values())
+        key = _identity(run)
         if key == _identity(self.attempt.run) or key + bytes(follows) in self._tried:
             return False
         self._tried.add(key + bytes(follows))
@@ -142,13 +146,18 @@ class Best:
 
     def confirm(self) -> bool:
         """Make `attempt` the latest accepted run that is sound. Returns whether none had to be given up."""
-        doubtful, self._unconfirmed = self._unconfirmed, []
-        place, is_all_sound = len(doubtful) - 1, True
+        doubtful = self._unconfirmed
+        self._unconfirmed = []
+        place = len(doubtful) - 1
+        is_all_sound = True
         while doubtful:
             if (whole := self._if_sound(doubtful[place])) is not None:
-                self._sound, doubtful = whole, doubtful[place + 1 :]
+                self._sound = whole
+                doubtful = doubtful[place + 1 :]
             else:
-                doubtful, is_all_sound, self._is_careful = doubtful[:place], False, True
+                doubtful = doubtful[:place]
+                is_all_sound = False
+                self._is_careful = True
             place = len(doubtful) // 2
         self.attempt = self._sound
         return is_all_sound
@@ -161,7 +170,8 @@ class Best:
             return None
         if not self.needs_bug:
             return whole
-        control, spec = self._play(trial._replace(bug=None)), attempt.run.spec
+        control = self._play(trial._replace(bug=None))
+        spec = attempt.run.spec
         allowed = {*self.may_fail(spec), *_names_in(spec, self._excused), *self._excused}
         return whole if not self._fails(control) and allowed.issuperset(control.not_passed) else None
 

@@ -207,7 +207,8 @@ def with_only(run: Recording, service: str, only: Sequence[str]) -> Recording:
 
 
 def _with_workload(run: Recording, service: str, smaller: WorkloadSpec | None) -> Recording:
-    spec, work = run.spec, workloads(run.spec)[service]
+    spec = run.spec
+    work = workloads(run.spec)[service]
     first, *rest = (smaller if each is work else each for each in (spec.workload, *spec.workloads))
     return with_spec(run, workload=first, workloads=tuple(filter(None, rest)))
 

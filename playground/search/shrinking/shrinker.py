@@ -64,7 +64,8 @@ MOST_DRAWS = 50
 """If the time is up while more draws are named, a run that needs its seed is the better result."""
 MOST_CHANCES = 8
 """How many variants of one short stretch are tried in a round."""
-LARGE, PERSISTENCE = 100, 2
+LARGE = 100
+PERSISTENCE = 2
 """While a run has more commands than the first and needs its seed, short stretches get this many times the variants."""
 
 Steps = Iterator[str]
@@ -98,7 +99,8 @@ class Shrinker:
         expect: Expectations | None = None,
         play: Player = attempt.play,
     ) -> None:
-        self.settle, self.expect = settle, replace(expect or Expectations(), settle=settle)
+        self.settle = settle
+        self.expect = replace(expect or Expectations(), settle=settle)
         stated = replace(run, spec=spec_of(settings_tables(run.spec), "the run"))
         self._best = Best(stated, self.expect, check, bug, play)
         self.needs_bug = self._best.needs_bug
@@ -157,7 +159,8 @@ class Shrinker:
     @property
     def summary(self) -> str:
         """How much is left of the run that is being worked on."""
-        run, operations = self._run, len(REQUESTS.of(self._run)) + len(self._latest.operations)
+        run = self._run
+        operations = len(REQUESTS.of(self._run)) + len(self._latest.operations)
         counts = {"fault": len(FAULTS.of(run)), "operation": operations, "draw": len(run.spec.draws)}
         counts |= {"node": len(run.spec.nodes), "client": len(run.spec.clients)}
         return ", ".join(
@@ -204,8 +207,10 @@ class Shrinker:
         """Leaving a fault out changes who leads, so later ones miss. Short runs can afford to try other seeds."""
         if (at := self._best.moment(self._latest)) is not None:
             yield self._try(edits.ended(self._run, at + 1_000), "an earlier end")
-        run, calm_at = self._run, 0
-        faults, fresh_starts = WHOLE_FAULTS.of(run), []
+        run = self._run
+        calm_at = 0
+        faults = WHOLE_FAULTS.of(run)
+        fresh_starts = []
         for number, (begin, *end) in enumerate(faults):
             if run.interventions[begin].at >= calm_at:
                 fresh_starts.append((number, run.interventions[begin].at))
@@ -228,7 +233,8 @@ class Shrinker:
             yield from self._first((COMMANDS.without(run, each) for each in outside), "less input")
 
     def _rounds(self) -> Steps:
-        parts, idle = 4, 0
+        parts = 4
+        idle = 0
         while idle < 2 + min(self._size // 8, 4):
             before = self._run
             yield from self._round(parts, follows_leader=idle % 2 == 0, is_stuck=idle > 0)
@@ -331,7 +337,9 @@ class Shrinker:
 
         A fragile failure is found again only by luck, and a short run buys more of that than a long one.
         """
-        run, kept, effort = self._run, 500_000, PERSISTENCE if self._is_fragile else 1
+        run = self._run
+        kept = 500_000
+        effort = PERSISTENCE if self._is_fragile else 1
         calm = min([self._calm, *(run.interventions[place].at for place in FAULTS.of(run))])
         operations = self._latest.operations
         while calm + kept < run.until * 0.8 and self._run is run:
@@ -475,7 +483,8 @@ class Shrinker:
 
     def _name_draws(self) -> Steps:
         self._best.confirm()
-        self._seeded, run = self._latest, self._run
+        self._seeded = self._latest
+        run = self._run
         quiet = edits.quietened(run, self._best.draws())
         yield from self._first((quiet, edits.with_spec(quiet, shuffle_ties=run.spec.shuffle_ties)), "draws named")
         for family in FAMILIES:

@@ -151,7 +151,8 @@ def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> Se
     if running.has_ended_early and (failed or any(each.lost_writes for each in result.figures.values())):
         # The failure must be that of the run which the printed command repeats.
         return _checked(msgspec.structs.replace(scenario, is_lean=False, brief_fault=None), seed, observers)
-    causes, evidence = tuple(map(cause_of, failed_checks(failed))), evidence_of(running, result, programs)
+    causes = tuple(map(cause_of, failed_checks(failed)))
+    evidence = evidence_of(running, result, programs)
     return SeedResult(
         scenario.typed,
         seed,

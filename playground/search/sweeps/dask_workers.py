@@ -81,17 +81,20 @@ class DaskWorkers(Workers):
     """Dask itself moves a batch from a dead worker to another one, and raises this after the third."""
 
     def __init__(self, address: str, jobs: int) -> None:
-        self._address, self._sweep = address, uuid.uuid4().hex
+        self._address = address
+        self._sweep = uuid.uuid4().hex
         with ExitStack() as stack:
             stack.enter_context(_silence())
             with self._asking("cannot be reached"):
-                cluster, timeout = self._cluster(stack, jobs), PATIENCE if address == LOCAL else CONNECTING
+                cluster = self._cluster(stack, jobs)
+                timeout = PATIENCE if address == LOCAL else CONNECTING
                 self._client = stack.enter_context(Client(cluster, timeout=timeout, set_as_default=False))
             with self._asking("has no workers"):
                 self._client.wait_for_workers(1, PATIENCE)
             with self._asking("needs this playground installed on its scheduler and on all workers"):
                 self._client.run_on_scheduler(versions)
-                self._threads, installed = self._client.nthreads(), self._client.run(versions)
+                self._threads = self._client.nthreads()
+                installed = self._client.run(versions)
             refuse_unfit(self._threads, installed)
             # Not pure, or Dask would hash every batch, and take a repeated one from its memory.
             self._executor = self._client.get_executor(pure=False)
@@ -137,10 +140,13 @@ class DaskWorkers(Workers):
         if (now := time.monotonic()) < self._called_at + ROLL_CALL and not is_last:
             return []
         with self._asking("is gone"):
-            before, self._threads, self._called_at = self._threads, self._client.nthreads(), now
+            before = self._threads
+            self._threads = self._client.nthreads()
+            self._called_at = now
         refuse_unfit(self._threads, {})
         if self._threads:
-            self.capacity, self._staffed_at = 2 * len(self._threads), now
+            self.capacity = 2 * len(self._threads)
+            self._staffed_at = now
         elif now > self._staffed_at + PATIENCE:
             raise BadInput(f'the Dask cluster "{brief(self._address)}" has had no workers for {PATIENCE:g} s')
         return [f"the worker {each} has died or left" for each in before if each not in self._threads]

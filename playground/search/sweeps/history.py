@@ -34,7 +34,8 @@ def show_command(summary: Summary, path: str) -> str:
 def facts(summary: Summary) -> dict[str, Any]:
     """A sweep without its runs, for JSON."""
     fields = summary._asdict()
-    number, totals = fields.pop("id"), fields.pop("totals")
+    number = fields.pop("id")
+    totals = fields.pop("totals")
     if advice := _advice_on_edition(summary):
         fields["advice"] = advice
     return {"sweep": number, **fields, "scenarios": [*map(_total_facts, totals)]}
@@ -72,7 +73,8 @@ def totals_text(summary: Summary) -> str:
     """Some lines for each scenario, and one for the whole sweep."""
     lines = [line for each in summary.totals for line in _total_lines(each)]
     lines += [f"✗ {each.scenario}: {step}" for each in summary.totals for step in each.gaps]
-    runs, cpu = sum(each.runs for each in summary.totals), sum(each.cpu_seconds for each in summary.totals)
+    runs = sum(each.runs for each in summary.totals)
+    cpu = sum(each.cpu_seconds for each in summary.totals)
     has_doubts = any(each.outcomes.get("known") or each.emptiness for each in summary.totals)
     if runs >= 30 and all(each.passed == each.runs for each in summary.totals) and not has_doubts:
         lines.append(f"with 95% confidence, fewer than 1 in {int(1 / (1 - 0.05 ** (1 / runs))):,} such runs fail")

@@ -21,7 +21,8 @@ from playground.session.language.steps import After, At, Expect, ExpectFor, Wait
 from playground.session.own_code import programs_of
 from playground.session.plugin.registry import system_of
 
-FIRST_AHEAD, MOST_AHEAD = 12, 4_096
+FIRST_AHEAD = 12
+MOST_AHEAD = 4_096
 """For how many seeds a profile is chosen before the earlier ones have ended. Each result adds one to that number."""
 FIXED = 0.7
 """The part of the work that is shared by fixed weights. A bug can hide behind behaviour that is not new."""
@@ -35,7 +36,8 @@ def profiles_to_mix(scenario: Scenario) -> tuple[str, ...]:
     There is no other if the scenario names a narrow profile, or if its verdict is tied to its own faults. Programs
     get only the profiles for programs: under the others, one that is restarted would do its work twice.
     """
-    chaos, services = scenario.chaos, scenario.spec.services
+    chaos = scenario.chaos
+    services = scenario.spec.services
     models = [system_of(each.kind).fault_model for each in services]
     has_targets = any(model.has_targets(each.settings) for model, each in zip(models, services, strict=True))
     if chaos is None or has_targets or scenario.expect.fails or _has_claims(scenario.lines, chaos.start):
@@ -124,7 +126,8 @@ class Mix:
         share = self._shares[profile]
         # Everything is new to the first runs, whatever their profile.
         news *= share.runs > 0
-        share.runs, share.news = share.runs * MEMORY + 1, share.news * MEMORY + news
+        share.runs = share.runs * MEMORY + 1
+        share.news = share.news * MEMORY + news
         share.turns = share.turns * MEMORY + max(1, reach.turns)
 
     def _choose(self) -> str:
@@ -153,7 +156,8 @@ class Mix:
 def _share(scenario: Scenario) -> _Share:
     chaos = scenario.chaos
     assert chaos is not None, "Only scenarios with random faults are mixed."
-    profile, duration = profile_of(chaos), max(2, usual_duration(chaos, scenario.spec))
+    profile = profile_of(chaos)
+    duration = max(2, usual_duration(chaos, scenario.spec))
     if profile.light_weight and "workload" not in all_fixed(chaos, scenario.spec):
         return _Share(profile.light_weight, duration // 2)
     return _Share(profile.weight, duration)

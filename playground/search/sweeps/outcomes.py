@@ -75,7 +75,8 @@ class Outcomes:
         for finding in details.by_design:
             key = finding.service, finding.explanation
             earlier = self._by_design.get(key, replace(finding, harm={}))
-            checks, harm = {*finding.checks, *earlier.checks}, Counter(earlier.harm) + Counter(finding.harm)
+            checks = {*finding.checks, *earlier.checks}
+            harm = Counter(earlier.harm) + Counter(finding.harm)
             self._by_design[key] = replace(
                 finding, checks=tuple(sorted(checks)), harm=dict(sorted(harm.items())), first_cause=""
             )
@@ -83,7 +84,8 @@ class Outcomes:
             is_listed = cause in self.groups or len(self.groups) < MOST_CAUSES
             group = self.groups.setdefault(cause if is_listed else "other causes", Group(result))
             self.verdicts.add("unknown" if details.is_undecided else "fail")
-            group.first, group.runs = min(group.first, result, key=lambda each: each.seed), group.runs + 1
+            group.first = min(group.first, result, key=lambda each: each.seed)
+            group.runs = group.runs + 1
             return result
         if result.verdict != "pass":
             self.known[next(iter(details.causes), result.complaint.partition("\n")[0])] += 1

@@ -32,10 +32,13 @@ class SweepProgress:
     """
 
     def __init__(self, total: float, limit: float, noun: str = "seeds") -> None:
-        self.total, self.limit, self._noun = total, limit, noun
+        self.total = total
+        self.limit = limit
+        self._noun = noun
         self.done = self.failed = 0
         self._began = time.monotonic()
-        self._logged, self._width = 0.0, 0
+        self._logged = 0.0
+        self._width = 0
 
     @property
     def elapsed(self) -> float:
@@ -50,7 +53,8 @@ class SweepProgress:
         """Runs, failures, rate and the estimated time to the end, after `elapsed` seconds."""
         rate = self.done / elapsed if elapsed else 0.0
         left = min((self.total - self.done) / rate if rate else math.inf, max(0.0, self.limit - elapsed))
-        of, end = f"/{self.total:,}" if self.total < math.inf else "", f", {span(left)} left" if left < math.inf else ""
+        of = f"/{self.total:,}" if self.total < math.inf else ""
+        end = f", {span(left)} left" if left < math.inf else ""
         return f"{self.done:,}{of} {self._noun}, {self.failed:,} failed, {rate:,.{1 if rate >= 1 else 2}f}/s{end}"
 
     def show(self) -> None:

@@ -130,7 +130,9 @@ class Store:
     """An open store; see `open_store`. `path` is None if its results will not be kept."""
 
     def __init__(self, connection: sqlite3.Connection, path: str | None = None, is_optional: bool = False) -> None:
-        self._connection, self.path, self._is_optional = connection, path, is_optional
+        self._connection = connection
+        self.path = path
+        self._is_optional = is_optional
         self._sweep = 0
         self._identities: dict[tuple[str, str], str] = {}
         """By scenario and profile."""
@@ -150,7 +152,8 @@ class Store:
         row = datetime.now(UTC).isoformat(timespec="seconds"), version(), workers
         statement = "INSERT INTO sweeps (began, version, workers) VALUES (?, ?, ?)"
         added = self._commit(lambda writing: writing.execute(statement, row))
-        self._sweep, self._began = added.lastrowid or 0, time.monotonic()
+        self._sweep = added.lastrowid or 0
+        self._began = time.monotonic()
 
     def add(self, results: Sequence[SeedResult]) -> None:
         self._unwritten += results
@@ -192,7 +195,8 @@ class Store:
             return writing.execute("UPDATE sweeps SET state = ?, wall_seconds = ? WHERE id = ?", progress)
 
         self._commit(write)
-        self._unwritten, self._written_at = [], time.monotonic()
+        self._unwritten = []
+        self._written_at = time.monotonic()
 
     def _commit(self, write: Callable[[sqlite3.Connection], sqlite3.Cursor]) -> sqlite3.Cursor:
         """One transaction. An optional store that is read-only, locked or on a full disk is left for a copy."""
@@ -204,7 +208,8 @@ class Store:
                 raise
             _warn(self.path, error)
         with closing(self._connection) as file:
-            self._connection, self.path = _connect(None), None
+            self._connection = _connect(None)
+            self.path = None
             self._copy_this_sweep(file)
         return self._commit(write)
 
@@ -271,7 +276,8 @@ class Store:
         runs = own = used = 0
         missed = Counter[str]()
         for steps, is_own, count in self._connection.execute(query, (sweep, scenario)):
-            runs, own = runs + count, own + (count if is_own else 0)
+            runs = runs + count
+            own = own + (count if is_own else 0)
             if is_own and AT_THE_BUDGET not in steps.splitlines():
                 used += count
             missed.update(dict.fromkeys(steps.splitlines(), count))
@@ -315,7 +321,8 @@ def open_store(path: str | None, is_optional: bool = False) -> Iterator[Store]:
             if path is None or not is_optional:
                 raise
             _warn(path, error)
-            connection, path = _connect(None), None
+            connection = _connect(None)
+            path = None
         with closing(Store(connection, path, is_optional)) as store:
             yield store
     except sqlite3.Error as error:

@@ -38,7 +38,9 @@ class Lane:
     """A scenario, and its seeds that have not been handed out."""
 
     def __init__(self, scenario: Scenario, seeds: range, profiles: tuple[str, ...] = ("",)) -> None:
-        self.typed, self.packed, self.seeds = scenario.typed, pack(scenario), seeds
+        self.typed = scenario.typed
+        self.packed = pack(scenario)
+        self.seeds = seeds
         self.size = 1
         """How many seeds take the time of a batch."""
         self.mix = Mix(scenario, profiles, seeds.start) if len(profiles) > 1 else None
@@ -52,7 +54,8 @@ class Lane:
         """The next seeds. Towards the end there are fewer of them, so that all workers finish together."""
         size = max(1, min(self.size, (self.seeds.stop - self.seeds.start) // capacity))
         size = size if self.mix is None else min(size, len(self.mix.chosen))
-        taken, self.seeds = self.seeds[:size], self.seeds[size:]
+        taken = self.seeds[:size]
+        self.seeds = self.seeds[size:]
         return taken
 
     def learn(self, results: Sequence[SeedResult]) -> None:
@@ -102,7 +105,8 @@ class Sweep:
         wait are dropped: the seed that does not end may be the one that shows the bug.
         """
         (lane,) = self._lanes
-        seed, early = lane.seeds.start, dict[int, SeedResult]()
+        seed = lane.seeds.start
+        early = dict[int, SeedResult]()
         batches = iter(self)
         while True:
             try:
@@ -126,7 +130,8 @@ class Sweep:
 
     def _next(self) -> Batch | None:
         """The batch to hand out now, if any."""
-        capacity, under_way = self._workers.capacity, self._under_way.values()
+        capacity = self._workers.capacity
+        under_way = self._under_way.values()
         if len(under_way) >= capacity or any(each.deaths == SUSPECT for each in under_way):
             return None
         if self._again:
@@ -134,7 +139,8 @@ class Sweep:
         lane = min((each for each in self._lanes if each.is_ready), key=lambda each: each.seeds.start, default=None)
         if lane is None:
             return None
-        seeds, mix = lane.take(capacity), lane.mix
+        seeds = lane.take(capacity)
+        mix = lane.mix
         return Batch(lane, seeds, profiles=tuple(mix.chosen.popleft() for _ in seeds) if mix else ())
 
     def _collect(self, future: Future[Any]) -> list[SeedResult]:

@@ -18,7 +18,8 @@ from playground.session.language.faults import DESCRIPTIONS
 INTRODUCTION = (
     "Each line is an example of one kind of event. n1, n2 and so on are servers; c1, c2 and so on are clients."
 )
-SERVERS, CLIENTS = ("n5", "n5 and n6"), ("c5", "c5 and c6")
+SERVERS = ("n5", "n5 and n6")
+CLIENTS = ("c5", "c5 and c6")
 """The subjects of the examples: one node, and several."""
 WIDTH = 100
 """The width of the paragraph that introduces a chapter's terms."""
@@ -101,7 +102,8 @@ def _example(chapter: Chapter, rule: Rule, **given: object) -> Words:
 
 
 def _shown(words: Words, subjects: tuple[str, str], in_full: bool, short: str) -> Iterator[str]:
-    one, several = words.sentence(subjects[0]), words.sentence(subjects[1], plural=True)
+    one = words.sentence(subjects[0])
+    several = words.sentence(subjects[1], plural=True)
     yield f"  {one}"
     if in_full and several != one:
         yield f"    for several nodes: {several}"

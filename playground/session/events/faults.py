@@ -44,7 +44,8 @@ def fault_line(fault: Fault) -> Line:
 
 def values_of(fault: Fault, in_words: Callable[[int], str] = duration) -> dict[str, object]:
     """What the braces in the fault's wording stand for. `in_words` words a time."""
-    values, field = asdict(fault), wording_of(fault).time
+    values = asdict(fault)
+    field = wording_of(fault).time
     if field:
         time = values[field]
         values["time"] = latency_words(time) if isinstance(time, Latency) else in_words(abs(time))

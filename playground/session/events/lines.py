@@ -36,7 +36,8 @@ class Event(Record, frozen=True, omit_defaults=True):
 def event(line: Happening) -> Event:
     """The line as a value for programs."""
     nodes = tuple(line.node.split())
-    sort, said = line.sort.value, sentence(line)
+    sort = line.sort.value
+    said = sentence(line)
     return Event(line.at, nodes, line.service, sort, line.text, line.source, line.rule, line.messages, said)
 
 

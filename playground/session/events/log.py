@@ -91,7 +91,9 @@ class EventLog:
     # ------------------------------------------------------------ turns
 
     def _turn(self, turn: Turn) -> None:
-        log, event, sort = self.services[turn.service], turn.event, None
+        log = self.services[turn.service]
+        event = turn.event
+        sort = None
         if type(event) is Asked:
             log.asks(event.command)
         for effect in turn.effects:
@@ -149,7 +151,8 @@ class EventLog:
 
     def _link_fault(self, at: int, fault: LinkFault) -> None:
         """What is done to several links at one instant shares a line."""
-        line, words = self._links_line, link_words(fault)
+        line = self._links_line
+        words = link_words(fault)
         if line is not None and line.at == at and line.source == self.cause and link_words(self._links[-1]) == words:
             self._links.append(fault)
             place = next((n for n, each in enumerate(reversed(self.lines), 1) if each is line), 0)
@@ -159,7 +162,8 @@ class EventLog:
                 self.lines[-place] = self._links_line
                 return
         self.say(at, *fault_line(fault), self.cause, words=fault_words(fault))
-        self._links, self._links_line = [fault], self.lines[-1]
+        self._links = [fault]
+        self._links_line = self.lines[-1]
 
     # ------------------------------------------------------------ lines
 
@@ -202,7 +206,8 @@ def _joined(earlier: Happening, line: Happening) -> Happening | None:
     """`earlier` with `line` merged into it; None if they do not belong together."""
     if not line.node or earlier.service != line.service or (not line.service and earlier.at != line.at):
         return None
-    age, nodes = line.at - earlier.at, earlier.node.split()
+    age = line.at - earlier.at
+    nodes = earlier.node.split()
     if age < TOGETHER_TIME and _says_the_same(earlier, line) and line.node not in nodes:
         return replace(earlier, node=f"{earlier.node} {line.node}", messages=earlier.messages + line.messages)
     if line.sort is Sort.CLIENT and earlier.sort is Sort.CLIENT and nodes == [line.node] and age < REQUESTS_TIME:

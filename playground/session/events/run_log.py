@@ -68,7 +68,8 @@ class RunLog(EventLog):
         self._noticed = len(self.commands)
         self.cause = ""
         if type(seen) is Injected and new:
-            self.cause, new = new[-1].text, new[:-1]
+            self.cause = new[-1].text
+            new = new[:-1]
         for each in new:
             self.say(each.at, Sort.COMMAND, "", f"command: {each.text}", words=command_words(each.text))
 

@@ -130,7 +130,8 @@ class Builder(Words):
         place = next(
             place for place, each in enumerate(children) if isinstance(each, tuple) or described.subject != "nodes"
         )
-        subject, rest = children[place], children[:place] + children[place + 1 :]
+        subject = children[place]
+        rest = children[:place] + children[place + 1 :]
         rest = [self._service(each) if isinstance(each, Token) and each.type == "NAME" else each for each in rest]
         arguments = described.read(*rest)
         if described.subject == "nodes":
@@ -261,7 +262,8 @@ class Builder(Words):
         """An argument of `function`, which must be known if `kind` is something that a cluster has."""
         if self._names is None:
             return conditions.Word(word)
-        nodes, services = (*self._names.nodes, IT), self._names.services
+        nodes = (*self._names.nodes, IT)
+        services = self._names.services
         known = {
             "NODE": nodes,
             "CLIENT": nodes,

@@ -215,7 +215,8 @@ class ClusterNames:
     """The names in a cluster. Names of stored data are available only with a world."""
 
     def __init__(self, spec: Spec, world: World | None) -> None:
-        self.spec, self.world = spec, world
+        self.spec = spec
+        self.world = world
         self.services = [each.name for each in spec.services]
         names = world.names if world else spec.nodes
         self.nodes = [name for name in names if name not in spec.clients]

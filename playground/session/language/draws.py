@@ -35,7 +35,8 @@ _PATTERNS = {
 
 def write_draw(draw: Draw, services: Sequence[str]) -> str:
     """One line. It names its service if there are several."""
-    on, verb = draw.occasion, "hurry" if draw.amount < 0 else draw.verb
+    on = draw.occasion
+    verb = "hurry" if draw.amount < 0 else draw.verb
     amounts = {"time": write_duration(abs(draw.amount)), "count": draw.amount}
     rest = FORMS[verb].format(node=on.node, target=on.target, name=quote(on.name), number=on.number, **amounts)
     return (f"{on.service}: " if len(services) > 1 else "") + f"{verb} {rest}"

@@ -128,11 +128,13 @@ def _parse(text: str, start: str, where: str, line: int, names: Names | None):  
     except UnexpectedInput as error:
         column, problem = _explain(error, text, start, names)
     except GrammarError as error:
-        column, problem = error.column, problem_of(error.sentence)
+        column = error.column
+        problem = problem_of(error.sentence)
     if (amount := _WITH_COMMA.search(text)) and amount.start() < column <= amount.end():
         raise BadInput(replace(_comma(amount), place=f"{where}, line {line}, column {amount.start() + 1}: ").message)
     if guess := _respelt(text, start, names, "guess"):
-        meant, first_clause = brief(" ".join(guess.split()), LONGEST_GUESS), re.split("; |, as in ", problem.fact)[0]
+        meant = brief(" ".join(guess.split()), LONGEST_GUESS)
+        first_clause = re.split("; |, as in ", problem.fact)[0]
         problem = replace(problem, fact=first_clause, hint=f"; did you mean: {meant}", meant_line=meant)
     raise BadInput(replace(problem, place=f"{where}, line {line}, column {column}: ").message)
 
@@ -299,7 +301,8 @@ def _unreadable(rest: str) -> Problem:
 
 def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Names | None) -> tuple[int, Problem]:
     """Report the misplaced word: the unexpected token, or a misspelt keyword before it that was read as a name."""
-    token, ended = error.token, error.token.type == "$END"
+    token = error.token
+    ended = error.token.type == "$END"
     before = reading.tokens[reading.fitting - 1] if reading.fitting else None
     expected = set(error.accepts or error.expected)
     words = [literals()[each] for each in sorted(expected) if each in literals()]

@@ -73,11 +73,13 @@ def read(
     # A depth-first search. `taken` is a linked list of the tokens so far, the last one first.
     waiting: list[tuple[int, _Stack, Any]] = [(0, automaton.beginning, None)]
     seen: set[tuple[int, _Stack]] = set()
-    furthest, best = 0, None
+    furthest = 0
+    best = None
     while waiting:
         index, stack, taken = waiting.pop()
         if index > furthest:
-            furthest, best = index, taken
+            furthest = index
+            best = taken
         if index == len(tokens):
             if not whole or automaton.after(stack, END):
                 best = taken
@@ -137,7 +139,8 @@ class _Automaton:
 
     def __init__(self, parser: Lark, start: str) -> None:
         tables = parser.parse_interactive("", start=start).parser_state.parse_conf
-        self._actions, self._final = tables.states, tables.end_state
+        self._actions = tables.states
+        self._final = tables.end_state
         self.beginning: _Stack = (tables.start_state,)
 
     def after(self, stack: _Stack, terminal: str) -> _Stack:

@@ -61,7 +61,8 @@ def kinds_in(names: Names | None) -> dict[str, str]:
 
 def no_such(what: str, word: str, words: Iterable[str], known: Iterable[str]) -> str:
     """An error message that suggests the nearest of `words`, or else lists all `known` names."""
-    fact, meant = f'there is no {what} "{brief(word)}"', closest(word, words)
+    fact = f'there is no {what} "{brief(word)}"'
+    meant = closest(word, words)
     fact += "" if meant else f"; there are {', '.join(known)}"
     return Problem(fact, did_you_mean(meant), "unknown", what, brief(word), meant_word=meant).message
 

@@ -33,7 +33,8 @@ from playground.session.plugin.catalogue import (
 )
 from playground.session.plugin.forms import Forms
 
-GRAMMAR, TABLES = Path(__file__).with_name("language.lark"), Path(__file__).with_name("language.json")
+GRAMMAR = Path(__file__).with_name("language.lark")
+TABLES = Path(__file__).with_name("language.json")
 
 
 @cached_per_language
@@ -79,7 +80,8 @@ def _common() -> str:
 
 def load_parser() -> Lark:
     """The parser, made from the grammar if its tables are not there. Raises BadInput if a plug-in does not fit in."""
-    source, found = grammar(), _shipped()
+    source = grammar()
+    found = _shipped()
     plugins = [name for name in all_forms() if name not in forms()]
     try:
         if sentence := next(filter(None, map(_misfit, plugins)), ""):

@@ -147,7 +147,9 @@ class Resolution:
     """Resolves one command. Nodes that it names or has already selected are not selected again."""
 
     def __init__(self, world: World, spec: Spec, rng: RandomStream) -> None:
-        self.world, self.spec, self.rng = world, spec, rng
+        self.world = world
+        self.spec = spec
+        self.rng = rng
         self.servers: tuple[str, ...] = tuple(name for name in world.names if name not in spec.clients)
         self.eligible: tuple[str, ...] = self.servers
         self.taken: list[str] = []
@@ -322,7 +324,8 @@ class Resolution:
         return command
 
     def _at_the_wire(self, command: Ask) -> Ask:
-        client, service = self._of_a_socket(command).client or "", command.service or ""
+        client = self._of_a_socket(command).client or ""
+        service = command.service or ""
         gateway = self.world.machine(client, service)
         if gateway is None:
             raise BadInput(f"{client} is down, so it has no connections")

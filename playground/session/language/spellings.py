@@ -42,7 +42,8 @@ class Spelling(NamedTuple):
     or a value that is fine."""
 
 
-_BEGINS, _ENDS = r"(?<!\S)", r"(?!\S)"
+_BEGINS = r"(?<!\S)"
+_ENDS = r"(?!\S)"
 _NUMBER = r"\d{1,18}(?:\.\d{1,9})?"
 _TIME = rf"{_NUMBER}(?:us|ms|s|min|h)\b"
 _AMOUNT_BEGINS = r"(?<![\w,])(?<!\d\.)"
@@ -356,7 +357,9 @@ class _Search:
     """A depth-first search."""
 
     def __init__(self, stuck_at: StuckAt, spellings: Sequence[Spelling], most_tries: int) -> None:
-        self._stuck_at, self._spellings, self._most_tries = stuck_at, spellings, most_tries
+        self._stuck_at = stuck_at
+        self._spellings = spellings
+        self._most_tries = most_tries
         self._tried: set[str] = set()
 
     def finish(self, line: str, stuck: int, spent: tuple[Spelling, ...] = ()) -> str | None:

@@ -341,7 +341,9 @@ def language() -> Language:
 
 BUILT_IN = Language(tuple(forms().values()))
 """The language without plug-ins, as the reference describes it."""
-COMMANDS, SELECTORS, QUESTIONS = BUILT_IN.commands, BUILT_IN.selectors, BUILT_IN.questions
+COMMANDS = BUILT_IN.commands
+SELECTORS = BUILT_IN.selectors
+QUESTIONS = BUILT_IN.questions
 
 
 def no_such_node(word: str, nodes: tuple[str, ...], listed: tuple[str, ...]) -> str:

@@ -28,7 +28,8 @@ REMOVE_NODE = "remove node"
 def names_of(spec: Spec) -> Names:
     """The names that sentences about this cluster may mention."""
     names = (*spec.nodes, *spec.clients), tuple(each.name for each in spec.services)
-    taken, refuses = (IT, *chain(*names)), partial(_refusal_in, spec)
+    taken = (IT, *chain(*names))
+    refuses = partial(_refusal_in, spec)
     kinds = tuple(each.kind for each in spec.services)
     return Names(*names, refuses, taken, messages_of(spec), checks_of(spec), zones=zone_names(spec), kinds=kinds)
 

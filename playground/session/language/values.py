@@ -94,7 +94,8 @@ def _as_two_names(who: Who) -> Group:
         case InZone(zone):
             return Named(ZONE), Named(zone)
         case But(inner, without):
-            (*before, last), (first, *after) = _as_two_names(inner), _as_two_names(without)
+            (*before, last) = _as_two_names(inner)
+            (first, *after) = _as_two_names(without)
             return *before, But(last, first), *after
         case AnyOf(number, inner):
             first, *after = _as_two_names(inner)

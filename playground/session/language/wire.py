@@ -124,9 +124,11 @@ def usage(verb: str) -> str:
 def wire_arguments(kind: type[Record], arguments: tuple[object, ...]) -> dict[str, object]:
     """The fields of a command, from its arguments. Raises ValueError if they are too many."""
     names = [each for each in ("client", "topic") if issubclass(kind, RequestFault)]
-    places, named = [each for each in kind.__struct_fields__ if each not in names], {}
+    places = [each for each in kind.__struct_fields__ if each not in names]
+    named = {}
     while len(arguments) > 2 and arguments[-2] in names and arguments[-2] not in named:
-        named[str(arguments[-2])], arguments = str(arguments[-1]), arguments[:-2]
+        named[str(arguments[-2])] = str(arguments[-1])
+        arguments = arguments[:-2]
     return dict(zip(places[: len(arguments)], arguments, strict=True)) | named
 
 

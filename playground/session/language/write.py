@@ -44,7 +44,8 @@ def write(command: values.Command) -> str:
 
 def _fault(command: values.OnNodes | values.OnLinks, subject: str) -> str:
     """A description cannot quote its own key: that takes the parser, which is made from the descriptions."""
-    described, arguments = description_of(command), command.arguments
+    described = description_of(command)
+    arguments = command.arguments
     if arguments and "key" in described.grammar.replace("[key]", "key").split():
         arguments = write_key(str(arguments[0])), *arguments[1:]
     return described.written(subject, *arguments)

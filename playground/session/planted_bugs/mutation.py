@@ -92,7 +92,8 @@ def planted(mutation: Mutation) -> Iterator[Probe]:
     Only its code object is replaced, so whoever has imported the function or keeps it in a table has the bug as well.
     """
     function = function_of(mutation)
-    usual, probe = function.__code__, Probe()
+    usual = function.__code__
+    probe = Probe()
     code = _compiled(function, source_of(mutation).text, edited(mutation))
     # The new code runs `"the probe".reached = True`. Replacing that constant by the object needs no global name.
     function.__code__ = code.replace(co_consts=tuple(probe if each == PROBE else each for each in code.co_consts))

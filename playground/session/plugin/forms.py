@@ -33,7 +33,10 @@ class Gives(Record, frozen=True):
     """All answers of the kind `word`; for `anything`, the usual ones, so that a misspelling is noticed."""
 
 
-ANYTHING, NUMBER, TRUTH, NODE = Gives(), Gives("number"), Gives("truth"), Gives("node")
+ANYTHING = Gives()
+NUMBER = Gives("number")
+TRUTH = Gives("truth")
+NODE = Gives("node")
 
 
 class Question(Record, frozen=True):

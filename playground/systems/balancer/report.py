@@ -26,7 +26,8 @@ class BalancerLedger:
     """Jobs by worker, and retries by balancer."""
 
     def __init__(self, world: World, service: str, clients: tuple[str, ...]) -> None:
-        self._world, self.service = world, service
+        self._world = world
+        self.service = service
         self._sent: Counter[str] = Counter()
         self.served: Counter[str] = Counter()
         self.shed: Counter[str] = Counter()

@@ -99,7 +99,8 @@ class BalancerState(ServiceState):
 
     def _trouble(self, name: str) -> Status | None:
         balancer = self.balancers[name]
-        out, working = self.out_of_rotation(balancer), self.servers.reached(name, balancer.pool)
+        out = self.out_of_rotation(balancer)
+        working = self.servers.reached(name, balancer.pool)
         missing = [each for each in balancer.pool if each not in working]
         if not working:
             is_alone = not any(self.servers.reached(other, each.pool) for other, each in self.balancers.items())
@@ -123,7 +124,8 @@ class Settling:
     """Waits until every worker is in rotation and has been idle once. Under load, they are never all idle at once."""
 
     def __init__(self, session: Running, service: str) -> None:
-        self._world, self._service = session.world, service
+        self._world = session.world
+        self._service = service
         self._busy = list(views(self._world, service, WorkerView))
 
     def look(self) -> str | None:

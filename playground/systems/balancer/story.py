@@ -55,9 +55,12 @@ class BalancerNarrator(Narrator):
         name, balancer = next(iter(state.balancers.items()))
         if turn is not None and turn.node == name and cites(turn, rules.POOL):
             self.say(f"{name}'s pool is now {listed(list(balancer.pool), 7)}.", (name,), is_outcome=True)
-        out, router = state.out_of_rotation(balancer), (name, self.world.node(name).booted_at)
+        out = state.out_of_rotation(balancer)
+        router = (name, self.world.node(name).booted_at)
         if router != self._router:
-            self._router, self._out, self._is_overloaded = router, out, False
+            self._router = router
+            self._out = out
+            self._is_overloaded = False
         if new := [each for each in out if each not in self._out]:
             missed = f"{they(new, 'has', 'have')} missed {counted(self.settings.unhealthy_after, 'probe')}"
             self.say(

@@ -57,7 +57,8 @@ def _pool(members: Members, service: ServiceSpec, world: World) -> Pool:
 
 
 class BalancerMachines(Machines):
-    settings, client_settings = BalancerSettings, BalancerClientSettings
+    settings = BalancerSettings
+    client_settings = BalancerClientSettings
     ranges = {
         "balancers": NODES,
         "load_bound": Range(100, 10_000),
@@ -125,7 +126,8 @@ class BalancerMessaging(Messaging):
 
 class BalancerInspection(Inspection):
     roles = ("balancer", "worker")
-    state, narrator = BalancerState, BalancerNarrator
+    state = BalancerState
+    narrator = BalancerNarrator
     holders = staticmethod(BalancerHolders)
     welcome = staticmethod(welcome)
     farewell = staticmethod(farewell)
@@ -134,7 +136,8 @@ class BalancerInspection(Inspection):
     section = staticmethod(section)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
-        fronts, workers = views(world, service, BalancerView), views(world, service, WorkerView)
+        fronts = views(world, service, BalancerView)
+        workers = views(world, service, WorkerView)
         return (
             *(f"{name}: balancer, {counted(view.pending, 'request')} in progress" for name, view in fronts.items()),
             *(f"{name}: worker, {counted(view.queue, 'job')}" for name, view in workers.items()),

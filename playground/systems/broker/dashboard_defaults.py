@@ -5,7 +5,9 @@ from __future__ import annotations
 from playground.session.plugin.showing import Showing
 from playground.systems.broker.workload import BrokerWorkload
 
-TOPIC, GROUP, PARTITIONS = "orders", "billing", 6
+TOPIC = "orders"
+GROUP = "billing"
+PARTITIONS = 6
 CONSUMERS = 2
 """Members of the group at the start. There is a client machine for each partition, since more members would idle."""
 

@@ -171,7 +171,8 @@ def _at_newest_coordinators(
                 continue
             for name, each in by_name.items():
                 if replica.leader_epoch > epochs.get(name, -1):
-                    found[name], epochs[name] = (each, broker), replica.leader_epoch
+                    found[name] = (each, broker)
+                    epochs[name] = replica.leader_epoch
     return found
 
 

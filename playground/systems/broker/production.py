@@ -18,8 +18,10 @@ from playground.systems.broker.real_setting_names import SPELLING
 from playground.systems.broker.settings import REAL_TIMINGS
 from playground.systems.broker.workload import BrokerWorkload
 
-TOPIC, GROUP = "orders", "billing"
-CONSUMERS, SPARE_CONSUMERS = 2, 5
+TOPIC = "orders"
+GROUP = "billing"
+CONSUMERS = 2
+SPARE_CONSUMERS = 5
 """As in the other named clusters, so that a script means the same in all."""
 
 

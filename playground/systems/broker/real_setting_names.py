@@ -145,7 +145,8 @@ NOTATIONS = {
 def completed(changes: Changes) -> dict[str, Any]:
     """The timeouts that move with one that is given under Kafka's name, unless they are given too."""
     found = {}
-    shortest, longest = "controller_election_timeout_shortest", "controller_election_timeout_longest"
+    shortest = "controller_election_timeout_shortest"
+    longest = "controller_election_timeout_longest"
     if shortest in changes.real:
         found[longest] = changes.before(longest) + changes.after(shortest) - changes.before(shortest)
     wait = changes.after("replica_fetch_wait_max")

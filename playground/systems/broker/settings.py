@@ -89,7 +89,8 @@ def _check_brokers(table: Table, settings: BrokerSettings, nodes: tuple[str, ...
     if settings.racks and len(settings.racks) < len(nodes):
         sentence = f"there are {len(nodes)} nodes and {len(settings.racks)} racks; name one for each node, in order"
         raise table.wrong("racks", sentence)
-    shortest, longest = settings.controller_election_timeout_shortest, settings.controller_election_timeout_longest
+    shortest = settings.controller_election_timeout_shortest
+    longest = settings.controller_election_timeout_longest
     if shortest > longest:
         raise table.wrong("controller_election_timeout_shortest", "the shortest timeout is longer than the longest")
     if settings.broker_heartbeat_interval >= settings.broker_session_timeout:

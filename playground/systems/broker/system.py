@@ -91,8 +91,10 @@ GLOSSARY = {
 
 
 class BrokerMachines(Machines):
-    settings, ranges = BrokerSettings, RANGES
-    client_settings, client_ranges = BrokerClientSettings, CLIENT_RANGES
+    settings = BrokerSettings
+    ranges = RANGES
+    client_settings = BrokerClientSettings
+    client_ranges = CLIENT_RANGES
     variables = VARIABLES
     validate = staticmethod(check)
     implied = staticmethod(implied)
@@ -149,7 +151,8 @@ class BrokerInspection(Inspection):
     selectors = PLACES
     recovery = ("rebalances", "reassignments")
     recovery_in = staticmethod(recovery_in)
-    state, narrator = BrokerState, BrokerNarrator
+    state = BrokerState
+    narrator = BrokerNarrator
     holders = staticmethod(BrokerHolders)
     select = staticmethod(place)
     welcome = staticmethod(welcome)

@@ -68,8 +68,12 @@ class BrokerOperations(Operations):
     """Creates the requests. A transaction's number decides whether it is aborted, without a random choice."""
 
     def __init__(self, workload: BrokerWorkload) -> None:
-        self._topic, self._batch, self._records = workload.topic, workload.batch, max(1, workload.records)
-        self._aborted, self._poll, self._acks = workload.aborted, workload.poll, workload.acks
+        self._topic = workload.topic
+        self._batch = workload.batch
+        self._records = max(1, workload.records)
+        self._aborted = workload.aborted
+        self._poll = workload.poll
+        self._acks = workload.acks
         self._round_robin = workload.round_robin
         self._transactions = self._singles = 0
         self._stepwise = getattr(workload, "stepwise", 0)  # A flat workload lacks it.
@@ -94,7 +98,8 @@ class BrokerOperations(Operations):
     def learn(self, command: Record, result: Record) -> None:
         if isinstance(command, BeginTransaction | CommitTransaction | AbortTransaction):
             is_open = isinstance(command, BeginTransaction) and isinstance(result, Ok)
-            self._waits, self._left = False, self._records if is_open else None
+            self._waits = False
+            self._left = self._records if is_open else None
 
     def last(self) -> Record | None:
         """The end of an open stepwise transaction, during which the consumer has polled by itself already. Otherwise

@@ -69,7 +69,9 @@ class KeeperHolders(Holders):
 
 
 def _belongings(state: State, ephemerals: Iterable[str]) -> Belongings:
-    locks, queues, others = [], [], []
+    locks = []
+    queues = []
+    others = []
     for path in sorted(ephemerals):
         match contenders([name_of(path)], *LockRecipe.rivals, *ElectionRecipe.rivals):
             case [own] if _has_turn(state, parent_of(path), own):

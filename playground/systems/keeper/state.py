@@ -43,7 +43,8 @@ class KeeperState(ElectionState):
     blocking = ("lock", "elect", "barrier enter", "barrier leave", "dequeue")
     refusals = (*(error.name for error in ANSWERS), FENCED)
     timer = "zab silence"
-    term_noun, quorum_noun = "epoch", "quorum"
+    term_noun = "epoch"
+    quorum_noun = "quorum"
     outsider = "is an observer, which has no vote"
     can_add_voters = False
 
@@ -113,7 +114,8 @@ class KeeperState(ElectionState):
         machine = lookup.client_of(self.world, client, self.service)
         if not isinstance(machine, JavaClient) or not self.servers.runs(client) or machine.state.status == "closed":
             return None
-        own, servers = machine.state, self.servers
+        own = machine.state
+        servers = self.servers
         if not own.connection or servers.refuses(own.server):
             return Cause(Reason.RECONNECTING)
         if self._is_exiting(own.server):
@@ -201,8 +203,10 @@ class KeeperSettling:
     """Waits until a leader broadcasts, a new write is on every server, and every client is connected."""
 
     def __init__(self, session: Running, service: str) -> None:
-        self._session, self._service = session, service
-        self._written, self._reached = False, ZERO
+        self._session = session
+        self._service = service
+        self._written = False
+        self._reached = ZERO
         self._probe = Probe(session, service, RETRY)
         self._looked_at = -LOOK
         self._unrest = ""

@@ -108,7 +108,8 @@ INTERRUPTED = (
 
 
 class KeeperMachines(Machines):
-    settings, ranges = KeeperSettings, RANGES
+    settings = KeeperSettings
+    ranges = RANGES
     client_settings = KeeperClientSettings
     client_ranges = CLIENT_RANGES
     variables = (VOTERS,)
@@ -156,7 +157,8 @@ class KeeperInspection(Inspection):
     role_aliases = ("leader", "follower")
     roles = (*role_aliases, *FORMS.roles)
     selectors = PLACES
-    state, narrator = KeeperState, KeeperNarrator
+    state = KeeperState
+    narrator = KeeperNarrator
     holders = staticmethod(KeeperHolders)
     select = staticmethod(place)
     section = staticmethod(section_of)

@@ -21,7 +21,12 @@ from algorithms.units import MS
 
 T = TypeVar("T")
 
-SHARED, SEMAPHORE, ELECTION, BARRIER, GROUP, QUEUE = "/shared", "/semaphore", "/vote", "/barrier", "/team", "/jobs"
+SHARED = "/shared"
+SEMAPHORE = "/semaphore"
+ELECTION = "/vote"
+BARRIER = "/barrier"
+GROUP = "/team"
+QUEUE = "/jobs"
 RESOURCE = "report"
 """The holders of all locks write to it, so many tokens are outdated and must be rejected."""
 LEAVING: dict[type, type] = {c.Lock: c.Unlock, c.Elect: c.Resign, c.EnterBarrier: c.LeaveBarrier, c.Join: c.Leave}
@@ -66,7 +71,8 @@ class RecipeRequests:
         if self._open is not None:
             self._waited += 1
             return self._interruption(self._open, choices, value)
-        self._open, self._waited = self._step(choices, value), 0
+        self._open = self._step(choices, value)
+        self._waited = 0
         return self._open
 
     def last(self) -> Record | None:
@@ -135,12 +141,15 @@ def unusual(choices: Choices, value: str, logs_in: bool) -> Record:
     """An operation on a few znodes of every kind, with ACLs, versions and watches of every kind."""
     parent = choices.of((*PARENTS, PARENTS[0]))
     child = f"{parent}/{choices.of('aab')}"
-    path, version = choices.of((parent, child)), choices.of((-1, -1, 0, 1))
+    path = choices.of((parent, child))
+    version = choices.of((-1, -1, 0, 1))
     acl = choices.of((OPEN_ACL, choices.of(ACLS)))
     mode = choices.of((Mode.PERSISTENT, Mode.CONTAINER, Mode.CONTAINER, Mode.EPHEMERAL, Mode.PERSISTENT_WITH_TTL))
     ttl = 300 * MS if mode is Mode.PERSISTENT_WITH_TTL else 0
-    create, change = c.Create(path, value, mode, acl, ttl), c.SetData(path, value, version)
-    delete, recursive = c.Delete(path, version), c.AddWatch(parent, WatchMode.PERSISTENT_RECURSIVE)
+    create = c.Create(path, value, mode, acl, ttl)
+    change = c.SetData(path, value, version)
+    delete = c.Delete(path, version)
+    recursive = c.AddWatch(parent, WatchMode.PERSISTENT_RECURSIVE)
     special = (c.AddWatch(path), recursive, c.RemoveWatches(path), *[c.AddAuth("digest", LOGIN)] * (3 * logs_in))
     return choices.of((
         create, create, create, c.Create(child, value, Mode.EPHEMERAL), delete, delete, c.Delete(child), change,

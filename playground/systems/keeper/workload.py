@@ -22,7 +22,9 @@ from playground.systems.keeper.varied_requests import Choices, RecipeRequests, u
 
 LOCK = "/lock"
 """The path of the lock that a workload takes."""
-ELECTION, QUEUE, GROUP = "/election", "/queue", "/group"
+ELECTION = "/election"
+QUEUE = "/queue"
+GROUP = "/group"
 RESOURCE = "ledger"
 """The resource that the lock protects."""
 CONTRADICTIONS = (Error.NONODE.reason, Error.NODEEXISTS.reason)
@@ -82,8 +84,10 @@ class KeeperOperations(Operations):
     """Creates the requests. The key k3 becomes the znode /k3."""
 
     def __init__(self, workload: KeeperWorkload) -> None:
-        self._ephemeral, self._watched = workload.ephemeral, workload.watched
-        self._careful, self._logs_in = workload.careful, bool(getattr(workload, "logins", ()))
+        self._ephemeral = workload.ephemeral
+        self._watched = workload.watched
+        self._careful = workload.careful
+        self._logs_in = bool(getattr(workload, "logins", ()))
         self._remembers = getattr(workload, "remembers", False)
         self._creates = self._reads = self._locks = self._sets = 0
         self._second_half: Record | None = None
@@ -158,7 +162,8 @@ class KeeperOperations(Operations):
 
     def _recipe(self, f: str, value: str) -> Record:
         """One recipe ends before the next begins: a leader and a lock's holder could otherwise wait for each other."""
-        command, self._second_half = self._second_half, None
+        command = self._second_half
+        self._second_half = None
         if command is not None:
             return command
         if f == "lock" or self._locks % 3:

@@ -17,7 +17,10 @@ class PaxosState(ElectionState):
     """Phase 1 is the election. A ballot is named by its round."""
 
     title = "Paxos"
-    term_noun, vote_noun, voters_noun, quorum_noun = "ballot", "promise", "acceptors", "quorum"
+    term_noun = "ballot"
+    vote_noun = "promise"
+    voters_noun = "acceptors"
+    quorum_noun = "quorum"
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:
@@ -38,7 +41,8 @@ class PaxosState(ElectionState):
 
     def voter(self, machine: PaxosMachine) -> Voter:
         state = machine.state
-        configuration, role = state.configuration_for(state.commit_index + 1), ROLES[state.role]
+        configuration = state.configuration_for(state.commit_index + 1)
+        role = ROLES[state.role]
         quorums = state.quorums_among(configuration)
         change = state.leading.change if state.leading is not None else None
         return Voter(

@@ -53,7 +53,8 @@ if TYPE_CHECKING:
 
 def _last_change(saved: Saved, alpha: int) -> int:
     """The last slot on a disk for which acceptors count that were replaced; 0 if there is none."""
-    snapshot, log = saved.cell("snapshot"), saved.journal("log")
+    snapshot = saved.cell("snapshot")
+    log = saved.journal("log")
     proposals = [each for each in (log.records if log is not None else ()) if isinstance(each, Proposal)]
     slots = [each.slot + alpha - 1 for each in proposals if isinstance(each.value, Configuration)]
     if isinstance(snapshot, Snapshot):
@@ -109,7 +110,8 @@ class PaxosMessaging(Messaging):
 
 class PaxosInspection(LogInspection):
     roles = ("leader", "follower", "preparing", "outsider")
-    state, narrator = PaxosState, PaxosNarrator
+    state = PaxosState
+    narrator = PaxosNarrator
     holders = staticmethod(LogHolders)
     section = staticmethod(section_of)
 

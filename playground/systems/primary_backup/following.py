@@ -23,9 +23,13 @@ class PrimaryTracer(Tracer):
 
     def __init__(self, trail: Trail, command: kv.Command) -> None:
         super().__init__(trail)
-        self._command, self._tries = command, Tries(trail, "primary")
-        self.key, self.label, self.is_write = command.key, label_of(command), not isinstance(command, kv.Get)
-        self._noun, self._identity = noun_of(command), ("", 0)
+        self._command = command
+        self._tries = Tries(trail, "primary")
+        self.key = command.key
+        self.label = label_of(command)
+        self.is_write = not isinstance(command, kv.Get)
+        self._noun = noun_of(command)
+        self._identity = ("", 0)
         self._holders: dict[str, int] = {}
         """By server: the first version of its state that had the write."""
         self._order = (0, "", 0)
@@ -43,7 +47,9 @@ class PrimaryTracer(Tracer):
         return session.first_unanswered > sequence or any(each.sequence == sequence for each in session.results)
 
     def take(self, turn: Turn) -> None:
-        node, event, machine = turn.node, turn.event, self.trail.machine(turn.node)
+        node = turn.node
+        event = turn.event
+        machine = self.trail.machine(turn.node)
         if node == self.trail.client:
             self._tries.take(turn, self._leading())
         if not isinstance(machine, PrimaryBackupMachine):
@@ -61,7 +67,8 @@ class PrimaryTracer(Tracer):
                 self._answers(node, response)
 
     def _look_at_state(self, turn: Turn, machine: PrimaryBackupMachine) -> None:
-        node, has_it = turn.node, self._has_it(machine.state)
+        node = turn.node
+        has_it = self._has_it(machine.state)
         if has_it:
             self._order = max(self._order, machine.state.order)
         if has_it and node not in self._holders:
@@ -82,7 +89,8 @@ class PrimaryTracer(Tracer):
         """The primary goes by its acknowledgements. Its answer leaves only after its own disk has synced."""
         if self.trail.world.node(node).disk.peek(self.trail.service).blocked or self.trail.is_refused(node):
             return
-        backups, holders = self.trail.machine(node).backups, filter(None, map(self.trail.machine, self.holders()))
+        backups = self.trail.machine(node).backups
+        holders = filter(None, map(self.trail.machine, self.holders()))
         is_alone = self.is_write and all(each.is_primary for each in holders)  # A dead predecessor is no backup.
         if not self.is_write:
             text = f"{node} answers from its own state: {holds(self.key, response.value)}."

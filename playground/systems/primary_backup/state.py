@@ -27,7 +27,8 @@ def views(world: World, service: str) -> dict[str, PrimaryBackupView]:
 class PrimaryBackupState(ServiceState):
     """Two primaries serve their clients well, and are the worst that can happen."""
 
-    title, term_noun = "primary-backup", "epoch"
+    title = "primary-backup"
+    term_noun = "epoch"
     has_leaders = True
 
     @classmethod
@@ -68,7 +69,8 @@ class PrimaryBackupState(ServiceState):
 
     @property
     def status(self) -> Status:
-        members, primaries = self.machines, self.primaries
+        members = self.machines
+        primaries = self.primaries
         if len(primaries) > 1:
             sentence = f"{listed(primaries, 3)} each act as primary, on their own data."
             return Status(Health.DEGRADED, "split brain", sentence)

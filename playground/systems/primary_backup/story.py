@@ -48,7 +48,8 @@ class PrimaryBackupNarrator(Narrator):
             self._tell_turn(state, turn)
 
     def _tell_turn(self, state: PrimaryBackupState, turn: Turn) -> None:
-        name, machine = turn.node, state.machines[turn.node]
+        name = turn.node
+        machine = state.machines[turn.node]
         if cites(turn, rules.TAKE_OVER):
             rivals = [each for each in state.primaries if each != name]
             silence = self.world.now - self.timer_set[name] if name in self.timer_set else machine.patience
@@ -62,7 +63,8 @@ class PrimaryBackupNarrator(Narrator):
             )
             self._has_begun = True
         elif cites(turn, rules.GIVE_WAY):
-            winner, self.timer_set[name] = machine.state.primary, turn.at
+            winner = machine.state.primary
+            self.timer_set[name] = turn.at
             text = f"{name} gives way to {winner} and drops any writes that {winner} lacks."
             self.say(text, (name, winner), Health.DEGRADED, is_outcome=True)
         elif self.settings.replication != "asynchronous":  # Otherwise it has never waited.

@@ -58,7 +58,8 @@ class PrimaryBackupMessaging(Messaging):
 
 class PrimaryBackupInspection(Inspection):
     roles = ("primary", "backup")
-    state, narrator = PrimaryBackupState, PrimaryBackupNarrator
+    state = PrimaryBackupState
+    narrator = PrimaryBackupNarrator
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
         return tuple(

@@ -26,7 +26,8 @@ from playground.systems.raft.wiped import guard_start
 
 def implied_by_election_timeout(service: ServiceSpec, asked: Mapping[str, Any]) -> Iterator[str]:
     """The settings that follow --election-timeout in etcd. One that the user has changed before stays."""
-    settings, client = service.settings, service.client
+    settings = service.settings
+    client = service.client
     if "election_timeout_shortest" not in asked:
         return
     if not isinstance(settings, RaftSettings) or not isinstance(client, LogClientSettings):

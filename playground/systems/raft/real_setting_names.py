@@ -18,7 +18,8 @@ UNMODELLED = """
 
 def completed(changes: Changes) -> dict[str, Any]:
     """etcd waits for up to twice its election timeout. In production, `Production.derived` sees to that."""
-    shortest, longest = "election_timeout_shortest", "election_timeout_longest"
+    shortest = "election_timeout_shortest"
+    longest = "election_timeout_longest"
     if shortest not in changes.real or longest in changes.values or changes.cluster.get("production"):
         return {}
     return {longest: 2 * changes.after(shortest)}

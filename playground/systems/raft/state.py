@@ -63,7 +63,8 @@ class RaftState(ElectionState):
 
     def voter(self, machine: RaftMachine) -> Voter:
         state = machine.state
-        configuration, is_asking = state.configuration, state.role == "pre_candidate"
+        configuration = state.configuration
+        is_asking = state.role == "pre_candidate"
         quorums = tuple((half, len(half) // 2 + 1) for half in (configuration.voters, configuration.old_voters) if half)
         return Voter(
             role=ASKING if is_asking else state.role,

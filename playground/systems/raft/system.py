@@ -73,8 +73,10 @@ if TYPE_CHECKING:
 
 def _last_change(saved: Saved, first: Configuration) -> tuple[tuple[int, int], int]:
     """The last term and index on a disk, and an index by which it has its last configuration; 0 for the `first`."""
-    snapshot, log = saved.cell("snapshot"), saved.journal("log")
-    end, change = (0, 0), 0
+    snapshot = saved.cell("snapshot")
+    log = saved.journal("log")
+    end = (0, 0)
+    change = 0
     if isinstance(snapshot, Snapshot):
         end = snapshot.last_included_term, snapshot.last_included_index
         change = snapshot.last_included_index if snapshot.configuration != first else 0
@@ -162,7 +164,8 @@ class RaftMessaging(Messaging):
 
 class RaftInspection(LogInspection):
     roles = ("leader", "follower", "candidate", "pre_candidate")
-    state, narrator = RaftState, RaftNarrator
+    state = RaftState
+    narrator = RaftNarrator
     holders = staticmethod(LogHolders)
     section = staticmethod(vacancy_section)
 

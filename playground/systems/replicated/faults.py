@@ -35,7 +35,8 @@ class LogFaults:
         """Reduce the voters for a while."""
         servers = draws.shuffled(draws.servers)
         count = draws.between(1 if self._is_drastic else min(3, len(servers)), len(servers))
-        fewer, again = StepAction(_only(servers[:count])), Ask(Members((Some(Choice.ALL),)))
+        fewer = StepAction(_only(servers[:count]))
+        again = Ask(Members((Some(Choice.ALL),)))
         if self._is_drastic and draws.sometimes(0.5):
             others = servers[-draws.between(1, len(servers)) :]
             return fewer, StepAction(_only(others), lasts // 2), StepAction(again, lasts - lasts // 2)

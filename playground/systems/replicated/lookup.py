@@ -37,7 +37,8 @@ def survivor(world: World, service: str, voters: tuple[str, ...]) -> str | None:
 
     No server can tell a lost quorum from a slow one, so this is the operator's decision, who sees the whole cluster.
     """
-    views, blocked = log_views(world, service), world.network.blocked
+    views = log_views(world, service)
+    blocked = world.network.blocked
     for name, view in views.items():
         reached = [other for other in views if not blocked(name, other) and not blocked(other, name)]
         if name in view.voters and all(sum(map(reached.count, group)) >= needed for group, needed in view.electorates):

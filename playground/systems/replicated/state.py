@@ -21,9 +21,11 @@ class LogSettling:
     """Waits until there is a leader, a new write commits, and every voter that can start has applied it."""
 
     def __init__(self, session: Running, service: str) -> None:
-        self._session, self._service = session, service
+        self._session = session
+        self._service = service
         self._probe = Probe(session, service, RETRY)
-        self._written, self._reached = False, 0
+        self._written = False
+        self._reached = 0
 
     def look(self) -> str | None:
         if not self._written:

@@ -14,7 +14,8 @@ from playground.session.plugin.spelling import Changes, Notation, Spelling
 
 PERCENTILE_99 = 10 * MS
 """The time that stands for the 99th percentile of a replica's reads."""
-QUORUM, ALL = "QUORUM", "ALL"
+QUORUM = "QUORUM"
+ALL = "ALL"
 LEVELS = {
     "ONE": 1, QUORUM: QUORUM, ALL: ALL, "TWO": 2, "THREE": 3,
     "LOCAL_ONE": 1, "LOCAL_QUORUM": QUORUM, "EACH_QUORUM": QUORUM,

@@ -31,7 +31,8 @@ def range_names(ring: HashRing) -> tuple[str, ...]:
 
 def range_of(world: World, service: ServiceSpec, command: Record) -> tuple[str, ...]:
     """The range of the command's key; none while no server is up to say what the ranges are."""
-    ring, settings = table(world, service.name), service.settings
+    ring = table(world, service.name)
+    settings = service.settings
     if ring is None or not ring.members or not isinstance(command, Read | Write | Delete):
         return ()
     assert isinstance(settings, RingSettings), f"A ring is set by RingSettings, not by {settings}."

@@ -131,7 +131,8 @@ class RingState(ServiceState):
     def change(self) -> Change:
         """What the coming members lack of the present keys. It hashes every key."""
         keys = live_keys(self.stores.values(), self.settings)
-        before, after = self.ring.members, self.ring.coming
+        before = self.ring.members
+        after = self.ring.coming
         return Change(before, after, movement(keys, before, after, self.settings))
 
     @property
@@ -187,8 +188,10 @@ class RingState(ServiceState):
     @cached_property
     def shortage(self) -> Status | None:
         """Why writes fail, if they must. Reads may still succeed, so the clients' answers need not show it."""
-        settings, full = self.settings, self.servers.full(self.ring.everyone)
-        able, w = [{*side} - {*full} for side in self.sides], settings.w
+        settings = self.settings
+        full = self.servers.full(self.ring.everyone)
+        able = [{*side} - {*full} for side in self.sides]
+        w = settings.w
         if (most := max(map(len, able), default=0)) < w:
             sentence = f"A write needs {w} nodes, and only {most} {'member runs' if most == 1 else 'members run'}."
             if full:
@@ -227,8 +230,10 @@ class RingState(ServiceState):
         if not self.present:
             noun = "member" if any(map(self.servers.runs, self.states)) else "node"
             return Status(Health.DOWN, f"no {noun} runs", f"No {noun} is running.")
-        status, voters = self._with_eviction(self._activity()), self.ring.names
-        able, needed = {*voters} - {*self.servers.full(voters)}, len(voters) // 2 + 1
+        status = self._with_eviction(self._activity())
+        voters = self.ring.names
+        able = {*voters} - {*self.servers.full(voters)}
+        needed = len(voters) // 2 + 1
         is_blocked = self.settings.membership == "agreed" and all(len(able & {*side}) < needed for side in self.sides)
         if is_blocked and any(isinstance(it.command, ChangeCommand) for c in self._clients() for it in c.outstanding):
             status = replace(status, sentence=f"A change of members waits: {needed} of {len(voters)} must agree.")
@@ -279,7 +284,8 @@ class RingState(ServiceState):
             return Status(Health.OK, "healthy", sentence, "rebalance")
         if transfer := self._transfer():
             return transfer
-        copies, nodes = min(self.settings.n, len(self.present)), counted(len(self.present), "node")
+        copies = min(self.settings.n, len(self.present))
+        nodes = counted(len(self.present), "node")
         if short := self.keys_short_of_copies:
             sentence = f"{counted(short, 'key')} {'has' if short == 1 else 'have'} fewer than {copies} copies."
             return Status(Health.DEGRADED, "copies are missing", sentence)
@@ -350,7 +356,8 @@ class RingState(ServiceState):
         idle = [name for name in undecided if not self.servers.runs(name)]
         due, watcher, name = next(iter(self._verdicts(idle)), (0, "", ""))
         if due > self.world.now and (timer := self.world.timer(watcher, self.service, f"suspicion {name}")):
-            spent, limit = lasting(self.world.now - timer.set_at), lasting(due - timer.set_at)
+            spent = lasting(self.world.now - timer.set_at)
+            limit = lasting(due - timer.set_at)
             sentence = f"{watcher} has suspected {name} for {spent}; at {limit} a suspect counts as dead."
         elif idle != undecided:
             return self._absence()  # Other nodes vouch for it, so it may never count as dead.
@@ -389,15 +396,19 @@ class RingState(ServiceState):
     def _hand_off(self) -> Status:
         timers = (self.world.timer(name, self.service, "hints") for name in self.holders(self.owed))
         due = max((timer.due for timer in timers if timer is not None), default=0)
-        hints, targets = counted(self.owed.total(), "hint"), listed(self.targets(self.owed))
+        hints = counted(self.owed.total(), "hint")
+        targets = listed(self.targets(self.owed))
         rest = f"; {self.servers.absence(self.missing)}" if self.missing else ""
         sentence = f"{hints} must still go to {targets}{rest}."
         return Status(Health.DEGRADED, "hints to hand back", sentence, "hand-off", due=due)
 
     def _rebalance(self) -> Status:
-        (arrived, total), servers, ring = self.copies, self.servers, self.ring
+        (arrived, total) = self.copies
+        servers = self.servers
+        ring = self.ring
         count = f"{arrived:,} of {copies_of(total)} {'has' if 1 in (arrived, total) else 'have'} arrived"
-        full, idle = servers.full(ring.everyone), [name for name in self.missing if not servers.runs(name)]
+        full = servers.full(ring.everyone)
+        idle = [name for name in self.missing if not servers.runs(name)]
         if blocked := blocked_move(ring, self.states, idle, self.settings):
             return Status(Health.DEGRADED, HELD_UP, blocked.sentence(servers))
         if full or idle:
@@ -445,7 +456,8 @@ def unrest(world: World, service: str, may_differ: bool = False, hint_age: int =
 
 
 def _unrest(world: World, service: str, may_differ: bool, hint_age: int) -> Iterator[str]:
-    states, ring = servers(world, service), table(world, service)
+    states = servers(world, service)
+    ring = table(world, service)
     if ring is None:
         yield f"no server of {service} is up"
         return
@@ -506,7 +518,8 @@ def backlog(world: World, service: str) -> dict[Hashable, int]:
     reference = newest(world, service)
     if reference is None:
         return {}
-    states, epoch = servers(world, service), reference.ring.epoch
+    states = servers(world, service)
+    epoch = reference.ring.epoch
     missing = misplaced = 0
     for key in {key: None for state in states.values() for key in state.storage.keys}:
         homes = {*reference.homes(key)}
@@ -527,7 +540,8 @@ class RingSettling:
     """Waits until a new write can be read, no node is suspected, nothing moves, and all replicas are equal."""
 
     def __init__(self, session: Running, service: str) -> None:
-        self._session, self._service = session, service
+        self._session = session
+        self._service = service
         self._written_at = 0
         self._written = self._read = False
         self._probe = Probe(session, service, RETRY)
@@ -588,7 +602,8 @@ class RingSettling:
             outcome = self._probe.ask(f"get {PROBE_KEY}")
             self._read = isinstance(outcome, Found) and str(self._written_at) in outcome.values
         elif isinstance(self._probe.ask(f'put {PROBE_KEY} "{self._session.world.now}"'), Ok):
-            self._written, self._written_at = True, self._probe.asked_at
+            self._written = True
+            self._written_at = self._probe.asked_at
             self._probe.hurry()
 
     def why_not(self) -> str:

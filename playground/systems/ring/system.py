@@ -117,8 +117,10 @@ GLOSSARY = {
 
 
 class RingMachines(Machines):
-    settings, ranges = RingSettings, RANGES
-    client_settings, client_ranges = RingClientSettings, CLIENT_RANGES
+    settings = RingSettings
+    ranges = RANGES
+    client_settings = RingClientSettings
+    client_ranges = CLIENT_RANGES
     variables = VARIABLES
     validate = staticmethod(check)
     preload = staticmethod(preload)
@@ -168,7 +170,8 @@ class RingInspection(Inspection):
     recovery = ("hints", "copied-keys")
     recovery_in = staticmethod(recovery_in)
     removed_in = staticmethod(removed_in)
-    state, narrator = RingState, RingNarrator
+    state = RingState
+    narrator = RingNarrator
     holders = staticmethod(RingHolders)
     select = staticmethod(place)
     value = staticmethod(value)

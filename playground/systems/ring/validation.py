@@ -106,7 +106,8 @@ def _settings(service: ServiceSpec) -> RingSettings:
 
 def _reach(asked_n: int, what: str, asked: int, usual: int, service: ServiceSpec, ring: Ring) -> None:
     """`what` is R or W. Only values in the request are checked; the servers check their own settings."""
-    n, count = asked_n or _settings(service).n, asked or usual
+    n = asked_n or _settings(service).n
+    count = asked or usual
     if asked_n > len(ring.members):
         raise BadInput(f"N = {n} is more than the ring's {len(ring.members)} members")
     if count > n and (asked or asked_n):

@@ -38,7 +38,8 @@ class SynodSteps(QuorumReaction):
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
         if isinstance(trail.command, Propose):
-            self.is_write, self.label = True, shown(trail.command.value)
+            self.is_write = True
+            self.label = shown(trail.command.value)
         elif isinstance(trail.command, Learn):
             self.label = "learn"
 
@@ -91,7 +92,8 @@ class SynodSteps(QuorumReaction):
     # ------------------------------------------------------------ proposers
 
     def _take_proposer(self, turn: Turn, server: SynodMachine, note: Note) -> None:
-        name, facts = turn.node, values(note)
+        name = turn.node
+        facts = values(note)
         if note.rule == rules.PHASE_1A.id:
             needs = f"it needs promises from {server.quorums.phase_1} of the {len(server.acceptors)} acceptors"
             text = f"Phase 1a: {name} begins ballot {facts['ballot']} and sends Prepare, since {needs}."
@@ -113,7 +115,8 @@ class SynodSteps(QuorumReaction):
     def _take_acceptor(self, turn: Turn, request: Record) -> None:
         if not isinstance(request, Prepare | Accept):
             return
-        kind, ballot = type(request), request.ballot
+        kind = type(request)
+        ballot = request.ballot
         if self.is_repeating and not self.actors((kind, ballot)):
             return  # Of a duel's last ballots, the Accept that was told still gets its answer.
         answer = next(message for each in (Promise, Accepted, Nack) for _, message in sends(turn, each))
@@ -149,7 +152,8 @@ class SynodSteps(QuorumReaction):
             self.merge(turn, (SynodResponse, turn.node), lambda _: text)
 
     def _tell_choice(self, turn: Turn, server: SynodMachine, note: Note) -> None:
-        value, ballot = shown(values(note)["value"]), values(note)["ballot"]
+        value = shown(values(note)["value"])
+        ballot = values(note)["ballot"]
         count = f"{len(values(note)['acceptors'])} of the {len(server.acceptors)} acceptors"
 
         def sentence(nodes: Sequence[str]) -> str:
@@ -169,7 +173,8 @@ class SynodSteps(QuorumReaction):
         """What a proposer waits for, if no proposer reaches its quorum."""
         found = []
         for name, server in self._working().items():
-            phase, reached = server.proposer.phase, len(self.within_reach(name, server.acceptors))
+            phase = server.proposer.phase
+            reached = len(self.within_reach(name, server.acceptors))
             if phase == "idle":
                 continue
             needed = server.quorums.phase_2 if phase == "accept" else server.quorums.phase_1
@@ -183,7 +188,8 @@ class SynodSteps(QuorumReaction):
         return bool(self.trail.steps and self._shortage())
 
     def unfinished(self) -> str:
-        trail, servers = self.trail, self._working()
+        trail = self.trail
+        servers = self._working()
         if trying := [name for name, each in servers.items() if each.proposer.phase != "idle"]:
             return self._shortage() or f"{they(trying, 'is', 'are')} still trying to get a value chosen."
         asking = [name for name in servers if trail.world.timer(name, trail.service, LEARN) is not None]
@@ -246,7 +252,9 @@ class SynodSteps(QuorumReaction):
 
 def _proposal(server: SynodMachine, note: Note) -> str:
     """Phase 2a, with the reason for the value."""
-    facts, value, wanted = values(note), shown(values(note)["value"]), server.proposer.wanted
+    facts = values(note)
+    value = shown(values(note)["value"])
+    wanted = server.proposer.wanted
     promises = f"Phase 2a: {server.name} has promises from {listed(facts['acceptors'], 5)}"
     if server.proposer.adopted is None:
         return f"{promises}, and none reports a value, so it sends Accept with its own, {value}."

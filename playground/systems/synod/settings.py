@@ -34,7 +34,8 @@ def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
 
 def _check_quorums(table: Table, settings: SynodSettings, acceptors: int) -> None:
     """Check that every phase-1 quorum intersects every phase-2 quorum."""
-    first, second = settings.quorums(acceptors).phase_1, settings.quorums(acceptors).phase_2
+    first = settings.quorums(acceptors).phase_1
+    second = settings.quorums(acceptors).phase_2
     if first + second <= acceptors and not settings.allow_broken_quorums:
         key = "phase_2_quorum" if "phase_2_quorum" in table.values else "phase_1_quorum"
         raise table.wrong(

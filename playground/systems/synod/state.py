@@ -103,10 +103,12 @@ class SynodState(ServiceState):
     @property
     def status(self) -> Status:
         """Servers that have learned the value need no quorum to tell it."""
-        usual, missing = super().status, self.servers.missing(self.voters)
+        usual = super().status
+        missing = self.servers.missing(self.voters)
         if usual.health is Health.DOWN:
             return usual
-        present, full = [name for name in self.voters if name not in missing], self.servers.full(self.voters)
+        present = [name for name in self.voters if name not in missing]
+        full = self.servers.full(self.voters)
         if len(self.chosen) > 1:
             many = "several" if self.chosen[2:] else "two"
             return Status(Health.DEGRADED, f"{many} values chosen", f"Agreement is broken: {many} values are chosen.")
@@ -142,7 +144,8 @@ class SynodSettling:
     """Waits until a value is chosen and every acceptor's server has learned it."""
 
     def __init__(self, session: Running, service: str) -> None:
-        self._session, self._service = session, service
+        self._session = session
+        self._service = service
         self._looked_at = -LOOK
         self._ask_at = session.world.now + PATIENCE
         self._request_id: int | None = None

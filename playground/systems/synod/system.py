@@ -46,7 +46,8 @@ VERBS = ("propose", "learn")
 
 
 class SynodMachines(Machines):
-    settings, ranges = SynodSettings, RANGES
+    settings = SynodSettings
+    ranges = RANGES
     client_settings = SynodClientSettings
     validate = staticmethod(check)
 
@@ -83,7 +84,8 @@ class SynodMessaging(Messaging):
 
 
 class SynodInspection(Inspection):
-    state, narrator = SynodState, SynodNarrator
+    state = SynodState
+    narrator = SynodNarrator
     ledger = staticmethod(SynodLedger)
     section = staticmethod(section_of)
 

@@ -117,7 +117,8 @@ class Attempt(Struct):
 
     def reach(self, world: World) -> None:
         """Let the attempt end at this world's present."""
-        self.until, self.ending = world.now, state_digest(world)
+        self.until = world.now
+        self.ending = state_digest(world)
 
     def mark(self, page: int) -> Mark:
         """The mark of a page, to be filled in."""
@@ -158,5 +159,6 @@ def read_attempt(text: str, where: str) -> Attempt:
         raise BadInput(f"{where} was saved by a newer playground: {sentence}")
     attempt = msgspec.json.decode(text, type=Attempt)
     if version < 2:
-        attempt.version, attempt.releases = VERSION, [RELEASE_0BE8155]
+        attempt.version = VERSION
+        attempt.releases = [RELEASE_0BE8155]
     return attempt

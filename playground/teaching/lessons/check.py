@@ -122,7 +122,8 @@ class _Checker:
     """Plays the part of the reader: it bets, gives up on every goal at once, and lets time pass."""
 
     def __init__(self, lesson: Lesson, is_strict: bool) -> None:
-        self.lesson, self.is_strict = lesson, is_strict
+        self.lesson = lesson
+        self.is_strict = is_strict
         self.proof = Proof(lesson.name, lesson.cover.title, True, [], [], [])
         self.came_true: defaultdict[int, set[str]] = defaultdict(set)
         self.dead_ends_seen: set[DeadEnd] = set()
@@ -150,7 +151,8 @@ class _Checker:
     # ------------------------------------------------------------ one play
 
     def play(self, seed: int, bet: int) -> None:
-        self.seed, lesson = seed, _reseeded(self.lesson, seed)
+        self.seed = seed
+        lesson = _reseeded(self.lesson, seed)
         self.proof.seeds = list(dict.fromkeys((*self.proof.seeds, seed)))
         with guarded(lesson.setup_of(0)) as opener, closing(LessonPlayer(lesson, opener=opener)) as player:
             while player.stage is not Stage.OVER:
@@ -164,7 +166,8 @@ class _Checker:
         self.seed = None
 
     def _read(self, player: LessonPlayer) -> None:
-        page, scene = player.page, player.scene
+        page = player.page
+        scene = player.scene
         sheet(player)
         if page.preparation:
             self._failures(scene)
@@ -197,7 +200,9 @@ class _Checker:
         return not mistake
 
     def _go_on(self, player: LessonPlayer) -> None:
-        page, scene, questions = player.page, player.scene, player.lesson.answered_by(player.number)
+        page = player.page
+        scene = player.scene
+        questions = player.lesson.answered_by(player.number)
         unchanged = {at: truths(asked, scene) for at, asked in questions.items() if self.is_strict}
         player.advance()
         while unchanged := {at: was for at, was in unchanged.items() if truths(questions[at], scene) == was}:
@@ -208,7 +213,8 @@ class _Checker:
         if isinstance(page.task, Demonstration):
             self._failures(scene)
         for bet in player.decided:
-            line, asked = self.lesson.pages[bet.page].line, bet.asked
+            line = self.lesson.pages[bet.page].line
+            asked = bet.asked
             self.came_true[bet.page].update(bet.truths)
             self.see(f"{asked.text} -> {' / '.join(option_of(asked, each).text for each in bet.truths) or 'nothing'}")
             for condition in _asked_in(self.lesson.pages[bet.page]):
@@ -309,7 +315,8 @@ class _Checker:
                 self.proof.advice.append(Flaw(line, f'no wrong solution leads to "{each.text}"; add one that does', []))
 
     def try_without_bug(self, index: int, goal: Goal) -> None:
-        setup, page = self.lesson.setup_of(index), self.lesson.pages[index]
+        setup = self.lesson.setup_of(index)
+        page = self.lesson.pages[index]
         if setup.bug and any(asks(need.condition, ("broken",)) for need in goal.needs):
             with guarded(setup) as opener:
                 scene = scene_at(self.lesson, index, replace(setup, bug=""), opener)

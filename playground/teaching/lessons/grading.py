@@ -119,7 +119,8 @@ def grade(lesson: Lesson, path: str, edition: str | None = None) -> Grade:
     if not editions:
         return _examine(lesson, text, path)
     if fixed is not None or path.endswith(".py"):
-        chosen, others = fixed or lesson, list[Lesson]()
+        chosen = fixed or lesson
+        others = list[Lesson]()
     else:
         # If none fits, today's says what is wrong with the file.
         chosen, *others = fitting(text, list(editions.values())) or [lesson]
@@ -232,7 +233,9 @@ class _Comparison:
 
 class _Examiner:
     def __init__(self, player: LessonPlayer, where: str) -> None:
-        self.player, self.where, self.lesson = player, where, player.lesson
+        self.player = player
+        self.where = where
+        self.lesson = player.lesson
         self.goals = list(self.lesson.goals)
         self.questions = list(self.lesson.questions)
         self.exercises = [at for at, goal in self.lesson.goals.items() if goal.exercise]
@@ -242,17 +245,20 @@ class _Examiner:
     def _grade(self, pages: list[int], verified: bool | None) -> Grade:
         items = []
         for at in sorted(pages):
-            page, mark = self.lesson.pages[at], self.player.attempt.mark(at)
+            page = self.lesson.pages[at]
+            mark = self.player.attempt.mark(at)
             text, most = (page.question.text, 1) if page.question else (getattr(page.task, "text", ""), GOAL_POINTS)
             skipped = page.question is not None and not mark.is_answered
             remark = self.remarks.get(at, "the solution was shown" if mark.shown else "skipped" if skipped else "")
             items.append(Item(at + 1, text, mark.points, most, mark.points > 0, remark, skipped))
         ok = all(each.passed for each in items) if verified is None else verified
-        points, most = sum(each.points for each in items), sum(each.most for each in items)
+        points = sum(each.points for each in items)
+        most = sum(each.most for each in items)
         return Grade(self.lesson.name, ok, points, most, verified, items)
 
     def _run_until(self, at: int) -> None:
-        scene, began = self.player.scene, self.player.scene.now
+        scene = self.player.scene
+        began = self.player.scene.now
         self.player.run_until(min(at, began + self.time_left))
         self.time_left -= scene.now - began
         if self.time_left <= 0:
@@ -360,7 +366,9 @@ class _Examiner:
         return self._grade(self.goals + (self.questions if hand_in.answers or not self.goals else []), None)
 
     def _try(self, goal: Goal, lines: list[Written]) -> None:
-        player, scene, refused = self.player, self.player.scene, []
+        player = self.player
+        scene = self.player.scene
+        refused = []
         for line in lines:
             if player.stage is not Stage.TRYING:
                 break

@@ -36,7 +36,8 @@ class HandIn(NamedTuple):
 
 def read_hand_in(text: str, lesson: Lesson, where: str) -> HandIn:
     """Sort the lines by page. Raises BadInput if one names a goal or a question that the lesson lacks."""
-    hand_in, page = HandIn({}, {}), None
+    hand_in = HandIn({}, {})
+    page = None
     for number, line in enumerate(map(str.strip, text.splitlines()), 1):
         if found := HEADING.fullmatch(line):
             pages = list(lesson.goals if found[1] == "goal" else lesson.questions)

@@ -38,8 +38,10 @@ FOLLOWS = {"solution": "goal", "wrong": "goal's solution", "counter": "run", "sk
 def read_lesson(text: str, name: str, where: str) -> Lesson:
     """Parse a lesson; `where` is the name of its file in error messages. Raises BadInput."""
     front = front_matter(text, where)
-    cover, seeds = read_cover(front, name), _seeds(front)
-    replaces, former = front.texts("replaces", ()), front.table("formerly")
+    cover = read_cover(front, name)
+    seeds = _seeds(front)
+    replaces = front.texts("replaces", ())
+    former = front.table("formerly")
     assembly = _Assembly(blocks(text, where), _setup(front, seeds[0]), where)
     pages = assembly.assemble()
     if not pages:
@@ -51,7 +53,8 @@ def read_lesson(text: str, name: str, where: str) -> Lesson:
 
 def _formerly(table: Table, pages: tuple[Page, ...]) -> Formerly:
     """A setting of a service applies to the clusters that have this service."""
-    editions, settings = table.texts("editions"), table.texts("set")
+    editions = table.texts("editions")
+    settings = table.texts("set")
     table.finish()
     specs = [page.setup.spec for page in pages if page.setup is not None]
     services = {each.name for spec in specs for each in spec.services}
@@ -66,8 +69,11 @@ def _formerly(table: Table, pages: tuple[Page, ...]) -> Formerly:
 
 def read_cover(front: Table, name: str) -> Cover:
     """The part of the front matter that a list needs. It loads no system. Raises BadInput."""
-    title, about, order = front.line("title"), front.line("about"), front.whole("order")
-    minutes, part = front.whole("minutes", 0, MINUTES), front.line("part", "")
+    title = front.line("title")
+    about = front.line("about")
+    order = front.whole("order")
+    minutes = front.whole("minutes", 0, MINUTES)
+    part = front.line("part", "")
     return Cover(name, title, about, order, minutes, part, front.texts("requires", ()))
 
 
@@ -169,12 +175,15 @@ class _Assembly:
         """Give this page a new cluster. The result of the old one's last run is read while that is still there."""
         if self.pages and isinstance(self.pages[-1].task, Demonstration):
             self.pages.append(Page(line))
-        self.setup, self.place = setup, Place(self.place.where, names_of(setup.spec))
+        self.setup = setup
+        self.place = Place(self.place.where, names_of(setup.spec))
         self._change(setup=setup, line=self.page.line or line)
 
     def _code(self, block: Block) -> None:
         """The reader's code runs on a cluster of its own, so no other page depends on it."""
-        skeleton, reference, trial = self._take("skeleton"), self._take("solution"), self._take("run")
+        skeleton = self._take("skeleton")
+        reference = self._take("solution")
+        trial = self._take("run")
         if skeleton is None or reference is None or trial is None:
             raise self.place.wrong(block.line, "a code must be directly followed by a skeleton, a solution and a run")
         if not is_hosted(self.setup.spec):

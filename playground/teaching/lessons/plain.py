@@ -53,7 +53,8 @@ def spoken(passage: Passage) -> str:
 
 class _Dialogue:
     def __init__(self, sitting: Sitting, say: Callable[[str], None]) -> None:
-        self.sitting, self.print = sitting, say
+        self.sitting = sitting
+        self.print = say
         self.player = LessonPlayer(sitting.lesson, sitting.attempt, self._open)
         self.say = self.player.say
         self.visit = 0
@@ -69,7 +70,8 @@ class _Dialogue:
         """The reader's own that have not ended."""
 
     def _open(self, spec: Spec, seed: int) -> Session:
-        self.log, self.requests = RunLog(spec.services), {}
+        self.log = RunLog(spec.services)
+        self.requests = {}
         session = Session(spec, seed, (self.log,))
         monitor = Monitor(session.world, spec, watching(session, None))
         monitor.follow(session)
@@ -77,12 +79,15 @@ class _Dialogue:
         return session
 
     def hold(self, lines: Iterator[str]) -> None:
-        player, sitting = self.player, self.sitting
+        player = self.player
+        sitting = self.sitting
         greeting = sitting.greeting(player) or sitting.prerequisites(player)
         self.print("\n".join(filter(None, (player.lesson.cover.title, greeting, self.say("plain-help")))))
         self._tell_page()
         while player.stage is not Stage.OVER and (line := next(lines, "quit").strip()) not in ("quit", "q"):
-            log, known, self.has_walked = self.log, self.log.total, False
+            log = self.log
+            known = self.log.total
+            self.has_walked = False
             try:
                 self._obey(line)
             except BadInput as error:
@@ -159,7 +164,8 @@ class _Dialogue:
             self.print("\n".join(map(spoken, told(steps, self.say))))
 
     def _answer_or_act(self, line: str) -> None:
-        player, asked = self.player, self.player.asked
+        player = self.player
+        asked = self.player.asked
         if asked is not None and (" " not in line or answer_in(asked, line)):
             player.answer(line)
             self._advance()
@@ -207,7 +213,8 @@ class _Dialogue:
             self.print("\n".join(text_lines(last, len(session.spec.services), rules=False)))
         session.answers.look(session.world)
         for number in list(self.requests):
-            ask, outcome = session.answers.requests[number], session.answers.outcome(number)
+            ask = session.answers.requests[number]
+            outcome = session.answers.outcome(number)
             if outcome is not None:
                 result = comparable(ask, outcome, session.system(ask.service or ""))
                 self.print(f"{self.requests.pop(number)}: {rounded(result)}")
@@ -227,6 +234,7 @@ class _Dialogue:
             lines += [self.say("plain-goal")] if player.stage is Stage.TRYING else []
         else:
             lines = [spoken(each) for each in (*body, *task) if each not in self.told]
-        self.visit, self.told = player.visits, (*body, *task)
+        self.visit = player.visits
+        self.told = (*body, *task)
         if lines:
             self.print("\n".join(lines).rstrip())

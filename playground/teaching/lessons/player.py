@@ -58,7 +58,8 @@ class LessonPlayer:
     """Plays a lesson from its first page, or from the top of the page on which `attempt` was left."""
 
     def __init__(self, lesson: Lesson, attempt: Attempt | None = None, opener: Opener = Session) -> None:
-        self.lesson, self._opener = lesson, opener
+        self.lesson = lesson
+        self._opener = opener
         self.say = Phrases(lesson.language)
         self.attempt = attempt or Attempt(lesson.name, lesson.edition)
         self.number = self.attempt.page
@@ -205,7 +206,8 @@ class LessonPlayer:
         if self.stage not in (Stage.READING, Stage.ASKING):
             return
         if self.asked is not None:
-            mark, given = self.attempt.mark(self.number), self.bets.setdefault(self.number, NO_IDEA)
+            mark = self.attempt.mark(self.number)
+            given = self.bets.setdefault(self.number, NO_IDEA)
             mark.answer = mark.answer or given
         if isinstance(self.page.task, Demonstration):
             self.stage = Stage.RUNNING
@@ -234,7 +236,8 @@ class LessonPlayer:
         """Place a bet, or change it. Raises BadInput."""
         if self.asked is None:
             raise BadInput(self.say("no-question"))
-        given, options = answer_in(self.asked, text), len(self.asked.options)
+        given = answer_in(self.asked, text)
+        options = len(self.asked.options)
         if given is None:
             raise BadInput(self.say("choose", options) if options else self.say("type-answer"))
         self._note("answer", given)
@@ -269,7 +272,8 @@ class LessonPlayer:
             self._restart(self.number)
         mark = self.attempt.mark(self.number)
         mark.shown = not mark.reached
-        self.stage, self.is_shown = Stage.RUNNING, True
+        self.stage = Stage.RUNNING
+        self.is_shown = True
         self.scene.start(goal.solution, goal.within)
         self._follow_scene()
 
@@ -324,7 +328,8 @@ class LessonPlayer:
         """
         self._await_turn(at_once)
         text = self._in_standard_spelling(text)
-        session, command = self.scene.session, bind(parse(text), self.scene.names)
+        session = self.scene.session
+        command = bind(parse(text), self.scene.names)
         is_free = self._is_outside_script()
         if self.scene.goal is not None and not is_free:
             resolved = write(self.scene.resolved(command))
@@ -448,7 +453,8 @@ class LessonPlayer:
         self.stage = Stage.READING if self.scene.is_reached or self.is_shown else Stage.CODING
         self._meddled |= not self.is_shown
         if self.scene.is_reached and not (mark.shown or mark.reached):
-            mark.reached, mark.faults = True, faults_in(self.scene.commands)
+            mark.reached = True
+            mark.faults = faults_in(self.scene.commands)
             mark.numbers = tuple(filter(None, (number_of(need, self.scene) for need in goal.needs)))
 
     # ------------------------------------------------------------ bets
@@ -514,7 +520,8 @@ class LessonPlayer:
     def _turn_page(self) -> None:
         self.decided = []
         if self.number + 1 == len(self.lesson.pages):
-            self.stage, self.attempt.done = Stage.OVER, True
+            self.stage = Stage.OVER
+            self.attempt.done = True
             self.visits += 1
         elif self._needs_new_scene(self.lesson.pages[self.number + 1]):
             self._restart(self.number + 1)
@@ -529,14 +536,18 @@ class LessonPlayer:
     def _restart(self, page: int) -> None:
         self.scene.close()
         self.scene = scene_at(self.lesson, page, opener=self._opener)
-        self.number, self._meddled, self.bets = page, False, {}
+        self.number = page
+        self._meddled = False
+        self.bets = {}
         self.has_strayed = False
         self._arrive()
         self._recall()
 
     def _arrive(self) -> None:
-        attempt, page = self.attempt, self.page
-        attempt.page, attempt.furthest = self.number, max(attempt.furthest, self.number)
+        attempt = self.attempt
+        page = self.page
+        attempt.page = self.number
+        attempt.furthest = max(attempt.furthest, self.number)
         attempt.reach(self.scene.session.world)
         self._arrived_at = self.scene.now
         self.hints = attempt.marks[self.number].hints if self.number in attempt.marks else 0

@@ -118,8 +118,11 @@ class Sitting:
     """
 
     def __init__(self, course: Course, name: str, progress: ProgressStore | None = None, restart: bool = False) -> None:
-        self.course, self.name, self.progress = course, name, progress
-        self.lesson, self.key = course.load(name), course.key(name)
+        self.course = course
+        self.name = name
+        self.progress = progress
+        self.lesson = course.load(name)
+        self.key = course.key(name)
         ask_about_programs(self.lesson, lambda sentence: False)  # The screen cannot ask about the next lesson.
         self.attempt = Attempt(self.lesson.name, self.lesson.edition)
         self.trouble = ""
@@ -154,7 +157,8 @@ class Sitting:
     def save(self) -> None:
         """Remember the attempt and the time spent on it. Merely opening a lesson replaces nothing."""
         now = time.monotonic()
-        self.attempt.seconds, self._since = self.attempt.seconds + min(now - self._since, LONGEST_THOUGHT), now
+        self.attempt.seconds = self.attempt.seconds + min(now - self._since, LONGEST_THOUGHT)
+        self._since = now
         if self.progress is not None and self.attempt.moves:
             with self._spared():
                 self.progress.save(self.key, self.lesson, self.attempt)
@@ -175,7 +179,8 @@ class Sitting:
     def reread(self) -> Sitting:
         """The lesson as its file is now, at the same page and with all pages open. Raises BadInput."""
         other = Sitting(self.course, self.name)
-        other.is_watched, other.attempt.furthest = True, len(other.lesson.pages) - 1
+        other.is_watched = True
+        other.attempt.furthest = len(other.lesson.pages) - 1
         other.attempt.page = min(self.attempt.page, other.attempt.furthest)
         return other
 
@@ -224,14 +229,16 @@ class Sitting:
         self.save()
         if self.trouble or self.progress is None or not self.attempt.moves:
             return self.trouble or player.say("nothing-kept")
-        score, lesson = self.attempt.score(self.lesson), self.lesson
+        score = self.attempt.score(self.lesson)
+        lesson = self.lesson
         points = player.say("points", score.points, score.most)
         return player.say("kept-done" if self.attempt.done else "kept", lesson.name, points)
 
 
 def rows(course: Course, progress: ProgressStore, names: tuple[str, ...] = ()) -> list[dict[str, object]]:
     """A flat record for each of these lessons, or for all of the course. One that was not begun has zeros."""
-    standings, found = progress.standings(), []
+    standings = progress.standings()
+    found = []
     for name in names or (cover.name for cover in course.covers):
         fields = msgspec.to_builtins(standings.get(course.key(name), AttemptSummary()))
         score = fields.pop("score")

@@ -69,7 +69,8 @@ class Scene:
 
     def __init__(self, setup: Setup, opener: Opener = Session, code: Submission | None = None) -> None:
         must_be_allowed(setup)
-        self.setup, self.code = setup, code
+        self.setup = setup
+        self.code = code
         with ExitStack() as planting:
             planting.enter_context(with_bug(setup.bug))
             self.session = opener(code.admit(setup.spec, planting) if code else setup.spec, setup.seed)
@@ -110,8 +111,11 @@ class Scene:
     def fork(self) -> Scene:
         """An idle scene's copy, without the rest of its chaos. It has the bug for as long as this one is open."""
         other = copy(self)
-        other.session, other.names, other.commands = self.session.fork(), dict(self.names), []
-        other._chaos, other._planting = Script(other.session, (), WHERE), ExitStack()
+        other.session = self.session.fork()
+        other.names = dict(self.names)
+        other.commands = []
+        other._chaos = Script(other.session, (), WHERE)
+        other._planting = ExitStack()
         return other
 
     # ------------------------------------------------------------ questions
@@ -175,15 +179,21 @@ class Scene:
 
     def start(self, lines: tuple[Line, ...], patience: int | None = None) -> None:
         """Begin these steps. With `patience`, they are a solution: the goal must hold that soon after the last one."""
-        self.script, self.failures = Script(self.session, lines, WHERE, names=self.names), []
-        self._patience, self.began = patience, self.now
+        self.script = Script(self.session, lines, WHERE, names=self.names)
+        self.failures = []
+        self._patience = patience
+        self.began = self.now
         self.look()
 
     def watch(self, goal: Goal | None) -> None:
         """Watch for a goal from now on, or for none."""
-        self.goal, self.is_reached, self.commands, self._awaited = goal, False, [], set()
+        self.goal = goal
+        self.is_reached = False
+        self.commands = []
+        self._awaited = set()
         self.script = self.dead_end = self._deadline = self._patience = None
-        self._counted, self._look_at = len(self.session.interventions), self.now + GRID
+        self._counted = len(self.session.interventions)
+        self._look_at = self.now + GRID
         self._keep_order(goal.needs if goal else ())
 
     @property
@@ -233,7 +243,8 @@ class Scene:
         if self.script is not None:
             self.script.advance()
             if self.script.next_at() is None:
-                self.failures, self.script = [each for each in self.script.checked_claims() if not each.held], None
+                self.failures = [each for each in self.script.checked_claims() if not each.held]
+                self.script = None
                 self._deadline = None if self._patience is None else self.now + self._patience
         self.commands += [each.text for each in self.session.interventions[self._counted :]]
         self._chaos.advance()

@@ -132,7 +132,8 @@ def _is_length_of_fault(steps: Sequence[Step], place: int) -> bool:
 
 def what_runs(player: LessonPlayer, in_words: bool) -> list[Passage]:
     """The page's run, or the one that answers its question, below a heading. One that only waits has no words."""
-    lesson, scene = player.lesson, player.scene
+    lesson = player.lesson
+    scene = player.scene
     if not (isinstance(player.page.task, Demonstration) or isinstance(player.page.question, Predict)):
         return []
     if in_words and "steps" in lesson.hidden_on(player.number):
@@ -174,7 +175,8 @@ def verdict(bet: Bet, say: Phrases, near: str = "") -> Iterator[Passage]:
 
     `near` stands for an answer that is close, where that is not known yet.
     """
-    asked, right = bet.asked, [option_of(bet.asked, each) for each in bet.truths]
+    asked = bet.asked
+    right = [option_of(bet.asked, each) for each in bet.truths]
     label = say(f"{'predict' if isinstance(asked, Predict) else 'quiz'}-{'right' if bet.is_right else 'truth'}")
     yield Passage("muted", asked.text)
     if not bet.is_right and bet.given != NO_IDEA:
@@ -184,7 +186,8 @@ def verdict(bet: Bet, say: Phrases, near: str = "") -> Iterator[Passage]:
             yield Passage("plain", wrong.why)
     truth = " / ".join(each.text for each in right) or say("none")
     if near or bet.is_close:
-        truth, label = say("close-answer", near or bet.given, truth), say("close")
+        truth = say("close-answer", near or bet.given, truth)
+        label = say("close")
     yield Passage("good" if bet.is_right else "plain", truth, label)
     yield from (Passage("plain", why) for why in (*(each.why for each in right), asked.why) if why)
 
@@ -193,7 +196,9 @@ def verdict(bet: Bet, say: Phrases, near: str = "") -> Iterator[Passage]:
 
 
 def _goal(player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
-    goal, say, scene = player.goal, player.say, player.scene
+    goal = player.goal
+    say = player.say
+    scene = player.scene
     if goal is None:
         return
     yield Passage("good", goal.text, say("done")) if scene.is_reached else Passage("ask", goal.text, say("your-turn"))
@@ -240,7 +245,8 @@ def _hints(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
 
 def checklist(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
     """Every condition of a goal, ticked while it holds. Those of a goal that was reached stay ticked."""
-    say, scene = player.say, player.scene
+    say = player.say
+    scene = player.scene
     is_untried = goal.exercise is not None and (scene.code is None or player.stage is Stage.RUNNING)
     for text, needs in demands(goal, say).items():
         holds = not is_untried and all(map(scene.fulfils, needs))
@@ -285,7 +291,8 @@ def _trial(goal: Goal, file: str, player: LessonPlayer) -> Iterator[Passage]:
 
 
 def _standing(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
-    say, scene = player.say, player.scene
+    say = player.say
+    scene = player.scene
     yield from (Passage("bad", say("step-fails", one.text, one.detail)) for one in scene.failures if one.line == TYPED)
     has_tried = player.stage is Stage.TRYING and scene.commands and not player.is_reacting
     if has_tried and (sentence := why_not_yet(goal, scene, say)):
@@ -313,7 +320,8 @@ def free_play(player: LessonPlayer, sentences: Iterable[str]) -> Iterator[Passag
 
 def ending(player: LessonPlayer) -> Iterator[Passage]:
     """The score, and the bugs that were planted."""
-    say, score = player.say, player.attempt.score(player.lesson)
+    say = player.say
+    score = player.attempt.score(player.lesson)
     yield Passage("good", say("points", score.points, score.most), say("finished"))
     answered = sum(mark.is_answered for mark in player.attempt.marks.values())
     if answered:
@@ -334,7 +342,8 @@ def ending(player: LessonPlayer) -> Iterator[Passage]:
 
 def readings(player: LessonPlayer) -> Iterator[Passage]:
     """The values, operations and checks on the page. A failing check that a bet was about is among them."""
-    focus, scene = player.page.focus, player.scene
+    focus = player.page.focus
+    scene = player.scene
     if focus.moment is not None and player.stage is not Stage.RUNNING and not player.is_explaining:
         yield Passage("muted", player.say("moment", duration(moment_of(player))))
     for gauge in focus.gauges:
@@ -352,13 +361,15 @@ def readings(player: LessonPlayer) -> Iterator[Passage]:
 
 def moment_of(player: LessonPlayer) -> int:
     """The instant that the page shows, microseconds."""
-    moment, now = player.page.focus.moment, player.scene.now
+    moment = player.page.focus.moment
+    now = player.scene.now
     return now if moment is None else max(0, now + moment) if moment < 0 else min(now, moment)
 
 
 def diagram_of(player: LessonPlayer) -> Diagram:
     """The last run in space and time, or everything since the page's `moment`."""
-    scene, focus = player.scene, player.page.focus
+    scene = player.scene
+    focus = player.page.focus
     since = scene.began if focus.moment is None else moment_of(player)
     return Diagram(Graph.of(scene.session.recording()), since, max(scene.now, since + 1), focus.service)
 
@@ -394,9 +405,11 @@ def _bars(operations: Sequence[Operation]) -> str:
     spans = sorted(spans, key=lambda span: span[0])[-MOST_OPERATIONS:]
     instants = sorted({at for began, ended, _ in spans for at in (began, ended) if at is not None})
     scale = max(1, 2 * MOST_OPERATIONS // len(instants))
-    width, lines = scale * (len(instants) - 1) + 2, []
+    width = scale * (len(instants) - 1) + 2
+    lines = []
     for began, ended, each in spans:
-        left, right = scale * instants.index(began), width - 1 if ended is None else scale * instants.index(ended)
+        left = scale * instants.index(began)
+        right = width - 1 if ended is None else scale * instants.index(ended)
         bar = f"{' ' * left}├{'─' * (right - left - 1)}{'┄' if ended is None else '┤'}"
         verb, _, rest = words(each).partition(" ")
         lines.append(f"{bar:{width}} {str(each.process).partition('/')[0]} {brief(f'{verb} {each.key} {rest}')}")

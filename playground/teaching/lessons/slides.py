@@ -154,7 +154,8 @@ def _sentence_ends(paragraph: str) -> Iterator[re.Match[str]]:
 
 def slide_counts(lesson: Lesson) -> list[int]:
     """How many slides each page has for a reader who goes straight through."""
-    counts, verdicts = [], 0
+    counts = []
+    verdicts = 0
     for number, page in enumerate(lesson.pages):
         paragraphs = len(paragraphs_of(page.text))
         has_task = bool(page.question or isinstance(page.task, Goal) or (page.task and not paragraphs))

@@ -142,7 +142,9 @@ def read_lines(block: Block, place: Place) -> tuple[tuple[Line, ...], Place]:
 
 def counter(block: Block, setup: Setup, usual: tuple[Line, ...], place: Place) -> CounterRun:
     """Parse `if TEXT`, `set KEY=VALUE`, `plant BUG`, `seed NUMBER`, and steps that replace the `usual` ones."""
-    text, steps, settings = "", [], []
+    text = ""
+    steps = []
+    settings = []
     for line in block.lines:
         word, _, rest = (part.strip() for part in line.text.partition(" "))
         with place.at(line.number):
@@ -184,7 +186,8 @@ def predict(block: Block, place: Place) -> Predict:
     for entry, reason in offered:
         before, inside = place.braces(entry)
         options.append(Option(before, None if inside == OTHERWISE else place.condition(inside, entry.number), reason))
-    term, tolerance = None, 0.0
+    term = None
+    tolerance = 0.0
     for entry in entries:
         if entry.word == "answer":
             term = place.term(entry)
@@ -235,7 +238,10 @@ def goal(block: Block, solution: tuple[Line, ...], place: Place) -> tuple[Goal, 
 
     In released lessons a line of the task may begin with "lost" or "not-yet", so one without a condition is text.
     """
-    others, dead_ends, obstacles, doubts = [], [], [], []
+    others = []
+    dead_ends = []
+    obstacles = []
+    doubts = []
     for entry in entries_of(block, IN_GOAL):
         try:
             if entry.word == "lost":

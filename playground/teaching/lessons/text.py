@@ -91,7 +91,8 @@ def table_text(records: list[dict[str, object]]) -> str:
 
 def text_of(lesson: Lesson) -> str:
     """The lesson as Markdown, without answers, hints and solutions."""
-    say, pages = Phrases(lesson.language), enumerate(lesson.pages)
+    say = Phrases(lesson.language)
+    pages = enumerate(lesson.pages)
     parts = (part for number, page in pages for part in (*_parts(page, say), _walk(lesson, number, say)))
     return "\n\n".join([f"# {lesson.cover.title}", f"*{lesson.cover.about}*", *filter(None, (lesson.notice, *parts))])
 

@@ -19,7 +19,8 @@ FIRST_REQUEST = ""
 
 def walked_service(lesson: Lesson, number: int) -> str | None:
     """The service whose reaction this page walks through, or `FIRST_REQUEST`; None if the page has no walk."""
-    page, services = lesson.pages[number], services_on(lesson, number)
+    page = lesson.pages[number]
+    services = services_on(lesson, number)
     if not (page.focus.follows and isinstance(page.task, Demonstration)):
         return None
     if page.focus.followed:  # Released lessons may have other words there, which have always been ignored.
@@ -40,7 +41,8 @@ def advance_and_walk(player: LessonPlayer) -> list[Step]:
     """Go on. If that starts a run with a walk, play it to its end, and return the steps that the screen shows."""
     if player.has_strayed:
         player.restore()
-    service, session = walked_service(player.lesson, player.number), player.scene.session
+    service = walked_service(player.lesson, player.number)
+    session = player.scene.session
     if service is None or player.stage is Stage.OVER or player.is_explaining:
         player.advance()
         return []
@@ -65,7 +67,8 @@ def steps_on(lesson: Lesson, number: int) -> list[Step]:
 
 def flaw_of_walk(lesson: Lesson, number: int) -> str:
     """What is wrong with this page's `follow`; empty if nothing is."""
-    focus, services = lesson.pages[number].focus, services_on(lesson, number)
+    focus = lesson.pages[number].focus
+    services = services_on(lesson, number)
     if focus.followed and focus.followed not in services:
         valid = " or ".join(f'"follow {each}"' for each in services)
         return f'"follow {focus.followed}" names no service; write {valid}, or "follow" alone'

@@ -65,7 +65,8 @@ def web_page(lesson: Lesson, links: Iterable[tuple[str, str]] = ()) -> str:
 
 def _counters(lesson: Lesson) -> dict[tuple[int, str], str]:
     """By page and answer: the run in which it comes true. They are made first, as each may plant another bug."""
-    say, found = Phrases(lesson.language), dict[tuple[int, str], str]()
+    say = Phrases(lesson.language)
+    found = dict[tuple[int, str], str]()
     for index, page in enumerate(lesson.pages):
         for counter in page.task.counters if isinstance(page.task, Demonstration) else ():
             with closing(scene_at(lesson, index, counter.setup)) as scene:
@@ -84,7 +85,9 @@ class _Author:
     """Plays the lesson in its own way, and writes down what a reader would see."""
 
     def __init__(self, player: LessonPlayer, counters: dict[tuple[int, str], str]) -> None:
-        self.player, self.say, self.counters = player, player.say, counters
+        self.player = player
+        self.say = player.say
+        self.counters = counters
 
     @property
     def _hidden(self) -> frozenset[Detail]:
@@ -96,7 +99,9 @@ class _Author:
         if player.lesson.notice:
             yield _html([Passage("muted", player.lesson.notice)])
         while player.stage is not Stage.OVER:
-            page, scene, began = player.page, player.scene, player.scene.now
+            page = player.page
+            scene = player.scene
+            began = player.scene.now
             hidden = self._hidden
             conversation = scene.conversation
             parts = [*self._text()]
@@ -118,7 +123,8 @@ class _Author:
             yield f"<section>{verdicts}{steps}{clip}</section>"
 
     def _text(self) -> Iterator[str]:
-        player, page = self.player, self.player.page
+        player = self.player
+        page = self.player.page
         if page.preparation:
             scene = player.scene
             yield _drawn(scene.conversation, scene) or _clip(scene, scene.began, self._hidden, page.focus.service)
@@ -160,7 +166,9 @@ class _Author:
             yield f"<aside {marks}>{_html(verdict(bet, self.say))}{counter}</aside>"
 
     def _goal(self, goal: Goal) -> Iterator[str]:
-        player, say, began = self.player, self.say, self.player.scene.now
+        player = self.player
+        say = self.say
+        began = self.player.scene.now
         needs = checklist(goal, player)
         live = Passage("muted", say("web-try", f"playground learn {player.lesson.name}"))
         task = Passage("ask", goal.text, say("your-turn"))
@@ -180,7 +188,8 @@ class _Author:
 
     def _wrong_solutions(self, goal: Goal) -> Iterator[str]:
         """A reader of the page cannot try them, so it says what would come of each."""
-        player, say = self.player, self.say
+        player = self.player
+        say = self.say
         for wrong in goal.wrong_solutions:
             scene = attempted(player.lesson, player.number, goal, wrong.lines)
             outcome = [Passage("code", code(wrong.lines)), Passage("plain", why_refused(goal, scene, say))]

@@ -95,7 +95,8 @@ def number_of(need: Need, scene: Scene) -> str:
     """The current value of the number that a need wants reached; empty if it is not about one."""
     if not isinstance(need.condition, ValueComparison) or not isinstance(need.condition.left, Call | Sum):
         return ""
-    value, wanted = scene.value(need.condition.left), scene.value(need.condition.right)
+    value = scene.value(need.condition.left)
+    wanted = scene.value(need.condition.right)
     return rounded(value) if type(value) in (int, float) and not isinstance(wanted, str) else ""
 
 

@@ -33,7 +33,8 @@ def load(file: str, name: str) -> ModuleType:
 
         rewrite_asserts(tree, source, str(path))
     module = sys.modules[name] = ModuleType(name)
-    module.__file__, module.__package__ = str(path), name.rpartition(".")[0]
+    module.__file__ = str(path)
+    module.__package__ = name.rpartition(".")[0]
     sys.path.insert(0, str(path.parents[min(name.count("."), len(path.parents) - 1)]))
     exec(compile(tree, str(path), "exec", dont_inherit=True), vars(module))
     return module

@@ -156,7 +156,8 @@ def _arguments(item: pytest.Function) -> str:
 
 def _save(item: pytest.Function, toml: bytes) -> str:
     """Save the scenario of a failure. Returns its path, or an empty text if the file cannot be written."""
-    config, name = item.config, re.sub(r"\W+", "-", item.name)[:100].strip("-")
+    config = item.config
+    name = re.sub(r"\W+", "-", item.name)[:100].strip("-")
     try:
         if config.option.chaos_reports:
             folder = Path(config.invocation_params.dir, config.option.chaos_reports)

@@ -50,7 +50,8 @@ class PageApp(PlaygroundApp):
         self.main.call_after_refresh(self.main.call_after_refresh, tell_page, "shown")
 
     def _follow_lesson(self) -> None:
-        sitting, fields = self.sitting, {}
+        sitting = self.sitting
+        fields = {}
         if sitting is not None:
             fields["lesson"] = sitting.name
             if sitting.course.language != "en":

@@ -58,7 +58,8 @@ def collect() -> bytes:
         parts = path.relative_to(PACKAGES).with_suffix("").parts
         if set(parts).isdisjoint(UNWANTED):
             import_module(".".join(parts))
-    found, packed = {}, import_module("packed").CODE
+    found = {}
+    packed = import_module("packed").CODE
     for module in list(sys.modules.values()):
         spec: Any = module.__spec__ if isinstance(module, ModuleType) else None
         if spec is None or not spec.has_location:

@@ -65,7 +65,8 @@ class Tab:
         try:
             self._next = read_address(fragment)
             while self._next is not None:
-                target, self._next = self._next, None
+                target = self._next
+                self._next = None
                 with without_collector():  # For a quick start. The app turns it on again.
                     await show(target, self._make_app)
             tell_page("ended", text="You have left the playground.")

@@ -75,7 +75,8 @@ async def _show_run(stored: StoredRun, make_app: MakeApp) -> None:
     from playground.debug.stored.telling import whole_account
     from playground.session.planted_bugs.catalogue import with_bug
 
-    run, account = stored.recording, tuple[str, ...]()
+    run = stored.recording
+    account = tuple[str, ...]()
     refuse_programs(run.spec, "this run")
     must_be_allowed(run, "this run", refuse_files)
     run = replace(run, plant=run.plant if is_known(run.plant) else "")

@@ -41,7 +41,8 @@ class PackedFinder(FileFinder):
         if path not in CODE:
             return super().find_spec(fullname, target)
         spec = ModuleSpec(fullname, PackedLoader(fullname, path), origin=path)
-        spec.has_location, spec.submodule_search_locations = True, [stem] if is_package else None
+        spec.has_location = True
+        spec.submodule_search_locations = [stem] if is_package else None
         return spec
 
 

@@ -36,7 +36,9 @@ class InSlices:
 
     def _run(self) -> None:
         if not self._is_over and not self._cancelled.is_set():
-            self._has_begun, self._deadline, self._next_pause = True, inf, monotonic() + SLICE
+            self._has_begun = True
+            self._deadline = inf
+            self._next_pause = monotonic() + SLICE
             self._work()
         self._is_over = True
 
@@ -46,7 +48,8 @@ class InSlices:
         Work that takes too long for that is cancelled, and starts again in slices.
         """
         if within != 0 and not self._has_begun and not self._is_over:
-            self._deadline, self._is_late = inf if within is None else monotonic() + within, False
+            self._deadline = inf if within is None else monotonic() + within
+            self._is_late = False
             self._work()
             self._is_over = not self._is_late
         return self._is_over

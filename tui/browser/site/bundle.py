@@ -25,7 +25,8 @@ from tui.browser.inside import packed
 from tui.browser.site.packages import Files, program, run
 
 OURS = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
-APP, STANDARD = "/app/", "/lib/python314.zip/"
+APP = "/app/"
+STANDARD = "/lib/python314.zip/"
 """Where the page has our packages and the wheels, and the standard library."""
 
 HEADER = 16
@@ -70,7 +71,8 @@ def compiled(files: Files, runtime: Files, cache: Path) -> Files:
 
 def _with_bytecode(files: Files, code: Files) -> Files:
     """Our own sources stay, since the hash of the release and the planted bugs are made from them."""
-    found, table = dict(files), {}
+    found = dict(files)
+    table = {}
     for path, bytecode in sorted(code.items()):
         if path.startswith(STANDARD):
             found[f"{path}c"] = bytecode

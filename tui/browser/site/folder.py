@@ -75,7 +75,8 @@ def _served_name(path: str) -> str:
 
 
 def _refuse_other_folder(folder: str) -> None:
-    path, index = Path(folder), Path(folder, "index.html")
+    path = Path(folder)
+    index = Path(folder, "index.html")
     if not folder or path.is_file():
         raise BadInput(f'--static needs a folder, and "{visible(folder)}" is not one')
     is_empty = all(each.name.startswith(".") for each in path.glob("*"))
@@ -96,7 +97,8 @@ def course_files(folder: str) -> Files:
 
     Other files stay behind, since a teacher's folder may also hold solutions and grades.
     """
-    course, root = Course(folder), Path(folder)
+    course = Course(folder)
+    root = Path(folder)
     lessons = [each for each in sorted(root.glob("*.md")) if read_text(each).startswith(EDGE)]
     scenarios = sorted(root.glob("*.toml"))
     if not lessons and not scenarios:

@@ -104,7 +104,8 @@ def _score(moment: Moment, spec: ServiceSpec) -> tuple[str, ...]:
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one pool. If not all workers fit, those with the longest queues are shown."""
-    pool, colors = scene.recent(pool_frame), canvas.colors
+    pool = scene.recent(pool_frame)
+    colors = canvas.colors
     aim = scene.moment.aim
     is_plain = not scene.shows("table")
     table_height = 0 if is_plain else len(pool.scores) + 3
@@ -121,7 +122,8 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     queues = [each for each in pool.queues if each in longest]
     pitch = max(1, min(2 if room < 4 * len(queues) else 3, room // max(1, len(pool.queues))))
     most = max(SCALE, *(each.jobs for each in queues), 0)
-    names, rows = max((len(each.node) for each in queues), default=0), dict.fromkeys(pool.balancers, 0)
+    names = max((len(each.node) for each in queues), default=0)
+    rows = dict.fromkeys(pool.balancers, 0)
     for place, queue in enumerate(queues):
         y = rows[queue.node] = (place + 1) * pitch
         for between in range(y - pitch + 1, y):
@@ -179,7 +181,8 @@ def _is_cut_off(scene: Scene, pool: PoolFrame, worker: str) -> bool:
 
 
 def _queue(row: Canvas, scene: Scene, queue: Queue, most: int, is_cut_off: bool) -> None:
-    colors, has_served = row.colors, row.width > 44
+    colors = row.colors
+    has_served = row.width > 44
     if queue.role is Role.DOWN or queue.is_paused:  # What is sent to a paused worker waits outside its queue.
         word = "paused" if queue.is_paused else "stopped" if row.is_up(queue.node) else "down"
         row.text(0, 0, word, colors.gold if queue.is_paused else colors.vermilion)
@@ -190,7 +193,8 @@ def _queue(row: Canvas, scene: Scene, queue: Queue, most: int, is_cut_off: bool)
         draw_jobs(row, scene, queue.node, word, _settings(scene.spec))
         return
     width = max(2, min(60, row.width - (36 if has_served else 21)))
-    full, color = -(-width * queue.jobs // most), colors.vermilion if queue.jobs >= SCALE else row.color_of(queue.node)
+    full = -(-width * queue.jobs // most)
+    color = colors.vermilion if queue.jobs >= SCALE else row.color_of(queue.node)
     x = row.text(row.text(0, 0, "▮" * full, color), 0, "·" * (width - full), colors.faint)
     row.explain("▮", color, "jobs in a worker's queue")
     x = row.text(x, 0, f"{queue.jobs:>3} ", colors.text)

@@ -42,7 +42,8 @@ OPEN = {"Ongoing": "open", "PrepareCommit": "commits", "PrepareAbort": "aborts"}
 """The states in which a transaction holds consumers back."""
 MOST_NAMED = 6
 """Longer lists of partitions are only counted."""
-MOST_ROWS, NARROWEST = 6, 30
+MOST_ROWS = 6
+NARROWEST = 30
 """A narrower picture has no room for the targets, and leaves its rows to the partitions."""
 
 
@@ -62,7 +63,8 @@ def draw_notes(
     hand_overs: HandOvers,
 ) -> None:
     """Fill the rows from the top, with the most important first."""
-    flow, colors = Flow(canvas), canvas.colors
+    flow = Flow(canvas)
+    colors = canvas.colors
     for waiting, why in waiting_of(groups[0], len(partitions)) if groups else ():
         names = " ".join(f"{it} (down)" if it in state.world.nodes and not canvas.is_up(it) else it for it in waiting)
         flow.line().say(f"{names} {why if len(names + why) < canvas.width else why.partition(':')[0]}", colors.gold)
@@ -130,7 +132,8 @@ def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False, 
     A group `is_starved` if no partition takes writes, and its input `has_gaps` if some take none. Its lag of 0 is then
     no good news.
     """
-    row, colors = flow.canvas.part(0, flow.y, flow.canvas.width, 1), flow.canvas.colors
+    row = flow.canvas.part(0, flow.y, flow.canvas.width, 1)
+    colors = flow.canvas.colors
     is_calm = group.state is not None and not group.is_rebalancing
     words = "no coordinator" if group.state is None else "rebalancing"
     x = row.fitted(0, 0, f"group {group.name}: " if row.width > 34 + 3 * is_starved else f"{group.name}: ")
@@ -169,7 +172,8 @@ def _plans(group: Group) -> list[tuple[Reader, ConsumerMember]]:
 
 def draw_members(flow: Flow, group: Group, rows: int) -> None:
     """Draw up to `rows` rows. If not all members fit, those that have not reached their target come first."""
-    colors, epoch = flow.canvas.colors, group.state.group.generation if group.state is not None else 0
+    colors = flow.canvas.colors
+    epoch = group.state.group.generation if group.state is not None else 0
     plans = _plans(group)
     has_one_topic = len({each.partition.topic for _, plan in plans for each in (*plan.target, *plan.held)}) <= 1
     if len(plans) > rows:
@@ -177,10 +181,12 @@ def draw_members(flow: Flow, group: Group, rows: int) -> None:
     table = [_cells(reader, plan, epoch, has_one_topic) for reader, plan in plans]
     widths = [max(map(len, column)) + 2 for column in zip(*table, strict=True)]
     if sum(widths[:-1]) - 2 > flow.canvas.width:  # The epoch matters least.
-        table, widths = [(cells[0], *cells[2:]) for cells in table], [widths[0], *widths[2:]]
+        table = [(cells[0], *cells[2:]) for cells in table]
+        widths = [widths[0], *widths[2:]]
     for cells in table:
         flow.line()
-        x, color = 0, colors.gold if cells[-1] else ""
+        x = 0
+        color = colors.gold if cells[-1] else ""
         for cell, width in zip(cells, widths, strict=True):
             if x + len(cell) <= flow.canvas.width:
                 flow.canvas.text(x, flow.y, cell, color if x else colors.text)

@@ -66,7 +66,8 @@ def partitions_of(state: BrokerState, with_internal: bool) -> list[Partition]:
 
 
 def _partition(state: BrokerState, record: PartitionRecord, is_down: bool) -> Partition:
-    key, leader = record.partition, record.leader
+    key = record.partition
+    leader = record.leader
     copies = {name: each.replicas[key] for name, each in state.states.items() if key in each.replicas}
     log = copies.get(leader) or max(copies.values(), key=lambda each: each.log.end_offset, default=None)
     needs = state.needed(record)
@@ -98,7 +99,8 @@ def _partition(state: BrokerState, record: PartitionRecord, is_down: bool) -> Pa
 
 def draw_replica(canvas: Canvas, x: int, y: int, partition: Partition, name: str) -> int:
     """A sign and the broker's name. The leader stands on its colour."""
-    colors, record = canvas.colors, partition.record
+    colors = canvas.colors
+    record = partition.record
     move = "+" if name in record.adding else "-" if name in record.removing else ""
     if move:
         canvas.explain(move, colors.bright, f"a replica that a reassignment {'adds' if move == '+' else 'takes away'}")

@@ -94,12 +94,15 @@ def _group(
     scene: Scene, state: BrokerState, name: str, views: Mapping[str, BrokerClientView], stored: Stored | None
 ) -> Group:
     """While a group has no coordinator, its members and offsets are those that are `stored` in its log."""
-    known, consumers = state.groups.get(name), {client: view for client, view in views.items() if view.group == name}
+    known = state.groups.get(name)
+    consumers = {client: view for client, view in views.items() if view.group == name}
     readers = {client: _reader(scene, view) for client, view in consumers.items()}
     former: tuple[Reader, ...] = ()
-    committed, outsiders = {}, []
+    committed = {}
+    outsiders = []
     if (group := known.group if known else stored) is not None:
-        members, committed = group.members.values(), {key: each.offset for key, each in group.offsets.items()}
+        members = group.members.values()
+        committed = {key: each.offset for key, each in group.offsets.items()}
         lives = [Reader(_name_of(each, members), each.assignment, plan=each.consumer) for each in members]
         counted = {each.name: each for each in lives}
         former = tuple(it._replace(name=f"old {it.name}") for it in lives if it.plan and it is not counted[it.name])

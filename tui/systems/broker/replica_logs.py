@@ -106,7 +106,8 @@ def _copy(state: BrokerState, partition: Partition, name: str) -> Copy:
 
 
 def _followed_offset(scene: Scene, partition: Partition) -> int | None:
-    followed, key = scene.followed, partition.key
+    followed = scene.followed
+    key = partition.key
     is_here = followed is not None and (followed.topic, followed.partition) == (key.topic, key.partition)
     return followed.index if followed is not None and is_here else None
 
@@ -121,9 +122,11 @@ def _axis(width: int, left: int, end: int, followed: int | None) -> Axis:
 
 def _ruler(canvas: Canvas, axis: Axis, followed: int | None) -> None:
     """Every offset if they are short; otherwise every fifth or tenth."""
-    step, free = 1 if axis.pitch == 3 else 5 if axis.pitch == 2 else 10, axis.left - 1
+    step = 1 if axis.pitch == 3 else 5 if axis.pitch == 2 else 10
+    free = axis.left - 1
     for offset in axis.offsets:
-        x, text = axis.column_of(offset), str(offset)
+        x = axis.column_of(offset)
+        text = str(offset)
         is_near_followed = followed is not None and step > 1 and abs(offset - followed) * axis.pitch <= len(text)
         if offset == followed:
             free = canvas.text(x, 0, text, canvas.colors.bright, bold=True)
@@ -142,7 +145,9 @@ def _record(
     is_followed: bool,
     is_safe: bool,
 ) -> None:
-    colors, glyphs, batch = cell.colors, cell.look.glyphs, copies[name].batch_at(offset)
+    colors = cell.colors
+    glyphs = cell.look.glyphs
+    batch = copies[name].batch_at(offset)
     color = cell.color_of(name) if cell.is_up(name) else mix(cell.ground, cell.color_of(name), 0.45)
     if batch is None:
         cell.sign(0, 0, glyphs.missing, colors.faint, REMOVED)
@@ -181,31 +186,40 @@ def _standing(
     row: Canvas, scene: Scene, partition: Partition, copies: dict[str, Copy], name: str, trouble: str
 ) -> None:
     """The replica's state in the most words that fit, or else the end of its log."""
-    record, colors, end = partition.record, row.colors, copies[name].end
+    record = partition.record
+    colors = row.colors
+    end = copies[name].end
     behind = max(each.end for each in copies.values()) if record.leader not in copies else copies[record.leader].end
     kept = end
     while (last := copies[name].batch_at(kept - 1)) and _is_stray(partition, copies, last, kept - 1):
         kept -= 1
     lacks = f", {behind - kept:,} behind" if behind > kept else ""
     if trouble:
-        words, color = (f"{trouble}{lacks}", trouble), colors.vermilion
+        words = (f"{trouble}{lacks}", trouble)
+        color = colors.vermilion
     elif name == record.leader and not partition.is_led:
-        words, color = ("named leader", "named"), colors.gold
+        words = ("named leader", "named")
+        color = colors.gold
     elif name == record.leader:
         epoch = f", epoch {record.leader_epoch}" if scene.shows("terms") else ""
-        words, color = (f"leader{epoch}", "leader"), colors.dim
+        words = (f"leader{epoch}", "leader")
+        color = colors.dim
     elif name in record.in_sync_replicas:
-        words, color = (f"counts as in sync{lacks}", lacks[2:]) if lacks else ("in sync", "in sync"), colors.dim
+        words = (f"counts as in sync{lacks}", lacks[2:]) if lacks else ("in sync", "in sync")
+        color = colors.dim
     else:
         what = "arriving" if name in record.adding else "out of sync"
         what = "eligible to lead" if name in record.eligible_leader_replicas else what
-        words, color = (f"{what}{lacks}", what), colors.gold
+        words = (f"{what}{lacks}", what)
+        color = colors.gold
     row.fitted(1, 0, next((each for each in words if len(each) < row.width), f"{end:,}"), color)
 
 
 def _places(canvas: Canvas, scene: Scene, partition: Partition, groups: Sequence[Group]) -> list[Marker]:
     """The markers, the most important first."""
-    colors, log, key = canvas.colors, partition.log, partition.key
+    colors = canvas.colors
+    log = partition.log
+    key = partition.key
     if log is None:
         return []
     mark = log.high_watermark
@@ -242,7 +256,8 @@ def _markers(canvas: Canvas, axis: Axis, markers: Sequence[Marker]) -> None:
 
 def _spots(canvas: Canvas, axis: Axis, marker: Marker) -> Iterator[tuple[int, int, str, int]]:
     """Where the label could begin, its text, and the column of its sign. An arrow points at a place out of sight."""
-    first, stop = axis.offsets.start, axis.offsets.stop
+    first = axis.offsets.start
+    stop = axis.offsets.stop
     at = axis.column_of(max(first, min(stop, marker.offset)))
     sign = "←" if marker.offset < first else "→" if marker.offset > stop else "▲"
     for words, y in product(marker.words, range(canvas.height)):

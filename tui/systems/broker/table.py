@@ -41,7 +41,8 @@ LEAST_MIDDLE = 14
 
 def draw_table(canvas: Canvas, scene: Scene, partitions: Sequence[Partition], group: Group, chosen: str) -> int:
     """Draw a heading and as many partitions as fit, the chosen one among them. Returns the rows used."""
-    is_roomy, records = canvas.width >= ROOMY, records_of(scene, partitions)
+    is_roomy = canvas.width >= ROOMY
+    records = records_of(scene, partitions)
     shown = _window(partitions, chosen, canvas.height - 1)
     if not shown:
         return 0
@@ -83,7 +84,8 @@ def _partitions(
     has_topics: bool,
 ) -> None:  # fmt: skip
     """Each has its name and its unread records. Its replicas stand between those, or below, or only its leader."""
-    colors, sides = canvas.colors, [side.servers for side in scene.topology.sides]
+    colors = canvas.colors
+    sides = [side.servers for side in scene.topology.sides]
     labels = [label_of(partition, has_topics, is_roomy) for partition in shown]
     left = bar = max(map(len, labels)) + 1
     if is_roomy:
@@ -117,7 +119,8 @@ def _window(partitions: Sequence[Partition], chosen: str, rows: int) -> Sequence
 
 def label_of(partition: Partition, with_topic: bool, is_roomy: bool) -> str:
     """`p0`, or `orders/0` among several topics."""
-    topic, number = visible(partition.key.topic), partition.key.partition
+    topic = visible(partition.key.topic)
+    number = partition.key.partition
     return f"{clip(topic, 12 if is_roomy else 7)}/{number}" if with_topic else f"p{number}"
 
 
@@ -135,7 +138,8 @@ def _heading(canvas: Canvas, left: int, topic: str, has_consumers: bool) -> None
 
 def _progress(room: Canvas, partition: Partition, group: Group, longest: int) -> None:
     """Why the partition is stuck, or where it is going; otherwise its log, if the `longest` is given, or a bar."""
-    lag, log = group.lags.get(partition.key), partition.log
+    lag = group.lags.get(partition.key)
+    log = partition.log
     if choices := partition.trouble or _hand_over(room, group, partition.key):
         figure = f" {_figure(lag, 3).strip()}" if lag else ""  # The rows must add up to the group's lag.
         words = next((each for each in choices if len(each + figure) <= room.width), "" if lag else choices[-1])
@@ -168,7 +172,8 @@ def _figure(number: int, width: int) -> str:
 
 def _lag(room: Canvas, lag: int, most: int, is_unread: bool) -> None:
     """A cell for each record, as long as the partition with the `most` has room for that."""
-    color, width = _lag_color(room, max(lag, MUCH_LAG // 4 * is_unread)), room.width - 3
+    color = _lag_color(room, max(lag, MUCH_LAG // 4 * is_unread))
+    width = room.width - 3
     if width > 0:
         full = -(-width * lag // max(width, most))
         room.text(room.text(0, 0, "▮" * full, color), 0, "·" * (width - full), room.colors.faint)
@@ -178,7 +183,8 @@ def _lag(room: Canvas, lag: int, most: int, is_unread: bool) -> None:
 
 def _log(room: Canvas, end: int, lag: int | None, longest: int) -> None:
     """A bar as long as the log, with the unread part in colour. All logs have the same scale."""
-    width, color = room.width - 12, _lag_color(room, lag or 0)
+    width = room.width - 12
+    color = _lag_color(room, lag or 0)
     whole, unread = (-(-width * each // max(longest, width)) for each in (end, lag or 0))
     x = room.text(0, 0, "▆" * (whole - unread), mix(room.ground, room.colors.grey, 0.4))
     room.text(x, 0, "▆" * min(whole, unread), color)

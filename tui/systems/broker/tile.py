@@ -46,14 +46,16 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         return
     width, height = canvas.width, canvas.height
     count, graph = scene.lately(canvas, lambda: _take(canvas, scene))
-    left, above = min(64, width - PANEL - 3, width * 2 // 5 - 3), min(height - count - LOGS - 2, height // 2 + 2)
+    left = min(64, width - PANEL - 3, width * 2 // 5 - 3)
+    above = min(height - count - LOGS - 2, height // 2 + 2)
     if scene.moment.aim.is_staged and not count and fits(scene, width, height):
         draw_graph(canvas, scene, graph)
         return
     if scene.moment.aim.is_staged and left < 36 and width >= 72:  # As in a walk, so that it keeps its shape.
         left = max(40, width * 2 // 5)
     elif scene.followed is not None and left < 36:  # The way of the request matters more than the table.
-        left, above = width // 2 + 2 if width >= 72 else 0, min(height - LOGS, 13)
+        left = width // 2 + 2 if width >= 72 else 0
+        above = min(height - LOGS, 13)
         if not scene.followed.topic:  # The table shows who reads what, so it must be whole.
             above = min(above, height - min(count, LOGS) - 5)
     if left >= 36 and fits(scene, left, height):
@@ -92,7 +94,8 @@ def _state(scene: Scene) -> BrokerState:
 
 def _take(canvas: Canvas, scene: Scene) -> tuple[int, Graph]:
     """The number of partitions, and the graph."""
-    state, clients = _state(scene), []
+    state = _state(scene)
+    clients = []
     for name, view in clients_of(scene).items():
         if view.consumer_state:
             clients.append(Member(name, "consumer" if view.consumed else "joins" if is_joining(view) else "idle"))
@@ -111,7 +114,8 @@ def _words(flight: Flight) -> str:
 def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
     if name not in state.states:
         return Member(name, "stopped" if canvas.is_up(name) else "down")
-    broker, known = state.states[name], state.image.brokers.get(name)
+    broker = state.states[name]
+    known = state.image.brokers.get(name)
     led = [each.partition for each in state.partitions if each.leader == name and state.acts_as_leader(each)]
     is_brief = len(led) <= 2 and len({key.topic for key in state.shard_leaders}) == 1
     which = " ".join(f"p{key.partition}" for key in led) if is_brief else f"{len(led)} of {len(state.partitions)}"
@@ -128,7 +132,8 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
         caption = "old controller" if state.leader and name != state.leader else "controller"
         if name != state.leader and state.servers.runs(name):
             caption = "no quorum"
-        sign, meaning = canvas.look.glyphs.landed, "the controller, which chooses the partitions' leaders"
+        sign = canvas.look.glyphs.landed
+        meaning = "the controller, which chooses the partitions' leaders"
         return Member(name, caption, sign, meaning, loud=True, ill=name != state.leader)
     return member._replace(remark="campaigns", tone="waiting") if broker.raft.role == "candidate" else member
 
@@ -144,24 +149,30 @@ def _lanes(canvas: Canvas, scene: Scene) -> None:
 
 def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> None:
     """From the top: one partition's logs, the table, and the notes."""
-    state, width, height = _state(scene), canvas.width, canvas.height
+    state = _state(scene)
+    width = canvas.width
+    height = canvas.height
     partitions = partitions_of(state, scene.everything)
     if not partitions:
         Flow(canvas.part(0, height // 2, width, height)).say("No topic is known.")
         return
     canvas.marks.items += [each.name for each in partitions]
-    groups, shown = groups_of(scene, state), _in_full(scene, partitions, is_detailed or len(partitions) <= FEW)
+    groups = groups_of(scene, state)
+    shown = _in_full(scene, partitions, is_detailed or len(partitions) <= FEW)
     group = groups[0] if groups else NOBODY
     hand_overs = hand_overs_of(state, scene.before, group)
     members = rows_of_members(group, width)
-    table, notes = min(len(partitions), 6) + 1, 1 + len(waiting_of(group, len(partitions))) + members
+    table = min(len(partitions), 6) + 1
+    notes = 1 + len(waiting_of(group, len(partitions))) + members
     if members:  # Further groups get a row each, as far as the whole table leaves room.
         notes += max(0, min(len(groups) - 1, height - table - notes))
     shows_members = members and not scene.chosen  # They matter more than logs that nobody has asked for.
     needed = notes if shows_members or not is_detailed else int(len(group.readers) > len(partitions))
     y = 0
     if scene.followed is not None and scene.followed.topic and shown is not None:
-        table, notes, needed = 0, 0, 0
+        table = 0
+        notes = 0
+        needed = 0
     elif is_detailed and shown is not None and not shows_members:
         # The tile has the whole table already, and only a zoom has the logs.
         table = max(min(table, SHORT_TABLE), min(table, height - needed - rows_of_logs(shown)))
@@ -184,7 +195,8 @@ def _logs(
     groups: Sequence[Group],
 ) -> int:  # fmt: skip
     """The logs of the `shown` partition, and of its neighbours if there is room. Returns the rows used."""
-    least, y = rows_of_logs(shown), 0
+    least = rows_of_logs(shown)
+    y = 0
     spare = canvas.height - least
     partitions = [each for each in partitions if each.key.topic == shown.key.topic]  # The heading names one topic.
     if canvas.width >= DETAILED and spare > 3 and scene.shows("commit") and scene.shows("notes"):

@@ -29,8 +29,10 @@ WIDEST = 100
 LABEL = 11
 """The column of a partition's name. The producer and its wires stand before it."""
 RECORDS = LABEL + 4
-NARROWEST, ROOMY = 40, 60
-AFTER_RECORDS, AFTER_FEW_RECORDS = (9, 19), (3, 9)
+NARROWEST = 40
+ROOMY = 60
+AFTER_RECORDS = (9, 19)
+AFTER_FEW_RECORDS = (3, 9)
 """Columns of the wire and of the readers, in a picture that is roomy and in one that is not."""
 AFTER_WORDS = (4, 12)
 LONGEST_RECORD = 16
@@ -113,12 +115,14 @@ class TopicPicture:
             self._draw_coordinator(canvas.part(0, canvas.height - 1, canvas.width, 1))
 
     def _draw_producer(self) -> None:
-        canvas, rows = self._canvas, self._rows
+        canvas = self._canvas
+        rows = self._rows
         views = clients_of(self._scene)
         producers = sorted(name for name, view in views.items() if view.produced_records or view.transaction)
         if not producers:
             return
-        x, middle = LABEL - 4, (rows[0] + rows[-1]) // 2
+        x = LABEL - 4
+        middle = (rows[0] + rows[-1]) // 2
         for y in range(rows[0], rows[-1] + 1):
             if y in rows:
                 corner = "─" if len(rows) == 1 else {rows[0]: "╭", rows[-1]: "╰"}.get(y, "├")
@@ -138,7 +142,8 @@ class TopicPicture:
 
     def _draw_records(self, room: Canvas, partition: Partition) -> int:
         """The newest records by their offsets, and below them how many are unread. Returns the columns used."""
-        colors, group = room.colors, self._group
+        colors = room.colors
+        group = self._group
         start, end = self._state.ends.get(partition.key, (0, 0))
         position = max(start, group.positions.get(partition.key, start))
         digits = max(2, len(str(end)))
@@ -184,19 +189,23 @@ class TopicPicture:
 
     def _draw_readers(self, lane: Canvas, partition: Partition, start: int) -> None:
         """Their wire begins in the column `start`."""
-        colors, x = lane.colors, self._readers
+        colors = lane.colors
+        x = self._readers
         readers = [name for group in (self._group, *self._others) if (name := _reader(group, partition))]
         if not readers:
             lane.text(x, 0, "nobody" if self._group.name else "")
             return
         wire = "─" * (x - start - 2) + lane.look.glyphs.pointer
         if not lane.is_up(readers[0]) or lane.is_paused(readers[0]):
-            wire, color = "╌" * len(wire), colors.vermilion
+            wire = "╌" * len(wire)
+            color = colors.vermilion
             remark = "paused" if lane.is_up(readers[0]) else "down"
         elif former := self._former_reader(partition, readers[0]):
-            remark, color = f"was {former}'s", colors.gold
+            remark = f"was {former}'s"
+            color = colors.gold
         else:
-            remark, color = "", colors.faint
+            remark = ""
+            color = colors.faint
         lane.text(start, 0, wire, color)
         for name in readers:
             x = draw_dim_chip(lane, x, 0, name) + 1
@@ -216,7 +225,8 @@ class TopicPicture:
 
     def _draw_unassigned(self) -> None:
         """The consumers that no lane leads to."""
-        canvas, group = self._canvas, self._group
+        canvas = self._canvas
+        group = self._group
         members = [each.name for each in group.readers]
         busy = [_reader(group, each) for each in self._partitions]
         views = clients_of(self._scene)
@@ -234,7 +244,8 @@ class TopicPicture:
 
     def _draw_coordinator(self, row: Canvas) -> None:
         """With the message between it and a consumer that is spoken of."""
-        scene, known = self._scene, self._group.state
+        scene = self._scene
+        known = self._group.state
         if known is None:
             return
         left = row.text(row.chip(0, 0, known.coordinator) + 1, 0, "coordinator") + 1

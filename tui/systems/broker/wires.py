@@ -58,7 +58,8 @@ def records_of(scene: Scene, partitions: Sequence[Partition]) -> Records:
 
 def draw_record(canvas: Canvas, start: tuple[int, int], bus: int, end: tuple[int, int], share: float) -> None:
     """Its way leads to the right, along the column `bus`, and to the right again."""
-    (left, first), (right, last) = start, end
+    (left, first) = start
+    (right, last) = end
     way = [(x, first) for x in range(left, bus)]
     way += [(bus, y) for y in range(first, last, 1 if last > first else -1)]
     way += [(x, last) for x in range(bus, right + 1)]
@@ -73,8 +74,10 @@ def width_of_producers(records: Records, has_chips: bool) -> int:
 
 def draw_producers(canvas: Canvas, records: Records, rows: Mapping[TopicPartition, int], has_chips: bool) -> None:
     """Fill the canvas's width with the producers, and one bus that leads from them to the row of each partition."""
-    ys, bus = sorted(rows.values()), canvas.width - (3 if has_chips else 2)
-    names, color = records.producers[: len(ys)], canvas.colors.dim
+    ys = sorted(rows.values())
+    bus = canvas.width - (3 if has_chips else 2)
+    names = records.producers[: len(ys)]
+    color = canvas.colors.dim
     places = {name: ys[(2 * place + 1) * len(ys) // (2 * len(names))] for place, name in enumerate(names)}
     for y in range(ys[0], ys[-1] + 1):
         junction = JUNCTIONS.get((y > ys[0], y < ys[-1], y in places.values(), y in ys), "│")
@@ -115,14 +118,16 @@ def draw_reader(canvas: Canvas, x: int, y: int, group: Group, partition: TopicPa
 def draw_wires(canvas: Canvas, group: Group, rows: Mapping[TopicPartition, int], roomy: bool, records: Records) -> None:
     """Draw the consumers at the right edge, and a wire from the left edge in the row of each partition."""
     chips = canvas.width - max((len(each.name) for each in group.readers), default=2) - 2
-    places, tidy = _rows_of_readers(group, rows), is_tidy(group)
+    places = _rows_of_readers(group, rows)
+    tidy = is_tidy(group)
     buses = {each.name: (3 if roomy else 1) + (0 if tidy else place) for place, each in enumerate(group.readers)}
     for partition, y in rows.items():
         if group.reader_of(partition) is None:
             canvas.text(0, y, NO_READER)
     wired: set[int] = set()  # A word in such a row would cut a wire, which would then seem to lead to its consumer.
     for reader in group.readers:
-        ys, color = [rows[each] for each in reader.partitions if each in rows], _color(canvas, reader)
+        ys = [rows[each] for each in reader.partitions if each in rows]
+        color = _color(canvas, reader)
         for y in ys:
             canvas.text(0, y, "─" * buses[reader.name], color)
         if ys:
@@ -152,7 +157,8 @@ JUNCTIONS = {
 
 def _bus(canvas: Canvas, x: int, ys: list[int], own: int, reader: Reader) -> None:
     if ys:
-        top, bottom = min(own, *ys), max(own, *ys)
+        top = min(own, *ys)
+        bottom = max(own, *ys)
         for y in range(top, bottom + 1):
             canvas.text(x, y, JUNCTIONS.get((y > top, y < bottom, y in ys, y == own), "│"), _color(canvas, reader))
         canvas.explain("─", canvas.colors.dim, "the wire from a partition to the consumer that reads it")
@@ -166,7 +172,8 @@ def _color(canvas: Canvas, reader: Reader) -> str:
 
 def _rows_of_readers(group: Group, rows: Mapping[TopicPartition, int]) -> dict[str, int]:
     """Wires that share a column must not meet, so their consumers stand beside their partitions. Others are spread."""
-    ys, count = sorted(rows.values()), len(group.readers)
+    ys = sorted(rows.values())
+    count = len(group.readers)
     own = {each.name: [rows[name] for name in each.partitions if name in rows] for each in group.readers}
     if is_tidy(group) and (places := {name: (min(it) + max(it)) // 2 for name, it in own.items() if it}):
         free = [y for y in range(1, max(count, *ys) + 1) if y not in places.values()]

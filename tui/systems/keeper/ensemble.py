@@ -60,7 +60,9 @@ class Ensemble(NamedTuple):
 
 def take_ensemble(scene: Scene) -> Ensemble:
     """Read the machines."""
-    moment, service, leader = scene.moment, scene.spec.name, scene.timeline.leader
+    moment = scene.moment
+    service = scene.spec.name
+    leader = scene.timeline.leader
     machines = {name: scene.world.machine(name, service) for name in moment.servers}
     trees = {name: each.state.tree for name, each in machines.items() if isinstance(each, KeeperMachine)}
     views = {name: view for name in trees if isinstance(view := moment.view(name, service), KeeperView)}

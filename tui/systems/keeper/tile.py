@@ -30,7 +30,8 @@ from tui.tiles.traffic import LONGEST_LABEL
 PANEL = 7
 """The least rows for the tree and the sessions."""
 
-MOST_QUEUES, MOST_SESSIONS = 3, 8
+MOST_QUEUES = 3
+MOST_SESSIONS = 8
 
 CAPTIONS = {"following": "follower", "observing": "observer"}
 WITH_DETAIL = ("proposal", "inform", "up to date", "channel", "rejected")
@@ -118,7 +119,8 @@ def _following(ensemble: Ensemble, view: KeeperView) -> Member:
     if view.phase != "broadcast":
         return Member(view.name, "synchronises")
     head = view.leader or ""
-    own, newest = view.last_committed, ensemble.views[head].last_committed if head in ensemble.views else None
+    own = view.last_committed
+    newest = ensemble.views[head].last_committed if head in ensemble.views else None
     if newest is None or newest <= own:
         return Member(view.name, CAPTIONS[view.role])
     behind = f"{newest.counter - own.counter} behind" if newest.epoch == own.epoch else "behind"
@@ -128,8 +130,11 @@ def _following(ensemble: Ensemble, view: KeeperView) -> Member:
 def _panel(canvas: Canvas, scene: Scene, ensemble: Ensemble) -> None:
     """From the top: the tree, the locks, the sessions, the chosen znode and the transactions, as far as they fit."""
     chosen = (scene.followed and scene.followed.key) or scene.chosen
-    sessions, queues = ensemble.sessions if scene.shows("sessions") else (), ensemble.queues[:MOST_QUEUES]
-    width, height, y = canvas.width, canvas.height, 0
+    sessions = ensemble.sessions if scene.shows("sessions") else ()
+    queues = ensemble.queues[:MOST_QUEUES]
+    width = canvas.width
+    height = canvas.height
+    y = 0
     wanted = len(sessions) + len(queues) + (len(scene.moment.servers) + 3 if height > 14 and scene.shows("logs") else 0)
     if ensemble.shown:
         zxid = zxid_words(ensemble.views[ensemble.shown].last_committed)
@@ -165,7 +170,8 @@ def _sessions(canvas: Canvas, sessions: tuple[Session, ...]) -> int:
 
 
 def _session(row: Canvas, session: Session) -> None:
-    colors, left = row.colors, 1.0 if session.left is None else session.left
+    colors = row.colors
+    left = 1.0 if session.left is None else session.left
     if session.state == "expired":
         row.text(0, 0, "expired", colors.vermilion, bold=True)
         return

@@ -30,7 +30,8 @@ def logs_of(scene: Scene) -> Logs:
     stored = {name: _on_disk(scene.world.node(name).disk.saved(scene.spec.name)) for name in down}
     stored |= {name: (state.log, state.last_committed) for name, state in states.items()}
     txns = {each.zxid.number: each for log, _ in stored.values() for each in log.transactions}
-    numbers, leader = sorted(txns), scene.timeline.leader
+    numbers = sorted(txns)
+    leader = scene.timeline.leader
     # Only lessons, walks and a chosen znode speak of zxids. Elsewhere, the epoch in the cell is enough.
     has_zxids = scene.moment.aim.is_staged or scene.followed is not None or bool(scene.chosen)
 
@@ -64,7 +65,9 @@ def logs_of(scene: Scene) -> Logs:
 
 def _on_disk(saved: Saved) -> tuple[ZabLog, Zxid]:
     """The whole records after the snapshot, and the snapshot's zxid, up to which all is known to be committed."""
-    log, snapshot, journal = ZabLog(), saved.cell(SNAPSHOT), saved.journal(LOG)
+    log = ZabLog()
+    snapshot = saved.cell(SNAPSHOT)
+    journal = saved.journal(LOG)
     if isinstance(snapshot, Snapshot):
         log.reset(snapshot.index + 1, snapshot.zxid)
     for record in journal.records[max(0, log.first_index - journal.first) :] if journal is not None else ():

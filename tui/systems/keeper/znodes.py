@@ -80,7 +80,8 @@ def _branches(tree: DataTree, path: str, above: str) -> Iterator[Branch]:
     parent = tree.get(path)
     names = sorted(parent.children if parent else (), key=lambda name: name[-DIGITS:] if is_sequential(name) else name)
     for name in names:
-        child, is_last = child_of(path, name), name == names[-1]
+        child = child_of(path, name)
+        is_last = name == names[-1]
         yield Branch(child, above + ("└ " if is_last else "├ "), tree.get(child))
         if len(above) < 80:  # Deeper ones would be outside any picture.
             yield from _branches(tree, child, above + ("  " if is_last else "│ "))
@@ -101,7 +102,8 @@ def _heading(canvas: Canvas, ensemble: Ensemble, tree: DataTree) -> None:
 
 
 def _row(row: Canvas, ensemble: Ensemble, branch: Branch, column: int, is_chosen: bool) -> None:
-    colors, znode = row.colors, branch.znode
+    colors = row.colors
+    znode = branch.znode
     x = row.text(0, 0, branch.lines, colors.faint)
     ground = mix(row.ground, colors.bright, 0.22) if is_chosen else row.ground
     is_ephemeral = znode is not None and bool(znode.ephemeral_owner)
@@ -131,7 +133,8 @@ def _quoted(data: str, room: int) -> str:
 
 def _watchers(flow: Flow, clients: tuple[str, ...]) -> None:
     if clients:
-        canvas, sign = flow.canvas, flow.canvas.look.glyphs.kinds[Kind.WATCH_EVENT]
+        canvas = flow.canvas
+        sign = flow.canvas.look.glyphs.kinds[Kind.WATCH_EVENT]
         canvas.explain(sign, canvas.colors.gold, "a watch: its client is told when the znode changes")
         who = " ".join(clients) if len(clients) <= 3 else counted(len(clients), "client")
         if canvas.height > 1:
@@ -155,7 +158,8 @@ def tell_stat(flow: Flow, scene: Scene, ensemble: Ensemble, path: str) -> None:
     znode = ensemble.trees[ensemble.shown].get(path) if ensemble.shown else None
     if znode is None:
         return
-    stat, canvas = znode.stat, flow.canvas
+    stat = znode.stat
+    canvas = flow.canvas
     flow.gap(2).line(2).say(f"{canvas.look.glyphs.chosen} {visible(path)}", canvas.colors.bright, bold=True)
     zxids = (("czxid", stat.czxid), ("mzxid", stat.mzxid), ("pzxid", stat.pzxid)) if scene.shows("zxids") else ()
     flow.facts([("", znode.kind), ("version", str(stat.version)), *((name, zxid_words(each)) for name, each in zxids)])

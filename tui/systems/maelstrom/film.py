@@ -27,7 +27,9 @@ from tui.systems.own_servers import ShownCluster, ShownServer, draw_cluster
 from tui.tiles.member import Member
 from tui.tiles.traffic import UNSPOKEN
 
-LEAVING, WAITING, ARRIVING = 0.35, 0.5, 0.9
+LEAVING = 0.35
+WAITING = 0.5
+ARRIVING = 0.9
 """How far a message has come in the step that sends it, in those that it sits out, and in the one that delivers it."""
 REMARKS = {"fire": "times out", "restart": "RESTARTS", "stall": "disk stalls"}
 """What stands below a server, by the kind of its step."""
@@ -48,7 +50,9 @@ class Stage:
 
     def __init__(self, told: Told, recording: Recording) -> None:
         spec = recording.spec
-        self._told, self._service, self._workload = told, hosted(spec), settings_of(spec).workload
+        self._told = told
+        self._service = hosted(spec)
+        self._workload = settings_of(spec).workload
         self._session = Session(spec, recording.seed)  # It stays at time 0. The shared parts of a tile need one.
         self.title = title_of(settings_of(spec).node)
         ends = (name for step in told.steps for name in (step.source, *(target for target, _, _ in step.sent)) if name)
@@ -63,7 +67,8 @@ class Stage:
 
     def draw(self, canvas: Canvas, number: int) -> None:
         """The servers after this step, above a list of its messages."""
-        spec, rows = self._session.spec, 1 if canvas.height < 16 else 2
+        spec = self._session.spec
+        rows = 1 if canvas.height < 16 else 2
         messages = self._messages(number)
         flights = [self._flight(message) for message in messages if message.source != message.target]
         moment = Moment(self._session.world, Aim(self._service.name, "", spec.clients), {}, {})
@@ -76,11 +81,13 @@ class Stage:
             below.fitted(0, 0, "These are the servers as they were when the faults ended.")
 
     def _cluster(self, number: int) -> ShownCluster:
-        told, steps = self._told, self._told.steps[:number]
+        told = self._told
+        steps = self._told.steps[:number]
         servers = {name: self._server(name, steps) for name in told.servers}
         logs = (self._portrait(attributes).log for attributes in told.start.values())
         authors = {step.term: step.node for step in steps if step.role == "leader" and step.term is not None}
-        now, clients = steps[-1].at if steps else 0, [Member(name) for name in self._clients]
+        now = steps[-1].at if steps else 0
+        clients = [Member(name) for name in self._clients]
         return ShownCluster(servers, now, next(filter(None, logs), LogTail()), authors, clients)
 
     def _server(self, name: str, steps: Sequence[ToldStep]) -> ShownServer:
@@ -105,7 +112,8 @@ class Stage:
         """What the step gets and sends, and what a later step will get late."""
         if not number:
             return []
-        steps, found = self._told.steps, []
+        steps = self._told.steps
+        found = []
         step = steps[number - 1]
         if step.source:
             mark = "duplicate" if step.mark == "copy" else step.mark
@@ -119,8 +127,10 @@ class Stage:
 
     def _flight(self, message: ShownMessage) -> Flight:
         """Every message has words here, whatever its kind."""
-        kind, words = kind_of(message.type_name, {}), visible(f"{message.mark.upper()} {message.type_name}".strip())
-        source, target = self._place_of(message.source), self._place_of(message.target)
+        kind = kind_of(message.type_name, {})
+        words = visible(f"{message.mark.upper()} {message.type_name}".strip())
+        source = self._place_of(message.source)
+        target = self._place_of(message.target)
         kind = Kind.OTHER if kind in UNSPOKEN else kind
         return Flight(source, target, kind, message.progress, lost=message.mark == "lost", words=words)
 
@@ -132,13 +142,16 @@ def _own(timers: Timers) -> Timers:
 
 def _list_messages(canvas: Canvas, messages: list[ShownMessage]) -> None:
     """The graph may have no room for their words. Those with a mark come first, so that they are never cut off."""
-    colors, x, y = canvas.colors, 0, 0
+    colors = canvas.colors
+    x = 0
+    y = 0
     grounds = {"lost": colors.vermilion, "late": colors.gold, "duplicate": colors.pink}
     targets: dict[tuple[str, str, str], list[str]] = {}
     for message in sorted(messages, key=lambda message: message.mark not in grounds):
         targets.setdefault((message.source, message.type_name, message.mark), []).append(message.target)
     for (source, type_name, mark), names in targets.items():
-        words, badge = visible(f"{source} → {' '.join(names)} {type_name}"), mark and f" {visible(mark).upper()} "
+        words = visible(f"{source} → {' '.join(names)} {type_name}")
+        badge = mark and f" {visible(mark).upper()} "
         if x and x + cell_len(badge + words) + 1 > canvas.width:
             x, y = 0, y + 1
         if badge:

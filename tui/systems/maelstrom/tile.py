@@ -18,21 +18,24 @@ FACTS = {"in": "messages in", "out": "messages out", "said": "printed last"}
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """The servers of a live run. Only their timers are read in every frame."""
-    world, service = scene.world, scene.spec.name
+    world = scene.world
+    service = scene.spec.name
     cluster = scene.lately(canvas, lambda: _take(scene))
     timed = {name: own._replace(timers=own_timers(world.node(name), service)) for name, own in cluster.servers.items()}
     draw_cluster(canvas, scene, cluster._replace(servers=timed, now=world.now))
 
 
 def _take(scene: Scene) -> ShownCluster:
-    changes, servers = scene.cached("changes", None, Changes), {}
+    changes = scene.cached("changes", None, Changes)
+    servers = {}
     for name in scene.moment.servers:
         machine = scene.world.machine(name, scene.spec.name)
         if isinstance(machine, Server) and not machine.end:
             portrait = portrait_of_server(machine)
             if not portrait.values:  # A program shows only what it reports and prints.
                 portrait = Portrait({FACTS.get(title, title): fact for title, fact in machine.view().facts.items()})
-            role, term = visible(machine.status.role), machine.status.term
+            role = visible(machine.status.role)
+            term = machine.status.term
             servers[name] = ShownServer(role, term, portrait, {}, changes.recent(scene, name, portrait))
     authors = {leadership.term: leadership.node for leadership in scene.timeline.leaderships if leadership.node}
     links = scene.world.network.links_from.get(SERVICES_NODE, {})  # One exists once a shared service has answered.

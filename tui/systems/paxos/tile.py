@@ -124,7 +124,8 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
 
 
 def _take(canvas: Canvas, scene: Scene) -> Consensus:
-    leading, runs = leaders(canvas, scene.state), scene.state.servers.runs
+    leading = leaders(canvas, scene.state)
+    runs = scene.state.servers.runs
     machines = {name: scene.world.machine(name, scene.spec.name) for name in scene.moment.servers}
     states = {name: each.state for name, each in machines.items() if isinstance(each, PaxosMachine)}
     campaigns = [_campaign(scene, each) for name, each in states.items() if _is_preparing(each) and runs(name)]
@@ -173,7 +174,8 @@ def _member(
 ) -> Member:
     if name not in states:
         return Member(name, "stopped" if canvas.is_up(name) else "down")
-    state, promised = states[name], states[name].acceptor.promised
+    state = states[name]
+    promised = states[name].acceptor.promised
     timer = timer_of(scene.world.now, scene.world.node(name), scene.spec.name, "election")
     if name in leading:
         member = leading[name]
@@ -211,7 +213,8 @@ def _words(flight: Flight) -> str:
 
 
 def _about(state: State) -> str:
-    promised, quorums = state.acceptor.promised, state.quorums_for(state.commit_index + 1)
+    promised = state.acceptor.promised
+    quorums = state.quorums_for(state.commit_index + 1)
     ballot = "nothing" if promised == NO_BALLOT else f"ballot {promised}"
     needed = counted(quorums.phase_1, "acceptor")
     return f"has promised {ballot}. It takes {needed} to lead, and {quorums.phase_2} to choose."

@@ -84,7 +84,8 @@ def _store(row: Canvas, scene: Scene, views: Views, primaries: Mapping[str, Memb
     stores = {each: {pair.key: visible(str(pair.value)) for pair in view.store.pairs} for each, view in views.items()}
     if name not in views:
         row.fitted(0, 0, "its data is out of reach" if row.width > 24 else "")
-    followed, x = scene.followed.key if scene.followed is not None else "", 0
+    followed = scene.followed.key if scene.followed is not None else ""
+    x = 0
 
     def rank(key: str) -> tuple[bool, bool, str]:
         differs = scene.time.is_still and len({store.get(key) for store in stores.values()}) > 1

@@ -10,7 +10,8 @@ from tui.tiles.member import Member
 
 
 def cluster_of(scene: Scene, state: ProgramState, clients: list[str]) -> ShownCluster:
-    changes, servers = scene.cached("changes", None, Changes), {}
+    changes = scene.cached("changes", None, Changes)
+    servers = {}
     authors: dict[int, str] = scene.cached("authors", None, dict)
     for name, reading in state.readings.items():
         portrait = portrait_of(reading.variables(), "")

@@ -22,7 +22,8 @@ from tui.tiles.replicas import draw_with_graph
 
 def tile(canvas: Canvas, scene: Scene) -> None:
     """Draw the programs of one service."""
-    spec, servers = scene.spec, scene.spec.settings
+    spec = scene.spec
+    servers = scene.spec.settings
     assert isinstance(servers, ServerSettings), "These are the system's settings."
     clients = ((each, spec.client_settings(each)) for each in scene.moment.aim.clients)
     nodes = [name for name, own in clients if isinstance(own, ClientSettings) and own.program]
@@ -57,10 +58,8 @@ def _member(canvas: Canvas, name: str, role: str, claims: dict[str, str]) -> Mem
     term = brief(claims[name], 12)
     if claims[name] != next(iter(claims.values())):
         return Member(name, f"led term {term}")
-    crown, meaning = (
-        canvas.look.glyphs.roles[Role.LEADER],
-        "a program that has said it leads; no running one has named a later term",
-    )
+    crown = canvas.look.glyphs.roles[Role.LEADER]
+    meaning = "a program that has said it leads; no running one has named a later term"
     return Member(name, "leader", crown, meaning, loud=True).numbered("term", term)
 
 
@@ -79,8 +78,10 @@ def _draw_programs(canvas: Canvas, scene: Scene, nodes: list[str]) -> None:
 
 
 def _draw_program(canvas: Canvas, scene: Scene, node: str) -> None:
-    colors, world = canvas.colors, scene.world
-    machine, view = world.machine(node, scene.spec.name), world.view(node, scene.spec.name)
+    colors = canvas.colors
+    world = scene.world
+    machine = world.machine(node, scene.spec.name)
+    view = world.view(node, scene.spec.name)
     x = canvas.chip(0, 0, node) + 1
     if not isinstance(view, ProgramView):
         canvas.fitted(x, 0, "down", colors.vermilion, bold=True)

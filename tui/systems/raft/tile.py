@@ -76,7 +76,8 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
         for name in scene.moment.servers
         if name not in states or states[name].log.last_index or name in members(states[name].configuration)
     }
-    leader, committed = scene.timeline.leader, scene.timeline.committed
+    leader = scene.timeline.leader
+    committed = scene.timeline.committed
     newest = max(stored, key=lambda name: (stored[name].rank(), name == leader), default="")
     surest = max((name for name in states if name in stored), key=lambda name: states[name].commit_index, default="")
 
@@ -174,7 +175,8 @@ def _campaigning(scene: Scene, states: Mapping[str, State]) -> list[State]:
 def _tally(state: State) -> Tally:
     """While the members change, a vote from one group does not make up for one that the other lacks."""
     halves = state.configuration.voters, state.configuration.old_voters
-    voters, granted = {name for half in halves for name in half}, backers(state)
+    voters = {name for half in halves for name in half}
+    granted = backers(state)
     needed = max(len(half) // 2 + 1 + sum(name not in half for name in granted) for half in halves if half)
     refused = tuple(name for name, vote in state.votes.items() if not vote and name in voters)
     return Tally(granted, refused, len(voters), needed, is_joint=all(halves), is_pre_vote=state.role == "pre_candidate")

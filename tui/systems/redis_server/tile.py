@@ -19,7 +19,8 @@ from tui.tiles.graph import Graph, Spoke
 from tui.tiles.member import Member, draw_rows, leaders, rows_of
 from tui.tiles.replicas import draw_list, draw_with_graph
 
-MOST_WRITES, LONGEST_WRITE = 8, 22
+MOST_WRITES = 8
+LONGEST_WRITE = 22
 
 
 class Write(NamedTuple):
@@ -71,7 +72,8 @@ def _servers(moment: Moment, spec: ServiceSpec) -> Mapping[str, Server]:
     newest = states[primary] if is_up else None
     found = {}
     for name, state in states.items():
-        log, writes = state.log, []
+        log = state.log
+        writes = []
         for offset in range(len(log), max(0, len(log) - MOST_WRITES), -1):
             entry = log.entries[offset - 1]
             is_doomed = newest is not None and newest.log.history_at(offset) != entry.history
@@ -83,7 +85,8 @@ def _servers(moment: Moment, spec: ServiceSpec) -> Mapping[str, Server]:
 def _member(canvas: Canvas, servers: Mapping[str, Server], primaries: Mapping[str, Member], name: str) -> Member:
     if name not in servers:
         return Member(name, "stopped" if canvas.is_up(name) else "down")
-    view, member = servers[name].view, Member(name, "replica")
+    view = servers[name].view
+    member = Member(name, "replica")
     if name in primaries:
         member = primaries[name]
     elif view.primary in primaries and (behind := servers[view.primary].view.offset - view.offset) > 0:
@@ -92,13 +95,17 @@ def _member(canvas: Canvas, servers: Mapping[str, Server], primaries: Mapping[st
 
 
 def _writes(row: Canvas, writes: list[Write]) -> None:
-    x, colors = 0, row.colors
+    x = 0
+    colors = row.colors
     for each in writes:
-        text, color = each.text, colors.text
+        text = each.text
+        color = colors.text
         if each.is_doomed:
-            text, color = f"{text} (new primary lacks it)", colors.vermilion
+            text = f"{text} (new primary lacks it)"
+            color = colors.vermilion
         elif not each.is_synced:
-            text, color = f"{text} (not on disk)", colors.gold
+            text = f"{text} (not on disk)"
+            color = colors.gold
         if x and x + len(text) > row.width:
             return
         row.fitted(x, 0, text, color)

@@ -17,8 +17,11 @@ def draw_buckets(canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: 
     """A row that is too long goes on below. If even that has too little room, the first buckets stand for all."""
     rows = (spread.new,) if spread.old == spread.new else (spread.old, spread.new)
     left = max(len(f"mod {divisor(ring.members)} ") for ring in rows)
-    count, room, marks = len(spread.new.bounds), max(1, canvas.width - left), marks_for(scene.moment.servers)
-    pitch, height = max(1, min(3, room // count)), 2 * len(rows)
+    count = len(spread.new.bounds)
+    room = max(1, canvas.width - left)
+    marks = marks_for(scene.moment.servers)
+    pitch = max(1, min(3, room // count))
+    height = 2 * len(rows)
     parts = max(1, min(-(-count // room), (canvas.height - 3) // height))
     each = min(room, -(-count // parts))
     canvas = canvas.part(0, (canvas.height - parts * height - 5) // 2, canvas.width, canvas.height)
@@ -27,7 +30,8 @@ def draw_buckets(canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: 
     canvas.fitted(0, 0, title, canvas.colors.text, bold=True)
     marked = spread.new.range_of(spread.new.position(key.key)) if key is not None else -1
     for number in range(shown):
-        x, top = left + number % each * pitch, 1 + number // each * height
+        x = left + number % each * pitch
+        top = 1 + number // each * height
         if number == marked:
             canvas.sign(x + (pitch - 1) // 2, top, canvas.look.glyphs.chosen, canvas.colors.bright, "the key's bucket")
         for y, ring in enumerate(rows, top + 1):

@@ -61,7 +61,9 @@ def draw_headline(row: Canvas, spread: Spread) -> None:
 
 def draw_change(canvas: Canvas, spread: Spread, move: Move, with_headline: bool) -> int:
     """Draw the longest version that fits, and return its rows."""
-    beats, colors, is_done = spread.beats, canvas.colors, move.beat == DONE
+    beats = spread.beats
+    colors = canvas.colors
+    is_done = move.beat == DONE
     if beats is None or (is_done and not spread.moves):
         return 0
     texts = (beats.tokens(), beats.arcs(not spread.is_striped), beats.travel(is_done, len(spread.keys)))

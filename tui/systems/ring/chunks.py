@@ -46,7 +46,8 @@ def file_of(scene: Scene) -> File | None:
     latest = next((each for each in asks if isinstance(each.request, PutFile | GetFile)), None)
     if latest is None or not isinstance(latest.request, PutFile | GetFile):
         return None
-    name, client = latest.request.name, latest.client or ""
+    name = latest.request.name
+    client = latest.client or ""
     put = next((each.request for each in asks if isinstance(each.request, PutFile) and each.request.name == name), None)
     manifest = spool_of(scene.session).manifest(put.sha256) if put is not None else None
     if manifest is None:
@@ -70,10 +71,12 @@ def rows_of_file(scene: Scene) -> int:
 
 def draw_file(canvas: Canvas, scene: Scene, spread: Spread, file: File, row_pitch: int = 1) -> None:
     """Where a row has fewer columns than the file has chunks, each column shows the first chunk of its part."""
-    colors, servers = canvas.colors, scene.moment.servers[:MOST_NODES]
+    colors = canvas.colors
+    servers = scene.moment.servers[:MOST_NODES]
     left = max(len(file.client), *map(len, servers)) + 3
     room = max(1, canvas.width - left - (9 if canvas.width > 45 else 0))
-    pitch, columns = max(1, min(4, room // max(1, file.chunks))), min(file.chunks, room)
+    pitch = max(1, min(4, room // max(1, file.chunks)))
+    columns = min(file.chunks, room)
     numbers = [column * file.chunks // columns for column in range(columns)]
     # Neighbours in a narrow strip have no gap between them, so their sign must bring its own.
     block = "▮" if pitch == 1 else "▆" * (pitch - 1)
@@ -92,7 +95,8 @@ def draw_file(canvas: Canvas, scene: Scene, spread: Spread, file: File, row_pitc
         if room < canvas.width - left:
             held = sum(chunk_key(file.name, number) in spread.stored[name] for number in range(file.chunks))
             canvas.text(left + columns * pitch + 1, y, spread.idle.get(name, f"has {held}"))
-    y, states = (len(servers) + 1) * row_pitch, _progress(scene, file)
+    y = (len(servers) + 1) * row_pitch
+    states = _progress(scene, file)
     canvas.chip(0, y, file.client)
     for column, number in enumerate(numbers):
         _transferred(canvas.part(left + column * pitch, y, len(block), 1), block, states.get(number, ""))
@@ -101,7 +105,8 @@ def draw_file(canvas: Canvas, scene: Scene, spread: Spread, file: File, row_pitc
 
 
 def _copy(cell: Canvas, block: str, spread: Spread, node: str, name: str) -> None:
-    glyphs, color = cell.look.glyphs, cell.color_of(node)
+    glyphs = cell.look.glyphs
+    color = cell.color_of(node)
     homes = spread.new.homes(name, spread.settings.n) if name in spread.keys else ()
     if name in spread.stored[node]:
         if node in spread.idle:
@@ -142,7 +147,8 @@ def _transferred(cell: Canvas, block: str, state: str) -> None:
 
 
 def _result(canvas: Canvas, scene: Scene, file: File, states: Mapping[int, str]) -> tuple[str, str]:
-    colors, done = canvas.colors, sum(state == "done" for state in states.values())
+    colors = canvas.colors
+    done = sum(state == "done" for state in states.values())
     if file.outcome is None:
         return f"{'Reading' if file.is_read else 'Writing'}: {done} of {counted(file.chunks, 'chunk')}", colors.gold
     if isinstance(file.outcome, Failed | Unknown):

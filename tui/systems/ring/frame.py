@@ -10,7 +10,9 @@ from enum import Enum
 
 from msgspec import Struct
 
-LIVES_ON, DELETED_ON, BELONGS_ON = "lives on", "deleted on", "belongs on"
+LIVES_ON = "lives on"
+DELETED_ON = "deleted on"
+BELONGS_ON = "belongs on"
 """The values of `KeyFace.verb`."""
 
 

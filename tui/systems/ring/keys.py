@@ -77,7 +77,8 @@ def key_face(
         return Copy.NOTHING if held[name].clock == NOTHING.clock else Copy.WHOLE if held[name] == all_ else Copy.BEHIND
 
     at = ring.position(key)
-    homes, later = ring.homes(key, settings.n), coming.homes(key, settings.n) if coming else ()
+    homes = ring.homes(key, settings.n)
+    later = coming.homes(key, settings.n) if coming else ()
     replicas = [
         Replica(home, copy(home), sibling_words(held.get(home, NOTHING)), token / TOP)
         for home, token in zip(homes, tokens_of(ring, at, homes), strict=True)
@@ -96,7 +97,8 @@ def key_face(
     walks = ((ring, signs | dict.fromkeys(stand_ins, "")), (coming, {name: "+" for name in later if name not in homes}))
     stops = [(sign, name, tokens_of(table, at, (name,))[0] / TOP)
              for table, found in walks if table for name, sign in found.items()]  # fmt: skip
-    later, own = later if later != homes else (), [held.get(home, NOTHING) for home in homes]
+    later = later if later != homes else ()
+    own = [held.get(home, NOTHING) for home in homes]
     verb = LIVES_ON if all(map(live_values, own)) else DELETED_ON if all(map(is_deleted, own)) else BELONGS_ON
     verb = BELONGS_ON if later else verb
     return KeyFace(key, at / TOP, len(live_values(all_)), verb, tuple(replicas), later, tuple(stops))
@@ -104,7 +106,8 @@ def key_face(
 
 def tokens_of(ring: HashRing, position: int, homes: tuple[str, ...]) -> tuple[int, ...]:
     """Where the walk from here first reaches each of these nodes. With hash mod n, a node may have no bucket."""
-    first, count = ring.range_of(position), len(ring.bounds)
+    first = ring.range_of(position)
+    count = len(ring.bounds)
     found: dict[str, int] = {}
     for step in range(count):
         number = (first + step) % count

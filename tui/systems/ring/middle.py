@@ -45,7 +45,8 @@ def wordings_of(scene: Scene, spread: Spread, move: Move, key: KeyFace | None, i
     if followed is not None and followed.key and key is not None:
         return (followed.label, f"hash at {key.place:.0%}"), (clip(followed.label, 7),)
     if not scene.is_calm and (countdown := countdown_of(scene, spread)) and scene.shows("captions"):
-        node, left = clip(countdown.node, LONGEST), f"in {countdown.seconds} s"
+        node = clip(countdown.node, LONGEST)
+        left = f"in {countdown.seconds} s"
         return (f"removing {node} {left}",), (f"removing {node}", left), ("removing", f"{node} {left}")
     if spread.is_moving and scene.is_calm and move.transfer.receivers:
         return ()

@@ -38,7 +38,8 @@ def _example(scene: Scene, spread: Spread) -> str:
 
 def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
     """The key and its replicas in the last row. The verb is not about other nodes, so these are set apart."""
-    colors, y = canvas.colors, canvas.height - 1
+    colors = canvas.colors
+    y = canvas.height - 1
     x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
     replicas = list({(each.node, each.copy): each for each in face.replicas}.values())  # One sign for a node's hints.
     strays = [it for it in replicas if it.token is None and not _plus(face, it)]
@@ -57,7 +58,8 @@ def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
     for stray in (each for each in strays if each.copy is Copy.HINT or {*each.values} - {"deleted"}):
         words = "hint " if stray.copy is Copy.HINT else words
         if x + len(words + stray.node) < canvas.width:
-            x, words = _sign(canvas, canvas.name(canvas.text(x, y, words), y, stray.node), y, stray) + 1, ""
+            x = _sign(canvas, canvas.name(canvas.text(x, y, words), y, stray.node), y, stray) + 1
+            words = ""
 
 
 def _plus(face: KeyFace, replica: Replica) -> str:
@@ -82,7 +84,8 @@ def rows_of_key(face: KeyFace | None) -> int:
 
 def draw_key(canvas: Canvas, face: KeyFace) -> None:
     """A heading, and a row for each node that has the key, or should have it."""
-    colors, names = canvas.colors, max((len(each.node) for each in face.replicas), default=0)
+    colors = canvas.colors
+    names = max((len(each.node) for each in face.replicas), default=0)
     title = f"{canvas.look.glyphs.chosen} {clip(visible(face.key), max(4, canvas.width - 14))} "
     words, color = (f"{face.siblings} siblings", colors.gold) if face.siblings > 1 else (face.verb, "")
     canvas.fitted(canvas.text(0, 0, title, colors.bright, bold=True), 0, words, color)

@@ -12,7 +12,8 @@ from tui.systems.ring.transfer import Route
 from tui.tiles.band import Oval
 from tui.tiles.labels import Labels
 
-FEWEST_LINES, MOST_LINES = 6, 12
+FEWEST_LINES = 6
+MOST_LINES = 12
 """For a small ring and a large one. Further lines would fill it. The bars still count their copies."""
 
 BEND = 0.6

@@ -14,7 +14,8 @@ from tui.tiles.member import Member, wall_column, wall_row
 COLUMN = 17
 """The least columns for one node with its bar."""
 
-WITH_SHARE, ROOMY = 19, 24
+WITH_SHARE = 19
+ROOMY = 24
 """From so many columns on, a row has the node's share as well; and the one that it had before."""
 
 MOST_ROWS = 6
@@ -40,11 +41,14 @@ def _columns(scene: Scene, count: int, height: int) -> list[list[str]]:
 
 def draw_shares(canvas: Canvas, scene: Scene, spread: Spread, move: Move) -> None:
     """A heading says what the figures count. The shares change when the arcs do."""
-    names, height = scene.moment.servers, canvas.height - 1
+    names = scene.moment.servers
+    height = canvas.height - 1
     columns = 2 if canvas.width > 2 * COLUMN and height < len(names) + len(scene.topology.sides) - 1 else 1
     width = min(40, (canvas.width + 2) // columns - 2)
-    owned, left = _owned(spread, move, names, width), max(map(len, names)) + 1
-    has_shares, has_bars = not COLUMN <= width < WITH_SHARE, width >= COLUMN
+    owned = _owned(spread, move, names, width)
+    left = max(map(len, names)) + 1
+    has_shares = not COLUMN <= width < WITH_SHARE
+    has_bars = width >= COLUMN
     bars = left + (len(owned[names[0]]) + 1 + (width >= ROOMY) if has_shares else 0)
     for x in range(0, columns * (width + 2), width + 2) if has_shares else ():
         canvas.text(x + left + len(owned[names[0]]) - 4, 0, "owns")
@@ -52,7 +56,8 @@ def draw_shares(canvas: Canvas, scene: Scene, spread: Spread, move: Move) -> Non
     if not has_shares:
         canvas.fitted(0, 0, "copies held")
     for place, column in enumerate(_columns(scene, columns, height)):
-        x, shown = place * (width + 2), column if len(column) <= height else column[: max(0, height - 1)]
+        x = place * (width + 2)
+        shown = column if len(column) <= height else column[: max(0, height - 1)]
         if place and len(scene.topology.sides) == 2:
             wall_column(canvas, x - 2, 1, height)
         if len(shown) < len(column):
@@ -79,7 +84,8 @@ def draw_shares_in_a_row(row: Canvas, scene: Scene, spread: Spread, move: Move) 
 
 def _owned(spread: Spread, move: Move, names: tuple[str, ...], width: int) -> dict[str, str]:
     """Each node's share, after the one that it had before the latest change. All are equally wide."""
-    old, new = shares_of(spread.old), shares_of(spread.old if move.beat == LANDING else spread.new)
+    old = shares_of(spread.old)
+    new = shares_of(spread.old if move.beat == LANDING else spread.new)
     words = {}
     for name in names:
         before, after = (f"{each.get(name, 0):.0%}" for each in (old, new))
@@ -89,14 +95,18 @@ def _owned(spread: Spread, move: Move, names: tuple[str, ...], width: int) -> di
 
 def _held(row: Canvas, spread: Spread, name: str) -> None:
     """The bar with its number, then the hints. The bar's room and scale stay the same when hints or nodes come."""
-    colors, mark = row.colors, row.look.glyphs.kinds[Kind.HINT]
+    colors = row.colors
+    mark = row.look.glyphs.kinds[Kind.HINT]
     if word := spread.idle.get(name):
         row.text(0, 0, word if len(word) <= row.width else "✕", colors.vermilion)
         return
-    counts, count, x = [len(each) for each in spread.stored.values()], len(spread.stored[name]), 0
+    counts = [len(each) for each in spread.stored.values()]
+    count = len(spread.stored[name])
+    x = 0
     # A full bar is a copy of every key, unless the nodes are so many that all bars would be short.
     full = max(1, *counts, min(len(spread.keys), 4 * sum(counts) // len(counts)))
-    digits, tail = len(f"{full:,}"), " {} {:,} hint{}" if row.width >= 24 else " {}{:,}" if row.width >= 18 else " {}"
+    digits = len(f"{full:,}")
+    tail = " {} {:,} hint{}" if row.width >= 24 else " {}{:,}" if row.width >= 18 else " {}"
     room = row.width - digits - 1 - len(tail.format(mark, 100, "s"))
     if room >= 2:
         x = row.bar(0, 0, room, count / full, row.color_of(name)) + 1

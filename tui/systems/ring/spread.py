@@ -98,11 +98,14 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
     timeline = Timeline.of(moment.world, spec.name)
     stores = {name: store_of(moment.world, spec.name, name) for name in moment.servers}
     stored = {name: each.copies for name, each in stores.items()}
-    hints, rings, requests = {}, {}, Counter[str]()
+    hints = {}
+    rings = {}
+    requests = Counter[str]()
     for name in moment.servers:
         machine = moment.world.machine(name, spec.name)
         if isinstance(machine, RingMachine):
-            rings[name], view = machine.state.ring, machine.view()
+            rings[name] = machine.state.ring
+            view = machine.view()
             hints[name] = sum(each.count for each in view.hints)
             error = 5 + (view.reads + view.writes) // COUNTERS  # By chance, retries and shared counters.
             requests.update({each.key: each.requests for each in view.hottest if each.requests > 2 * error})
@@ -114,8 +117,11 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
     counted = (each for name, each in stored.items() if name in rings or name in ring.everyone)
     deleted = deleted_keys(stores.values(), settings.conflicts == "last_write_wins")
     names = frozenset(key for each in counted for key in islice(each, MOST_KEYS // len(stored))) - deleted
-    change, beats, moves = timeline.memory, None, dict[str, list[str]]()
-    old, new = placement(ring.members, settings), placement(ring.goal, settings)
+    change = timeline.memory
+    beats = None
+    moves = dict[str, list[str]]()
+    old = placement(ring.members, settings)
+    new = placement(ring.goal, settings)
     if isinstance(change, Change) and change.after == ring.goal:
         old = placement(change.before, settings)
         beats = Beats(old, new, settings, change.movement)

@@ -24,7 +24,8 @@ from tui.tiles.graph import Graph, draw_graph, draw_strip, fits
 from tui.tiles.remarks import REMARK_ROWS, draw_remarks
 from tui.tiles.replicas import DETAILED
 
-GRAPH, PANEL = 40, 36
+GRAPH = 40
+PANEL = 36
 """The least columns for the graph with its clients, and for the figures if the ring can spare them."""
 
 LEAST_RING = 36
@@ -42,7 +43,8 @@ NARROWEST_BARS = 20
 TALLEST = 27
 """Rows of the figures."""
 
-BELOW, LEAST_BELOW = 11, 8
+BELOW = 11
+LEAST_BELOW = 8
 """Rows for the figures and the messages below the ring; and for those of a store with few keys."""
 
 PLAIN = (104, 22)
@@ -111,7 +113,8 @@ class _Tile:
     """The arrangements of the parts, for one frame."""
 
     def __init__(self, scene: Scene, spread: Spread, needs_key: bool) -> None:
-        self._scene, self._spread = scene, spread
+        self._scene = scene
+        self._spread = spread
         self._move = scene.cached("move", spread, lambda: move_of(scene, spread))
         self._key = key_in_full(scene, spread, needs_key)
 
@@ -137,7 +140,8 @@ class _Tile:
 
     def plain(self, canvas: Canvas, file: File | None) -> None:
         """For a lesson: what each node holds, and beside that the ring, if there is one and it has room."""
-        scene, spread = self._scene, self._spread
+        scene = self._scene
+        spread = self._spread
         width, height = min(canvas.width, PLAIN[0]), min(canvas.height, PLAIN[1])
         canvas = canvas.part((canvas.width - width) // 2, (canvas.height - height) // 2, width, height)
         left = width - (2 * BOX if file is None else STRIP)
@@ -159,13 +163,17 @@ class _Tile:
 
         Only the size decides, so that the ring stays in place when the network is cut or a node is added.
         """
-        scene, spread, width, height = self._scene, self._spread, canvas.width, canvas.height - (canvas.height > 7)
+        scene = self._scene
+        spread = self._spread
+        width = canvas.width
+        height = canvas.height - (canvas.height > 7)
         if spread.is_named and spread.settings.placement == "ring" and _has_row_of_shares(canvas, scene):
             self._picture(canvas.part(0, 0, width, height - 1))
             draw_shares_in_a_row(canvas.part(0, height - 1, width, 1), scene, spread, self._move)
             self._note(canvas.part(0, height, width, 1))
             return
-        side, table = max(7, width - 3 * height), height - width // 2
+        side = max(7, width - 3 * height)
+        table = height - width // 2
         if spread.settings.placement == "modulo":
             table = rows_of_shares(scene, width) if height - rows_of_shares(scene, width) >= 5 else 0
         if spread.settings.placement == "modulo" or table > MOST_ROWS:
@@ -190,7 +198,9 @@ class _Tile:
         """The messages and the remarks take the place of the figures. A file's chunks come before the ring,
         unless the steps are about another key.
         """
-        scene, width, height = self._scene, canvas.width, canvas.height
+        scene = self._scene
+        width = canvas.width
+        height = canvas.height
         key = scene.followed.key if scene.followed is not None else ""
         is_about_file = not key or CHUNK.match(key)
         if file is not None and is_about_file and height >= rows_of_file(scene) + REMARK_ROWS:
@@ -205,7 +215,8 @@ class _Tile:
 
     def _note(self, note: Canvas) -> None:
         """One row for what matters most: a change under way, hints, the latest change, or else a key."""
-        scene, spread = self._scene, self._spread
+        scene = self._scene
+        spread = self._spread
         is_wanted = bool(scene.chosen or (scene.followed and scene.followed.key)) and not spread.is_moving
         hints = sum(count for name, count in spread.hints.items() if name not in spread.idle)
         if not is_wanted and hints and not (spread.is_moving and spread.moves):
@@ -218,7 +229,8 @@ class _Tile:
 
     def upright(self, canvas: Canvas) -> None:
         """From the top: the ring, the headline of a change, the figures, and a strip for the messages."""
-        width, half = canvas.width, canvas.width // 2
+        width = canvas.width
+        half = canvas.width // 2
         ring = min(half, canvas.height - (LEAST_BELOW if _is_small_store(self._spread) else BELOW))
         self._picture(canvas.part(0, 0, width, ring))
         draw_headline(canvas.part(0, ring, width, 1), self._spread)
@@ -229,7 +241,9 @@ class _Tile:
 
     def in_detail(self, canvas: Canvas) -> None:
         """From the left: the ring, the figures and the graph. Without room for the graph, the messages have a strip."""
-        scene, width, height = self._scene, canvas.width, canvas.height
+        scene = self._scene
+        width = canvas.width
+        height = canvas.height
         margin = margin_of(scene, self._spread, width // 2, height)
         ring = 2 * (int(Oval.within(width, height, margin).across) + margin + 2)
         left = min(ring, width - min(PANEL, max(20, width * 3 // 7 - (width < DETAILED))) - 1)
@@ -258,9 +272,13 @@ class _Tile:
 
     def with_file(self, canvas: Canvas, file: File) -> None:
         """The strip has the full width if that leaves a ring above it. Otherwise it stands beside the ring."""
-        width, height, rows, strip = canvas.width, canvas.height, rows_of_file(self._scene), canvas
+        width = canvas.width
+        height = canvas.height
+        rows = rows_of_file(self._scene)
+        strip = canvas
         if height - rows >= 10 or (width < 70 and height - rows >= 7):
-            upper, strip = canvas.part(0, 0, width, height - rows), canvas.part(0, height - rows, width, rows)
+            upper = canvas.part(0, 0, width, height - rows)
+            strip = canvas.part(0, height - rows, width, rows)
             left = width if width < DETAILED else max(2 * min(upper.height, width // 5), width // 3) + 4
             self._picture(upper.part(0, 0, left, height))
             self._machines(upper.part(left + 2, 0, width, height))
@@ -326,8 +344,11 @@ class _Tile:
 
     def _sentences(self, canvas: Canvas, with_headline: bool = True) -> None:
         """The key, the latest change, and notes in the rows that are left."""
-        spread, key, width = self._spread, self._key, canvas.width
-        y, needed = rows_of_key(key), 5 if spread.moves else 0
+        spread = self._spread
+        key = self._key
+        width = canvas.width
+        y = rows_of_key(key)
+        needed = 5 if spread.moves else 0
         y = y if y + needed <= canvas.height else min(y, 1)
         if key is not None:
             (draw_key if y > 1 else draw_key_row)(canvas.part(0, 0, width, y), key)
@@ -335,7 +356,8 @@ class _Tile:
         if not self._scene.shows("notes"):
             return
         rows = draw_change(canvas.part(0, y, width, canvas.height), spread, self._move, with_headline)
-        flow, quorum = Flow(canvas.part(0, y + rows + bool(rows), width, canvas.height)), spread.settings
+        flow = Flow(canvas.part(0, y + rows + bool(rows), width, canvas.height))
+        quorum = spread.settings
         for names in spread.believers[1:3] if not spread.is_moving else ():
             flow.line(2).say(f"{they(names, 'goes', 'go')} by a different list of members.", canvas.colors.gold)
         if flow.line().rows_left > 60 // max(1, width) and not (rows or self._scene.followed):

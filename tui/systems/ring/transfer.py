@@ -20,7 +20,8 @@ from tui.systems.ring.spread import Spread
 AFTERWARDS = 5_000_000
 """For so long the picture still shows a rebalance that has ended (us)."""
 
-SHORTEST_BAR, LONGEST_BAR = 4, 12
+SHORTEST_BAR = 4
+LONGEST_BAR = 12
 
 UNIT = " copies"
 

@@ -32,10 +32,13 @@ from tui.systems.ring.transfer import log_of
 from tui.tiles.band import THICK, THIN, USUAL, Arc, Oval, cells_of, draw_band
 from tui.tiles.labels import LONGEST, Labels, middle_of
 
-FLIGHT, LAP, FLASH = 0.9, 1.5, 0.3
+FLIGHT = 0.9
+LAP = 1.5
+FLASH = 0.3
 """Seconds in which a copy travels along its line, a write runs past its nodes, and a written key is lit."""
 
-OUTSIDE, INSIDE = -2.2, 2.5
+OUTSIDE = -2.2
+INSIDE = 2.5
 """The lanes of the keys and of the walk, in columns from the ring."""
 
 TOKEN = 3.5
@@ -83,10 +86,15 @@ class Wheel:
     """One picture of the ring. `key` is the one whose walk is shown, if any."""
 
     def __init__(self, canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: KeyFace | None) -> None:
-        self._canvas, self._scene, self._spread, self._move, self._key = canvas, scene, spread, move, key
+        self._canvas = canvas
+        self._scene = scene
+        self._spread = spread
+        self._move = move
+        self._key = key
         self._margin = margin_of(scene, spread, canvas.width, canvas.height)
         self._oval = Oval.within(canvas.width, canvas.height, self._margin)
-        self._old, self._new = spread.old if spread.is_moving else spread.new, spread.new
+        self._old = spread.old if spread.is_moving else spread.new
+        self._new = spread.new
         self._is_crowded = max(len(self._old.bounds), len(self._new.bounds)) * TOKEN > self._oval.length
         self._is_named_outside = bool(self._margin) and spread.is_named
         servers = scene.moment.servers
@@ -99,7 +107,10 @@ class Wheel:
 
     def draw(self) -> bool:
         """Returns whether its middle shows a stale read."""
-        canvas, spread, move, key = self._canvas, self._spread, self._move, self._key
+        canvas = self._canvas
+        spread = self._spread
+        move = self._move
+        key = self._key
         if canvas.height < 4:
             return False
         ring = (spread.old, spread.new, spread.keys, key and (key.key, key.stops))
@@ -123,7 +134,9 @@ class Wheel:
     # ------------------------------------------------------------ what changes seldom
 
     def _still(self) -> Still:
-        canvas, oval, keys = self._canvas, self._oval, self._spread.keys
+        canvas = self._canvas
+        oval = self._oval
+        keys = self._spread.keys
         labels = Labels(Canvas.blank(canvas.width, canvas.height, canvas.look, canvas.machines, canvas.ground))
         in_order = sorted(keys, key=keys.__getitem__)
         for cell in cells_of(oval) if keys else ():  # A click on the ring chooses the next key clockwise.
@@ -156,7 +169,8 @@ class Wheel:
 
         A calm ring marks only those that change colour, because nothing beside it tells of further replicas.
         """
-        spread, beat = self._spread, self._move.beat
+        spread = self._spread
+        beat = self._move.beat
         is_shown = beat < DONE or spread.is_named or bool(self._move.transfer.receivers)
         is_marked = spread.old != spread.new and beat > LANDING and is_shown and not self._is_plain
         replicas = 1 if self._scene.is_calm and not spread.is_named else spread.settings.n
@@ -173,15 +187,19 @@ class Wheel:
 
         The older nodes choose first, so that their names stay in place when one joins.
         """
-        canvas, oval = labels.canvas, self._oval
+        canvas = labels.canvas
+        oval = self._oval
         old, new = (dict(zip(each.bounds, each.owners, strict=True)) for each in map(circle_of, (self._old, self._new)))
         places = sorted(old | new)
         widths = {place: (place - before) % 1.0 for before, place in zip([places[-1], *places], places, strict=False)}
-        named, drawn = set[str](), dict[float, Point]()
-        owners, ranks = old | new, {name: rank for rank, name in enumerate(self._scene.moment.servers)}
+        named = set[str]()
+        drawn = dict[float, Point]()
+        owners = old | new
+        ranks = {name: rank for rank, name in enumerate(self._scene.moment.servers)}
         order = {at: (ranks.get(node, len(ranks)), at in old and at in new, -widths[at]) for at, node in owners.items()}
         for place in sorted(places, key=order.__getitem__):
-            node, sign = owners[place], "+" if place not in old else "-" if place not in new else ""
+            node = owners[place]
+            sign = "+" if place not in old else "-" if place not in new else ""
             is_narrow = self._spread.is_striped and (self._is_plain or widths[place] * oval.length < TOKEN)
             if self._is_crowded and (node in named or is_narrow or self._has_marks):
                 continue
@@ -194,12 +212,14 @@ class Wheel:
                 style = ink(canvas.colors.vermilion, mix(canvas.ground, canvas.colors.grey, 0.22), True)
                 meaning = f"a token of a node that is {'paused' if canvas.is_up(node) else 'down'}"
             elif node in self._cut_off:
-                sign, style = "╳", ink(canvas.colors.ink, canvas.colors.vermilion, bold=True)
+                sign = "╳"
+                style = ink(canvas.colors.ink, canvas.colors.vermilion, bold=True)
                 meaning = "a token of a node that a partition has cut off from the first side"
             if self._scene.is_calm and not is_halted:
                 sign = ""
                 meaning = "a node. It is on the ring several times, and each arc belongs to the node at its end."
-            name, is_roomy = clip(node, LONGEST), min(widths.values()) * oval.length >= 4.5
+            name = clip(node, LONGEST)
+            is_roomy = min(widths.values()) * oval.length >= 4.5
             text = f"{sign or ' '}{name} " if is_roomy else sign + name
             side = -1 if self._margin else 1  # The outside belongs to the keys, if they are drawn.
             ways = (each for each in DETOURS if each[1] <= oval.down / 3)  # Further in, it would belong to no arc.
@@ -222,19 +242,22 @@ class Wheel:
 
     def _walk(self, labels: Labels, key: KeyFace) -> None:
         """A line clockwise from the key, with a number where it meets each replica. Close stops make way clockwise."""
-        canvas, oval, colors, dots = labels.canvas, self._oval, self._canvas.colors, Dots()
-        step, mark = 0.5 / oval.length, canvas.look.glyphs.chosen
+        canvas = labels.canvas
+        oval = self._oval
+        colors = self._canvas.colors
+        dots = Dots()
+        step = 0.5 / oval.length
+        mark = canvas.look.glyphs.chosen
         has_name = not self._is_named_outside and oval.across >= NARROW
-        start, name = (
-            oval.point(key.place, INSIDE),
-            clip(visible(with_short_chunks(key.key)), LONGEST) if has_name else "",
-        )
+        start = oval.point(key.place, INSIDE)
+        name = clip(visible(with_short_chunks(key.key)), LONGEST) if has_name else ""
         text, at = (name + mark, 1) if key.place < 0.5 else (mark + name, 0)  # The name points inwards.
         labels.put(text, ink(colors.bright, canvas.ground, True), [start], ("item", key.key), at)
         canvas.explain(mark, colors.bright, "the hash of the key that is shown in full")
         ways = [0.0]
         for sign, node, place in sorted(key.stops, key=lambda stop: (stop[2] - key.place) % 1.0):
-            way, style = max(ways[-1], (place - key.place) % 1.0), ink(canvas.color_of(node), canvas.ground)
+            way = max(ways[-1], (place - key.place) % 1.0)
+            style = ink(canvas.color_of(node), canvas.ground)
             if not sign.isdecimal():
                 style = ink(colors.vermilion if sign == "✕" else colors.gold, canvas.ground, bold=True)
             if sign.isdecimal() and len(key.stops) == 1 and self._is_plain:
@@ -253,22 +276,27 @@ class Wheel:
                 dots.dot(x, y, colors.text)
         dots.draw(canvas)
         _, middle = max(((end - begin, key.place + (begin + end) / 2) for begin, end in pairwise(ways)))
-        arrow, bright = "→↓←↑"[round(middle * 4) % 4], ink(colors.bright, canvas.ground, True)
+        arrow = "→↓←↑"[round(middle * 4) % 4]
+        bright = ink(colors.bright, canvas.ground, True)
         labels.put(arrow, bright, [oval.point(middle, INSIDE)], ("item", key.key))
 
     def _keys(self, labels: Labels) -> None:
         """A name points away from the ring, with its dot at the key's place. Without room, the dot stands alone."""
-        canvas, marked = labels.canvas, self._key.key if self._key is not None else ""
+        canvas = labels.canvas
+        marked = self._key.key if self._key is not None else ""
         for name in sorted(self._spread.keys, key=lambda name: (name != marked, name not in self._spread.moves)):
-            (sign, color), place = self._key_look(name), self._spread.keys[name]
-            style, word = ink(color, canvas.ground, name == marked or sign != "•"), clip(visible(name), LONGEST)
+            (sign, color) = self._key_look(name)
+            place = self._spread.keys[name]
+            style = ink(color, canvas.ground, name == marked or sign != "•")
+            word = clip(visible(name), LONGEST)
             points = [self._oval.point(place, inset) for inset in (OUTSIDE, OUTSIDE - 2, INSIDE + 2)]
             text, at = (sign + word, 0) if place < 0.5 else (word + sign, 1)
             if any(labels.put(each, style, points, ("item", name), at) for each in (text, sign)):
                 canvas.explain(sign, color, {"•": "a key", "○": "a key that must move"}.get(sign, "a key that moved"))
 
     def _key_look(self, name: str) -> tuple[str, str]:
-        colors, receivers = self._canvas.colors, self._spread.moves.get(name)
+        colors = self._canvas.colors
+        receivers = self._spread.moves.get(name)
         if receivers and self._move.beat > LANDING and (self._spread.is_named or self._spread.is_moving):
             return ("○", colors.bright) if name in self._move.waiting else ("●", self._canvas.color_of(receivers[0]))
         quiet = colors.dim if self._spread.is_named else colors.faint
@@ -298,7 +326,8 @@ class Wheel:
 
     def _one_write(self, still: Still) -> None:
         """One write after the other runs clockwise from its key, past the nodes that have stored it."""
-        canvas, oval = self._canvas, self._oval
+        canvas = self._canvas
+        oval = self._oval
         spent = self._scene.time.seconds % LAP
         writes = [write for write, age in self._latest_writes(spent + LAP) if age >= spent]
         place = self._spread.keys.get(writes[-1].key) if writes else None

@@ -43,12 +43,14 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     if not scene.shows("table") and fits(scene, middle.width, middle.height - 1):
         draw_graph(middle, scene, graph_of_cards(scene, state))
         return
-    views, refusals = state.views, refusals_of(scene, (), REASONS)
+    views = state.views
+    refusals = refusals_of(scene, (), REASONS)
     promised = {name: REASONS[rules.P1A][0].format(promised=view.promised) for name, view in views.items()}
     refusals = {name: each for name, each in refusals.items() if each.brief == promised.get(name)}
     members = [refusing(_member(canvas, views, name), refusals) for name in scene.moment.servers]
     spokes = [Spoke(name, each.name, True) for each in members if each.tally for name in each.tally.granted]
-    graph, servers = Graph(members, spokes, _words, has_mesh=True), len(members)
+    graph = Graph(members, spokes, _words, has_mesh=True)
+    servers = len(members)
 
     def draw_panel(panel: Canvas) -> None:
         left = max(map(len, scene.moment.servers)) + 1
@@ -116,7 +118,8 @@ def _acceptor(row: Canvas, state: SynodState, name: str, with_promise: bool) -> 
 
 def _notes(flow: Flow, scene: Scene, state: SynodState) -> None:
     """What the proposers want, what is missing for a choice, and the latest ballots."""
-    colors, log = flow.canvas.colors, scene.log
+    colors = flow.canvas.colors
+    log = scene.log
     for sentence in synod_sentences(state):
         if flow.line(2).rows_left > len(sentence) // max(1, flow.canvas.width - 6):
             flow.say(visible(sentence), colors.text)
@@ -128,7 +131,8 @@ def _notes(flow: Flow, scene: Scene, state: SynodState) -> None:
 
 def synod_sentences(state: SynodState) -> Iterator[str]:
     """What the tile's own sentence leaves out, the most important first."""
-    views, chosen = [*state.views.values()], state.chosen
+    views = [*state.views.values()]
+    chosen = state.chosen
     if len(chosen) > 1:
         yield f"Agreement is broken: {listed(chosen)} are {'all' if chosen[2:] else 'both'} chosen."
     elif chosen and not state.is_forgotten:
@@ -142,7 +146,8 @@ def synod_sentences(state: SynodState) -> Iterator[str]:
     highest = max(state.acceptors.values(), key=lambda each: each.accepted)
     if not chosen and highest.value is not None:
         yield f"A proposer must adopt {highest.value} if a promise reports it."
-    promises, accepts = counted(state.quorums.phase_1, "promise"), counted(state.quorums.phase_2, "acceptor")
+    promises = counted(state.quorums.phase_1, "promise")
+    accepts = counted(state.quorums.phase_2, "acceptor")
     yield f"It takes {promises} to propose, and {accepts} to choose."
 
 

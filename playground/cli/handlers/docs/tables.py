@@ -153,12 +153,14 @@ def _table_of_settings(where: str, homes: Mapping[tuple[str, str, str], str]) ->
 
 
 def _rows(record: type[Record], ranges: Ranges, left_out: set[str]) -> Iterable[tuple[str, str, str]]:
-    kinds, texts = get_type_hints(record, include_extras=True), docstrings(record)
+    kinds = get_type_hints(record, include_extras=True)
+    texts = docstrings(record)
     for each in msgspec.structs.fields(record):
         if each.name in left_out:
             continue
         kind = kinds[each.name]
-        default, others = _default(each.default, kind), _values(ranges, each.name, kind, each.default)
+        default = _default(each.default, kind)
+        others = _values(ranges, each.name, kind, each.default)
         yield f"`{each.name}`", f"{default} ({others})" if others else default, texts[each.name]
 
 
@@ -191,7 +193,8 @@ def _values(ranges: Ranges, name: str, kind: Any, default: Any) -> str:
     if kind not in (int, float, Microseconds):
         return ""
     is_time = kind == Microseconds
-    allowed, usual = range_of(ranges, name, is_time), TIME if is_time else COUNT
+    allowed = range_of(ranges, name, is_time)
+    usual = TIME if is_time else COUNT
     to = "up to" if allowed.least == usual.least else "to"
     ends = (("from", allowed.least, usual.least), (to, allowed.most, usual.most))
     return " ".join(f"{word} {_amount(end, is_time)}" for word, end, expected in ends if end != expected)

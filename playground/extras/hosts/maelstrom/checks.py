@@ -27,7 +27,10 @@ from playground.extras.hosts.maelstrom.server import NO_CRASH, PROTOCOL, Offence
 from playground.extras.hosts.program.failures import which_exception
 from playground.io.escaping import brief
 
-ONE_LEADER, SAME_STORE, AVAILABILITY, TARGETS = "one-leader", "same-store", "availability", "targets"
+ONE_LEADER = "one-leader"
+SAME_STORE = "same-store"
+AVAILABILITY = "availability"
+TARGETS = "targets"
 
 GUARANTEES = {
     NO_CRASH: "no program exits or hangs, and no class raises an exception",
@@ -76,7 +79,9 @@ class Agreement:
             self.comparisons += status.last_applied > 0 and status.last_applied in self._stores
             other, store, since = self._stores.setdefault(status.last_applied, (node, status.store, now))
             if store != status.store:
-                had, has, entry = brief(encode(store)), brief(encode(status.store)), status.last_applied
+                had = brief(encode(store))
+                has = brief(encode(status.store))
+                entry = status.last_applied
                 reports = (node, now, has), (other, since, had)
                 leads = (
                     Lead(at, who, f"{who} has applied entry {entry} and has {store}") for who, at, store in reports
@@ -91,7 +96,8 @@ class Conduct:
     USUAL = (NO_CRASH, PROTOCOL, ONE_LEADER, SAME_STORE)
 
     def __init__(self, world: World, service: str) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
         self._referee = lives(world, service)[0].shared.referee
         self.names = (*self.USUAL, *self._referee.declared.checks)
         self._is_wound_down = False
@@ -124,10 +130,12 @@ class Conduct:
                 self._add(offence)
 
     def _add(self, offence: Offence) -> None:
-        check, sentence = offence.check, offence.sentence.partition("\n")[0]
+        check = offence.check
+        sentence = offence.sentence.partition("\n")[0]
         which = which_exception(offence.text) if check in (NO_CRASH, ASSERTIONS) else ""
         if check in self._referee.broken:  # Its sentence names other servers too, so reports add no subject.
-            sentence, which = f"{offence.node} {sentence}", self._referee.broken[check].attribute
+            sentence = f"{offence.node} {sentence}"
+            which = self._referee.broken[check].attribute
         self._findings.add(
             check, sentence, (offence.node,), which=which, exception=offence.exception, is_survived=offence.is_survived
         )
@@ -184,7 +192,9 @@ class Answers:
     names = (CONSISTENCY, AVAILABILITY, TARGETS)
 
     def __init__(self, ledger: Ledger) -> None:
-        self._ledger, self._settings, self.observe = ledger, ledger.settings, ledger.observe
+        self._ledger = ledger
+        self._settings = ledger.settings
+        self.observe = ledger.observe
 
     def look(self, world: World) -> None:
         """Nothing to do before the end."""
@@ -206,7 +216,8 @@ class Answers:
         return with_guarantees(found, GUARANTEES)
 
     def _availability(self) -> CheckResult:
-        operations, least = self._ledger.operations, self._settings.availability
+        operations = self._ledger.operations
+        least = self._settings.availability
         missed = [operation for operation in operations if not has_succeeded(operation)]
         good = len(operations) - len(missed)
         sentence = f"{good} of {len(operations)} requests succeeded"
@@ -216,9 +227,12 @@ class Answers:
         return CheckResult(AVAILABILITY, "fail", sentence, (Finding(sentence, missed[0].invoked_at, lasting=True),))
 
     def _targets(self) -> CheckResult:
-        figures, met, missed = self._ledger.figures(), list[str](), list[str]()
+        figures = self._ledger.figures()
+        met = list[str]()
+        missed = list[str]()
         for name in ("messages_per_operation", "median_latency", "max_latency", "disk_bytes"):
-            found, target = getattr(figures, name), getattr(self._settings, name)
+            found = getattr(figures, name)
+            target = getattr(self._settings, name)
             write = rounded if name.endswith("latency") else "{:g}".format
             if target:
                 words = f"{name.replace('_', ' ')}: {write(found)} (target: {write(target)} at most)"

@@ -120,7 +120,9 @@ class ClientLives:
     """Makes the machine at each boot of a client node, and keeps what outlasts it."""
 
     def __init__(self, name: str, nodes: tuple[str, ...], setup: Setup, shared: Shared | None = None) -> None:
-        self.name, self.nodes, self.setup = name, nodes, setup
+        self.name = name
+        self.nodes = nodes
+        self.setup = setup
         self.shared = shared or Shared(setup.settings, nodes)
         """If it is not given, the system replaces it by that of the cluster."""
         self.boots = 0
@@ -155,11 +157,14 @@ class MaelstromClient(Client):
 
     def __init__(self, lives: ClientLives) -> None:
         super().__init__(lives.name, lives.nodes)
-        self.lives, setup = lives, lives.setup
-        self._workload, self._settings = setup.settings.workload, setup.client
+        self.lives = lives
+        setup = lives.setup
+        self._workload = setup.settings.workload
+        self._settings = setup.client
         self._requests = requests_of(setup.settings)
         self._rng = RandomStream(setup.seed, "requests", lives.name, lives.boots)
-        self._turn, self._last_id = setup.clients.index(lives.name), (lives.boots - 1) * PER_LIFE
+        self._turn = setup.clients.index(lives.name)
+        self._last_id = (lives.boots - 1) * PER_LIFE
         self._place = self._turn
         first = FIRST_VALUE + self._last_id * len(setup.clients) + self._turn
         self._generator = Generator(setup.settings, lives.keys, self._rng, first, len(setup.clients))
@@ -224,7 +229,8 @@ class MaelstromClient(Client):
         if not self._settings.find_leader:
             self._turn = self._place if self._settings.server == "own" else self._rng.below(len(self._servers))
         self._last_id += 1
-        opened.message_id, opened.refusal = self._last_id, None
+        opened.message_id = self._last_id
+        opened.refusal = None
         opened.asked = opened.server or self._servers[self._turn % len(self._servers)]
         message = self.lives.delivery.outgoing(Message.of({**opened.body, "msg_id": self._last_id}))
         self._effects.append(Send(opened.asked, message))
@@ -269,7 +275,8 @@ class MaelstromClient(Client):
             outcome = Unknown(f"the reply of {source} is malformed")
         looks_on = self._settings.find_leader and not opened.server
         if looks_on and isinstance(outcome, Failed) and reply["code"] == ErrorCode.TEMPORARILY_UNAVAILABLE:
-            opened.refusal, self._turn = outcome, self._place_after(opened.asked)
+            opened.refusal = outcome
+            self._turn = self._place_after(opened.asked)
             self._effects.append(SetTimer(f"retry {opened.request_id}", RETRY, RETRY))
             return
         self._end(opened, outcome)

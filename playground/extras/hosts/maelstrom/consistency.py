@@ -158,7 +158,8 @@ def _lock(operations: Sequence[Operation]) -> CheckResult:
     acquires = [each for each in operations if each.f == "acquire"]
     grants = sorted((each for each in acquires if each.outcome == "ok"), key=lambda each: each.ended or 0)
     for one, other in pairwise(grants):
-        release, got = release_of(one, ("ok", "info")), f"{other.client} got the lock"
+        release = release_of(one, ("ok", "info"))
+        got = f"{other.client} got the lock"
         if one.client != other.client and (release is None or release.began > (other.ended or 0)):
             found.append(Finding(f"{got} while {one.client} held it", other.ended_at, evidence=(one, other)))
         elif json_of(other.result) <= json_of(one.result):

@@ -17,7 +17,8 @@ class Delivery:
     """The requests that one node sends and receives, in all its lives."""
 
     def __init__(self, name: str, settings: MaelstromSettings) -> None:
-        self._name, self._numbers = name, settings.duplicates == "never"
+        self._name = name
+        self._numbers = settings.duplicates == "never"
         self._sent = 0
         self._received: dict[tuple[str, int], None] = {}
         self._arrivals: Counter[tuple[str, str, str]] = Counter()
@@ -37,7 +38,8 @@ class Delivery:
             is_new = (source, request.number) not in self._received
             self._received[source, request.number] = None
             return is_new
-        sender, receiver = request.src or source, request.dest or self._name
+        sender = request.src or source
+        receiver = request.dest or self._name
         self._arrivals[sender, receiver, request.text] += 1
         if self._arrivals[sender, receiver, request.text] == 2:
             self.repeated.append(f"{sender}'s request {brief(request.text, 100)} was delivered twice to {receiver}")

@@ -33,7 +33,8 @@ OPERATIONS = {"txn-list-append": "append", "txn-rw-register": "w"}
 STEP = SECOND // 10
 SHORTEST = SECOND
 """By then reads have followed writes, so a reply of the wrong form has shown."""
-TRIAL, PATIENT_TRIAL = 3 * SECOND, 15 * SECOND
+TRIAL = 3 * SECOND
+PATIENT_TRIAL = 15 * SECOND
 """The most virtual time for one of several workloads: at first, and if none has worked, for a slow election."""
 MOST_MESSAGES = 5_000
 """To servers and services. Messages that multiply would otherwise let a dry run take all the time."""
@@ -114,7 +115,8 @@ class DryRun:
     """One run without faults, which is not checked."""
 
     def __init__(self, spec: Spec) -> None:
-        self.spec, self._types = spec, WORKLOADS.get(settings_of(spec).workload, {})
+        self.spec = spec
+        self._types = WORKLOADS.get(settings_of(spec).workload, {})
         self.talks = False
         """Whether a server has sent a message to another, or to a shared service."""
         self.unsupported = 0

@@ -36,10 +36,12 @@ def of_servers(lives: Sequence[Lives]) -> Evidence:
 
 def of_peers(lives: Sequence[Lives], operations: Sequence[Operation] = ()) -> Seen:
     """Servers that share data must talk, unless they use a shared service, or turn clients away to the data's owner."""
-    settings, to_services = lives[0].setup.settings, sum(server.sent_to_services for server in lives)
+    settings = lives[0].setup.settings
+    to_services = sum(server.sent_to_services for server in lives)
     is_needed = bool(settings.node) and len(lives) > 1 and settings.workload not in INDEPENDENT
     is_needed = is_needed and not any(operation.outcome == "fail" for operation in operations)
-    arrived, sent = sum(server.heard_from_peers for server in lives), sum(server.sent_to_peers for server in lives)
+    arrived = sum(server.heard_from_peers for server in lives)
+    sent = sum(server.sent_to_peers for server in lives)
     return heard(arrived + to_services, sent + to_services, is_needed)
 
 

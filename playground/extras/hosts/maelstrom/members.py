@@ -7,7 +7,8 @@ from playground.extras.hosts.maelstrom.report import lives
 from playground.extras.hosts.maelstrom.shared import MembersChanged
 from playground.io.errors import BadInput
 
-ADD, REMOVE = "add node", "remove node"
+ADD = "add node"
+REMOVE = "remove node"
 
 
 def must_be_possible(world: World, service: str, verb: str, node: str) -> None:

@@ -105,7 +105,8 @@ def _time(key: str, value: str) -> int:
 
 def _settings(spec: Spec, asked: dict[str, str]) -> Iterator[str]:
     """The changes in the words of a scenario's tables."""
-    service, nodes = hosted(spec).name, _nodes(asked["nodes"]) if "nodes" in asked else list(spec.nodes)
+    service = hosted(spec).name
+    nodes = _nodes(asked["nodes"]) if "nodes" in asked else list(spec.nodes)
     if "nodes" in asked:
         yield f"nodes={nodes}"
     yield from _load(spec, len(nodes), asked)
@@ -130,7 +131,8 @@ def _nodes(value: str) -> list[str]:
 def _load(spec: Spec, nodes: int, asked: dict[str, str]) -> Iterator[str]:
     """The clients and their pace. Where each server has a client of its own, more servers get more clients."""
     service = hosted(spec).name
-    work, table = spec.work(service), f"workload.{service}"
+    work = spec.work(service)
+    table = f"workload.{service}"
     before = clients = len(work.clients or spec.clients) if work else len(spec.clients)
     is_closed = work is not None and work.kind == "closed"
     if "concurrency" in asked or ("nodes" in asked and is_closed and before == max(2, len(spec.nodes))):
@@ -162,7 +164,8 @@ def _rate(value: str) -> float:
 
 def _with_server_latency(scenario: Scenario, text: str, is_program: bool) -> Scenario:
     """As in Maelstrom, the links of clients stay fast, and messages overtake each other if latencies differ."""
-    latency, spec = read_latency(text), scenario.spec
+    latency = read_latency(text)
+    spec = scenario.spec
     if is_program and not isinstance(latency, Constant):
         scenario = replace(scenario, spec=with_settings(spec, latency_to_itself=2 * typical(latency)))
     ends = tuple(Named(each) for each in (*spec.nodes, *spec.clients) if each in (*spec.nodes, SERVICES_NODE))
@@ -188,7 +191,8 @@ def _duration(scenario: Scenario) -> int:
 
 
 def _lasting(scenario: Scenario, duration: int) -> Scenario:
-    chaos, more = scenario.chaos, duration - _duration(scenario)
+    chaos = scenario.chaos
+    more = duration - _duration(scenario)
     chaos = chaos and replace(chaos, duration=max(0, chaos.duration + more))
     return replace(scenario, lines=(Line(0, Wait(duration)),), chaos=chaos)
 
@@ -213,7 +217,8 @@ def kinds_named(spec: Spec, faults: list[str]) -> tuple[str, ...]:
 
 def _under(scenario: Scenario, faults: list[str], is_program: bool) -> Scenario:
     """Only partitions leave every server within reach, so other faults lift the demand for availability."""
-    kinds, duration = kinds_named(scenario.spec, faults), _duration(scenario)
+    kinds = kinds_named(scenario.spec, faults)
+    duration = _duration(scenario)
     nemesis = Nemesis(min(NEMESIS_INTERVAL, 1 + duration // 3)) if {"partition", "all"} & {*faults} else None
     gap = min(max(1, duration // 8), 2 * SECOND)
     chaos = Chaos(duration // 10, duration * 8 // 10, gap, 3 * SECOND, kinds, UNIFORM, nemesis=nemesis)

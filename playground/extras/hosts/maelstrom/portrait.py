@@ -26,7 +26,9 @@ REQUESTS = frozenset(kind for requests in WORKLOADS.values() for kind in request
 TERM = (*NAMES[raft.TERM], "t", "epoch", "view", "ballot")
 PHASE = ("role", "state", "phase", "status", "mode")
 COMMIT = (*NAMES[raft.COMMIT], *NAMES[raft.APPLIED])
-BASE, VOTES, VOTED_FOR = NAMES[raft.BASE], NAMES[raft.VOTES], NAMES[raft.VOTE]
+BASE = NAMES[raft.BASE]
+VOTES = NAMES[raft.VOTES]
+VOTED_FOR = NAMES[raft.VOTE]
 INDEX = ("index", "idx")
 
 
@@ -53,7 +55,8 @@ class LogTail(NamedTuple):
         People count from 0 or from 1, with or without a dummy entry in front. The log of a `new` server tells which:
         whatever numbers it has mean "nothing yet".
         """
-        real, base = max(0, self.length - new.length), self.base - new.base
+        real = max(0, self.length - new.length)
+        base = self.base - new.base
         commit = None if self.commit is None else self.commit - (new.commit or 0)
         return LogTail(self.entries[max(0, len(self.entries) - real) :], base + real, base, commit)
 
@@ -140,7 +143,8 @@ def _entry(entry: Any, place: int | None, writer: Writer) -> LogEntry:
         term = None if place is None else entry[place]
         parts = [part for at, part in enumerate(entry) if at != place]
     else:
-        term, parts = None, [entry]
+        term = None
+        parts = [entry]
     words = [text(part) for part in parts if part not in (None, "", {}, [])]
     request = next((part for part in words if part.partition(" ")[0] in REQUESTS), "")
     return LogEntry(term, visible(request or " ".join(words) or "no-op"))

@@ -94,7 +94,8 @@ def _our_classes(trees: Sequence[ast.Module], folder: str) -> Iterator[type]:
 
 def _lineage(definition: ast.ClassDef, own: dict[str, ast.ClassDef]) -> tuple[list[ast.ClassDef], set[str]]:
     """The class with its bases in the user's files, and the names of the bases that come from elsewhere."""
-    lineage, foreign = [definition], set[str]()
+    lineage = [definition]
+    foreign = set[str]()
     for part in lineage:
         for name in (ast.unparse(base).partition("[")[0].rpartition(".")[2] for base in part.bases):
             if own.get(name, part) is part:

@@ -88,7 +88,9 @@ class Ledger:
     def __init__(
         self, world: World, service: str, clients: tuple[str, ...], history: HistoryRecorder | None = None
     ) -> None:
-        self._world, self._service, self._records = world, service, history is None
+        self._world = world
+        self._service = service
+        self._records = history is None
         self.settings = lives(world, service)[0].setup.settings
         self.history = history or HistoryRecorder(service, clients, MaelstromReading())
         self.end: tuple[int, int] | None = None
@@ -117,9 +119,11 @@ class Ledger:
 
     def figures(self) -> Figures:
         """The figures so far."""
-        operations, messages = self.operations, self.end[1] if self.end else self._messages()
+        operations = self.operations
+        messages = self.end[1] if self.end else self._messages()
         if self.settings.recovery:  # Maelstrom counts to the very end, and so includes the gossip of idle servers.
-            operations, messages = self.history.operations, self._messages()
+            operations = self.history.operations
+            messages = self._messages()
         times = (staleness(operations) if self.settings.workload in SETS else latencies(operations)) or [0]
         saved = (self._world.node(each.name).disk.saved(self._service) for each in lives(self._world, self._service))
         disk = max((len(encode(each)) for each in map(contents, saved) if each), default=0)
@@ -145,7 +149,8 @@ def rounded(duration: int) -> str:
 
 def section(world: World, service: str, ledger: Ledger) -> Section:
     """What ran, and what it cost."""
-    figures, settings = ledger.figures(), ledger.settings
+    figures = ledger.figures()
+    settings = ledger.settings
     reproducible, timing = _timing(world, service, settings)
     what = "time until every read has a value" if settings.workload in SETS else "latency"
     cost = (

@@ -19,7 +19,8 @@ from playground.extras.hosts.maelstrom.workloads import is_refusal, json_of
 ERROR_START = "error {}"
 """How the reason of an outcome begins, with the code of the reply. It is part of digests."""
 
-FIRST_WAIT, LONGEST_WAIT = 125 * MS, 2 * SECOND
+FIRST_WAIT = 125 * MS
+LONGEST_WAIT = 2 * SECOND
 LONGEST_TIMER = 60 * SECOND
 """A timer beyond this is not waited for in full. It is hardly meant to bring a cluster back."""
 MOST_KEYS = 4
@@ -33,7 +34,8 @@ def attempts(servers: Sequence[str], first: str) -> Iterator[tuple[str, int, int
 
     One server is asked at a time, and the waits grow, so that the requests do not keep each other from succeeding.
     """
-    place, wait = servers.index(first), FIRST_WAIT
+    place = servers.index(first)
+    wait = FIRST_WAIT
     *others, last = *servers[place:], *servers[:place]
     while True:
         for server in others:

@@ -70,8 +70,13 @@ from playground.io.deadline import check_time
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible, visible_lines
 
-NO_CRASH, PROTOCOL = "no-crash", "protocol"
-POLL, HANDSHAKE, WAKE, NEWS, OTHERS = "(poll)", "(handshake)", "(wake)", "(members)", "(others)"
+NO_CRASH = "no-crash"
+PROTOCOL = "protocol"
+POLL = "(poll)"
+HANDSHAKE = "(handshake)"
+WAKE = "(wake)"
+NEWS = "(members)"
+OTHERS = "(others)"
 """The server's own timers. `WAKE` stands for the next timeout of a program in virtual time. At `OTHERS`, it looks
 whether all have answered `init`."""
 LONGEST_HANDSHAKE = 10 * SECOND
@@ -139,7 +144,9 @@ class _Line(msgspec.Struct):
     src: str | None = None
 
 
-_LINE, _BODY, _STATUS = msgspec.json.Decoder(_Line), msgspec.json.Decoder(dict), msgspec.json.Decoder(Status)
+_LINE = msgspec.json.Decoder(_Line)
+_BODY = msgspec.json.Decoder(dict)
+_STATUS = msgspec.json.Decoder(Status)
 SHORT_LINE = 400
 """Characters. Most lines, such as heartbeats and timers, are short and come again and again."""
 
@@ -153,7 +160,8 @@ def _read(text: str, server: str) -> tuple[str, Any]:
         return line.dest, timer_request(line.body) if line.dest == TIMER else line.body
     if line.dest in (STATUS, OPERATOR):
         return line.dest, (_STATUS if line.dest == STATUS else _BODY).decode(line.body)
-    body, service = _BODY.decode(line.body), line.dest if line.dest in SHARED_SERVICES else ""
+    body = _BODY.decode(line.body)
+    service = line.dest if line.dest in SHARED_SERVICES else ""
     alias = "" if line.src == server else line.src or ""
     return line.dest, Message(_brief(str(body.get("type", ""))), encode(body), alias, service)
 
@@ -166,7 +174,9 @@ class Lives:
     """Makes the machine at each boot of a server, and keeps what outlasts it."""
 
     def __init__(self, name: str, nodes: tuple[str, ...], setup: Setup, shared: Shared | None = None) -> None:
-        self.name, self.nodes, self.setup = name, nodes if name in nodes else (*nodes, name), setup
+        self.name = name
+        self.nodes = nodes if name in nodes else (*nodes, name)
+        self.setup = setup
         self.shared = shared or Shared(setup.settings, nodes)
         """If it is not given, the system replaces it by that of the cluster."""
         self.known = dict.fromkeys((*self.nodes, *setup.clients, *SHARED_SERVICES))
@@ -205,7 +215,8 @@ class Server:
     """One life of a server, from a boot to its end. It passes events to the guest, and carries out its lines."""
 
     def __init__(self, lives: Lives) -> None:
-        self.lives, self._settings = lives, lives.setup.settings
+        self.lives = lives
+        self._settings = lives.setup.settings
         self.guest: Guest | None = None
         self.status = Status()
         self.end = ""
@@ -222,7 +233,8 @@ class Server:
         self._taken = 0
         """How many of the inputs the guest has had."""
         self._is_polled = False
-        self._timers, self._disk = Timers(), Disk(Saved())
+        self._timers = Timers()
+        self._disk = Disk(Saved())
         self._greetings: list[Body] = []
         """The operator's requests that are not answered yet. Those of clients wait for them."""
         self._waiting: list[tuple[str, str]] = []
@@ -279,7 +291,9 @@ class Server:
         """Take one turn. A dead guest is as silent as a node that is down, until its node is restarted."""
         self._effects = []
         if self._wake is not None and type(event) is TimerFired and event.name == WAKE:
-            now, self._wake = max(now, self._wake), None  # A clock that drifts may round down.
+            # A clock that drifts may round down.
+            now = max(now, self._wake)
+            self._wake = None
         if not self.end:
             self._take(event, now)
         while self._inbox and not self.end:
@@ -314,7 +328,8 @@ class Server:
                 self._tell_members()
 
     def _receive(self, source: str, message: Message, now: int) -> None:
-        lives, alias = self.lives, message.src
+        lives = self.lives
+        alias = message.src
         is_request = (alias or source) in lives.clients
         if is_request and not lives.delivery.accepts(source, message):
             return
@@ -337,14 +352,17 @@ class Server:
             self._epochs_told += 1
 
     def _apply_rules(self, now: int) -> None:
-        lives, changed, self._changed = self.lives, self._changed, set()
+        lives = self.lives
+        changed = self._changed
+        self._changed = set()
         lives.shared.referee.take(lives.name, self._copies, changed, now, lives.boots - 1)
         lives.offences += map(Offence.of, lives.shared.referee.apply(lives.name))
 
     # ------------------------------------------------------------ the handshake
 
     def _greet(self, saved: Saved) -> None:
-        shared, self._disk = self.lives.shared, Disk(saved)
+        shared = self.lives.shared
+        self._disk = Disk(saved)
         nodes = shared.epochs[0] if shared.referee.declared.handles_members else self.lives.nodes
         init = {"type": "init", "msg_id": 1, "node_id": self.lives.name, "node_ids": nodes}
         self._greetings = [{**msgspec.json.decode(self._settings.init), **init, **contents(saved)}]
@@ -371,7 +389,8 @@ class Server:
 
         Maelstrom has no such server, so a program need not expect the message. One that has asked a peer does.
         """
-        lives, setting_up = self.lives, self.lives.shared.setting_up
+        lives = self.lives
+        setting_up = self.lives.shared.setting_up
         if not setting_up.is_ordered or self._settings.workload != "broadcast" or self._has_written_to_peer:
             return False
         return source != lives.name and source in lives.nodes and setting_up.is_over()
@@ -414,7 +433,8 @@ class Server:
         if output.remarks or output.attributes:
             self._take_reports(output)
         if now // SECOND != self._second:
-            self._second, self._lines_in_second = now // SECOND, 0
+            self._second = now // SECOND
+            self._lines_in_second = 0
         for error in output.errors:
             self.lives.offences.append(Offence(NO_CRASH, self.lives.name, visible_lines(error), is_survived=True))
         for written in output.lines:
@@ -521,12 +541,14 @@ class Server:
         if status.is_inferred and status.role == "leader" and status.term is not None and not self._is_elected():
             status = msgspec.structs.replace(status, term=None)  # Only leaders with a term are compared.
             self.lives.remarks.setdefault(UNELECTED.kind, UNELECTED)
-        before, self.status = self.status, status
+        before = self.status
+        self.status = status
         if status.role and before.role and (status.role, status.term) != (before.role, before.term):
             rule = ""
             if "leader" in (status.role, before.role):
                 rule = LEADS.id if status.role == "leader" else RESIGNS.id
-            role, term = _brief(status.role), status.term or 0
+            role = _brief(status.role)
+            term = status.term or 0
             self._effects.append(Note(f"is {role} in term {term}", "", rule, REPORTS.words(role=role, term=term)))
 
     def _is_elected(self) -> bool:
@@ -536,7 +558,9 @@ class Server:
         return workload in ("election", OWN) or (needs_agreement and self._has_followed)
 
     def _send(self, target: str, message: Message, now: int) -> None:
-        lives, clients, service = self.lives, self.lives.setup.clients, message.dest
+        lives = self.lives
+        clients = self.lives.setup.clients
+        service = message.dest
         for name in (message.src or lives.name, target):
             if name not in lives.known:
                 names = (*lives.nodes, *clients, *SHARED_SERVICES, *LOCAL_SERVICES)
@@ -567,7 +591,9 @@ class Server:
 
     def _halt(self, check: str, sentence: str, exception: str = "") -> None:
         """End the guest because of an offence against this check."""
-        self.guest, self.status, self.end = None, Status(), visible_lines(sentence)
+        self.guest = None
+        self.status = Status()
+        self.end = visible_lines(sentence)
         self.lives.shared.setting_up.note_end(self.lives.name)
         last_words = tuple(visible(logged.expandtabs(2)) for logged in self._log)
         self.lives.offences.append(Offence(check, self.lives.name, self.end, last_words, exception, self.has_flooded))

@@ -37,7 +37,8 @@ if TYPE_CHECKING:
     from playground.session.plugin.running import Running
     from playground.session.spec import Spec
 
-ROUND, LONGEST_ROUND = 250_000, 1_000_000
+ROUND = 250_000
+LONGEST_ROUND = 1_000_000
 """Between two rounds of requests, microseconds."""
 GRACE = 2_000_000
 """How long the workload's last requests are waited for (us), unless a share of all requests must succeed."""
@@ -77,7 +78,8 @@ def _lasting(world: World, service: str) -> int:
 
 def _own_clients(spec: Spec, service: str) -> dict[str, str]:
     """By server: the first client that stays with it."""
-    nodes, settings = spec.members(service), next(each for each in spec.services if each.name == service)
+    nodes = spec.members(service)
+    settings = next(each for each in spec.services if each.name == service)
     pairs = zip(nodes, spec.clients, strict=False)
     return {
         node: client
@@ -96,7 +98,9 @@ class Settling:
     def __init__(self, session: Running, service: str) -> None:
         ledger = session.ledgers[service]
         assert isinstance(ledger, Ledger), "The system keeps one."
-        self._session, self._service, self._ledger = session, service, ledger
+        self._session = session
+        self._service = service
+        self._ledger = ledger
         self._shared = lives(session.world, service)[0].shared
         changes = self._shared.referee.declared.handles_members
         self._nodes = self._shared.members if changes else session.spec.members(service)
@@ -107,7 +111,8 @@ class Settling:
         self._values = count(FIRST_VALUE)
         self._first = self._nodes[0]
         """The server that has last answered a demand."""
-        self._steps, self._missing = self._settle(), "no server had been asked"
+        self._steps = self._settle()
+        self._missing = "no server had been asked"
 
     def look(self) -> str | None:
         dead = [name for name, each in servers(self._session.world, self._service).items() if each.end]
@@ -123,10 +128,13 @@ class Settling:
         return self._missing
 
     def _settle(self) -> Iterator[str]:
-        world, workload, clients = self._session.world, self._ledger.settings.workload, self._session.spec.clients
+        world = self._session.world
+        workload = self._ledger.settings.workload
+        clients = self._session.spec.clients
         for client in clients:
             self._session.do(Ask(PluginRequest("wind-down", ()), client, self._service), "the settle phase")
-        began, settings = world.now, self._ledger.settings
+        began = world.now
+        settings = self._ledger.settings
         timeout = lives(world, self._service)[0].setup.client.timeout
         for missing in self._wait(timeout if settings.availability else GRACE, "requests were still in progress"):
             if not any(getattr(world.view(each, self._service), "outstanding", 0) for each in clients):
@@ -147,7 +155,8 @@ class Settling:
             yield missing
 
     def _last_requests(self) -> Iterator[str]:
-        settings, workload = self._ledger.settings, self._ledger.settings.workload
+        settings = self._ledger.settings
+        workload = self._ledger.settings.workload
         if workload in CONVERGENT:
             yield from self._read_once() if settings.recovery else self._converge()
         elif workload == "kafka":
@@ -181,7 +190,9 @@ class Settling:
 
     def _keep_serving(self) -> Iterator[str]:
         """Demand all that has worked, again and again. The last round begins when the time `lasting` is over."""
-        world, workload, since = self._session.world, self._ledger.settings.workload, None
+        world = self._session.world
+        workload = self._ledger.settings.workload
+        since = None
         demands = demands_of(workload, self._ledger.history.operations)
         while True:
             is_last = since is not None and world.now >= since + self._lasting
@@ -197,26 +208,32 @@ class Settling:
 
     def _demand(self, demand: Demand, missing: str) -> Iterator[str]:
         """Ask one server after another, until any of these requests succeeds."""
-        world, settings, asked = self._session.world, self._ledger.settings, dict[int, str]()
+        world = self._session.world
+        settings = self._ledger.settings
+        asked = dict[int, str]()
         for attempt, (node, wait, rest) in enumerate(attempts(self._nodes, self._first)):
             if settings.workload == "lock":
                 yield from self._release_locks(attempt, wait, missing)
             elif settings.workload == OWN and attempt >= len(self._nodes):  # It may be waiting for another request.
                 self._send("rpc", node, own_words(settings, "", next(self._values)))
             asked[request := self._send("rpc", node, demand.words(settings, next(self._values)))] = node
-            patience, end = world.now + wait, world.now + wait + rest
+            patience = world.now + wait
+            end = world.now + wait + rest
             while world.now < end:
                 for server, outcome in self._take_outcomes(asked):
                     if is_served(settings.workload, demand.request, outcome):
                         self._first = server
                         return
                 if request not in asked and world.now < patience:
-                    patience, end = world.now, world.now + rest
+                    patience = world.now
+                    end = world.now + rest
                 yield missing
 
     def _release_locks(self, attempt: int, wait: int, missing: str) -> Iterator[str]:
         """Each client that may hold the lock tries its own server first, and the next one at each further attempt."""
-        clients, nodes, asked = self._session.spec.clients, self._nodes, dict[int, str]()
+        clients = self._session.spec.clients
+        nodes = self._nodes
+        asked = dict[int, str]()
         operations = self._ledger.history.operations
         if self._ledger.settings.waits_for_lock:
             operations = tuple(operation for operation in operations if operation.ended is not None)
@@ -249,7 +266,9 @@ class Settling:
 
     def _replies(self, asked: dict[str, int], missing: str) -> Generator[str, None, dict[str, Record]]:
         """The outcomes by server, `PATIENCE` after the first at the latest."""
-        world, end, ended = self._session.world, None, dict[str, Record]()
+        world = self._session.world
+        end = None
+        ended = dict[str, Record]()
         while True:
             for node, each in asked.items():
                 if (outcome := self._session.outcome(each)) is not None:
@@ -263,7 +282,8 @@ class Settling:
             yield f"{listed(awaited)} had not answered" if has_succeeded else missing
 
     def _converge(self) -> Iterator[str]:
-        missing, pause = "some server had not answered a read", ROUND
+        missing = "some server had not answered a read"
+        pause = ROUND
         while True:
             if len((yield from self._ask("rpc", self._nodes, ("read",), missing))) == len(self._nodes):
                 if consistency(self._ledger.settings, self._ledger.history.operations).verdict != "fail":
@@ -289,10 +309,12 @@ class Settling:
         for node in self._nodes:
             positions = dict.fromkeys(ends, 0)
             while left := {key: at for key, at in positions.items() if at <= ends.get(key, -1)}:
-                key, left = next(iter(left)), dict(islice(left.items(), MOST_KEYS))
+                key = next(iter(left))
+                left = dict(islice(left.items(), MOST_KEYS))
                 missing = f"no poll of {node} had reached offset {ends[key]} of the log {encode(key)}"
                 polled = yield from self._ask("rpc", (node,), ("poll", encode(left)), missing)
-                before, positions = positions, positions | positions_after(json_of(polled[0]) if polled else {})
+                before = positions
+                positions = positions | positions_after(json_of(polled[0]) if polled else {})
                 yield from self._wait(ROUND if positions == before else 0, missing)
 
     def _disagreement(self) -> str:

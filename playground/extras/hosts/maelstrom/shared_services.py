@@ -47,13 +47,15 @@ class Sequential:
     """All writes are in one order. A read may be up to `stalest` writes behind, but never behind its own client."""
 
     def __init__(self, rng: RandomStream, stalest: int) -> None:
-        self._rng, self._stalest = rng, stalest
+        self._rng = rng
+        self._stalest = stalest
         self._versions: dict[bytes, list[Version]] = {}
         self._writes = 0
         self._seen: dict[str, int] = {}
 
     def serve(self, client: str, key: bytes, request: Body) -> Body:
-        versions, moment = self._versions.setdefault(key, []), self._writes
+        versions = self._versions.setdefault(key, [])
+        moment = self._writes
         if request["type"] == "read":
             moment -= self._rng.below(min(self._stalest, moment - self._seen.get(client, 0)) + 1)
         place = bisect(versions, moment, key=itemgetter(0))

@@ -89,7 +89,9 @@ class MaelstromState(ServiceState):
     @property
     def status(self) -> Status:
         """Only code that has the roles of an election is expected to have a leader."""
-        usual, members, servers = super().status, self.members, self.servers
+        usual = super().status
+        members = self.members
+        servers = self.servers
         machines = {name: self.world.machine(name, self.service) for name in members}
         for name, machine in machines.items():
             if isinstance(machine, Server) and machine.end:
@@ -131,7 +133,8 @@ class MaelstromNarrator(Narrator):
         self._campaigns = Counter[str]()
 
     def narrate(self, state: MaelstromState, turn: Turn | None) -> None:
-        before, self._known = self._known, state.members
+        before = self._known
+        self._known = state.members
         for name, member in self._known.items():
             old = before.get(name, Member())
             cause = _cause(turn) if turn is not None and turn.node == name else ""

@@ -88,7 +88,8 @@ class MaelstromLog(ServiceNotes):
 
 
 class MaelstromMachines(Machines):
-    settings, ranges = MaelstromSettings, RANGES
+    settings = MaelstromSettings
+    ranges = RANGES
     client_settings = MaelstromClientSettings
     validate = staticmethod(check)
 
@@ -101,7 +102,8 @@ class MaelstromMachines(Machines):
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
         """Give a machine its `Setup`. Raises BadInput if the service names code that was not asked for."""
         assert isinstance(factory, partial), "It has the node's name and the servers."
-        settings, client = service.settings, service.client_settings(factory.args[0])
+        settings = service.settings
+        client = service.client_settings(factory.args[0])
         assert isinstance(settings, MaelstromSettings), "These are the system's."
         assert isinstance(client, MaelstromClientSettings), "These are the system's."
         if taken := next((name for name in (OPERATOR, *LOCAL_SERVICES) if name in (*spec.nodes, *spec.clients)), None):
@@ -153,7 +155,8 @@ class MaelstromRequests(Requests):
 
     def resolve(self, ask: Ask, service: ServiceSpec, world: World) -> Ask:
         """A request may go to `leader`. Raises BadInput if it does not fit the workload."""
-        (first, *_), request = lives(world, service.name), ask.request
+        (first, *_) = lives(world, service.name)
+        request = ask.request
         workload = first.setup.settings.workload
         if (verb := verb_of(request)) in (ADD, REMOVE):
             must_be_possible(world, service.name, verb, *names_in(nodes_of(request)))

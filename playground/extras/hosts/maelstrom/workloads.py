@@ -51,8 +51,11 @@ class Generator:
 
     def __init__(self, settings: MaelstromSettings, keys: ActiveKeys, rng: RandomStream, first: int, step: int) -> None:
         self._keys = keys
-        self._settings, self._workload, self._rng = settings, settings.workload, rng
-        self._value, self._step = first - step, step
+        self._settings = settings
+        self._workload = settings.workload
+        self._rng = rng
+        self._value = first - step
+        self._step = step
         self._seen: dict[str, Any] = {}
         """By key: the value that was read or written last."""
         self._positions: dict[str, int] = {}

@@ -14,9 +14,13 @@ import msgspec
 
 from algorithms.machine import Record
 
-STDOUT, STDERR = "program.stdout", "program.stderr"
+STDOUT = "program.stdout"
+STDERR = "program.stderr"
 """The `rule` of the notes that hold a program's output."""
-INFO, WARNING, ERROR, HANDLING = "info", "warning", "error", "handling"
+INFO = "info"
+WARNING = "warning"
+ERROR = "error"
+HANDLING = "handling"
 """The levels of `Print`."""
 CAUGHT = "caught"
 """The `level` of the note for a `Caught`."""
@@ -35,7 +39,8 @@ COMPUTE_LIMIT = 5_000_000
 EPOCH = 1_767_225_600_000_000
 """What a correct wall clock shows when a run begins: the start of 2026."""
 
-FOLDER, NOTHING = 0, -1
+FOLDER = 0
+NOTHING = -1
 """In place of the number of a file: a folder, and a name that has been removed."""
 
 Value = str | int | float | bool | None

@@ -103,7 +103,8 @@ def _for_real_clients(table: Table, service: ServiceSpec) -> ServiceSpec:
 
 def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Launch:
     """The launch with all that follows from the cluster."""
-    settings, ports = service.settings, served(spec) if launch.node in spec.gateways else {}
+    settings = service.settings
+    ports = served(spec) if launch.node in spec.gateways else {}
     assert isinstance(settings, ServerSettings), "These are the system's settings."
     aliases = {name: spec.nodes[0] for own, adapter in ports.values() for name in (own, adapter.protocol)}
     return launch._replace(

@@ -45,7 +45,8 @@ class ComputeTime:
     """For one life of a program."""
 
     def __init__(self, launch: Launch) -> None:
-        self._program, self._limit = (launch.arguments, launch.compute_limit), launch.compute_limit
+        self._program = (launch.arguments, launch.compute_limit)
+        self._limit = launch.compute_limit
         self._slow_calls: Calls = ()
         """Where it was when it used up the usual allowance."""
         self.allowance = Allowance.USUAL
@@ -78,7 +79,8 @@ class ComputeTime:
         return failure
 
     def allow_long_computation(self, calls: Calls) -> None:
-        self.allowance, self._slow_calls = Allowance.LONG, calls
+        self.allowance = Allowance.LONG
+        self._slow_calls = calls
         _long_computations.add(self._program)
 
     def remember(self, calls: Calls, failure: str, is_certain: bool) -> None:

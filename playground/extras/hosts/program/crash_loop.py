@@ -25,16 +25,20 @@ class CrashLoop:
         self._file: calls.Opened | None = None
         """The last one that the current start has read."""
         self._has_contact = False
-        self._failure, self._count, self._starts = "", 0, 0
+        self._failure = ""
+        self._count = 0
+        self._starts = 0
 
     def start(self) -> None:
-        self._file, self._has_contact = None, False
+        self._file = None
+        self._has_contact = False
         self._starts += 1
 
     def take(self, news: Sequence[calls.News], made: Sequence[calls.Call]) -> None:
         for message in () if self._has_contact else (*news, *made):
             if type(message) in CONTACT or (type(message) is calls.Exit and message.may_be_early):
-                self._has_contact, self._count = True, 0
+                self._has_contact = True
+                self._count = 0
             elif type(message) is calls.Opened and message.reads:
                 self._file = message
             elif type(message) is calls.Store and self._file is not None:
@@ -44,7 +48,8 @@ class CrashLoop:
         """Returns the file if this was such a start."""
         file = self._file if failure and not self._has_contact else None
         earlier = self._count if failure == self._failure else 0
-        self._failure, self._count = failure, earlier + 1 if file else 0
+        self._failure = failure
+        self._count = earlier + 1 if file else 0
         return file
 
     @property

@@ -56,23 +56,29 @@ def parse(arguments: Sequence[str]) -> Namespace:
 
 def _request(options: Namespace) -> tuple[int, str]:
     """The status and the body of the last response."""
-    url, body = options.url, "&".join(options.data) if options.data else options.json
+    url = options.url
+    body = "&".join(options.data) if options.data else options.json
     if options.get and body:
-        url, body = f"{url}{'&' if '?' in url else '?'}{body}", None
+        url = f"{url}{'&' if '?' in url else '?'}{body}"
+        body = None
     given = {name.title(): value.strip() for name, _, value in (text.partition(":") for text in options.header)}
     for _ in range(MOST_REDIRECTS):
         headers = {"User-Agent": "curl", "Accept": JSON if options.json else "*/*"}
         if body is not None:
             headers["Content-Type"] = JSON if options.json else "application/x-www-form-urlencoded"
-        parts, method = urlsplit(url), options.request or ("GET" if body is None else "POST")
+        parts = urlsplit(url)
+        method = options.request or ("GET" if body is None else "POST")
         target = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
         with closing(HTTPConnection(parts.netloc, timeout=options.max_time or None)) as connection:
             connection.request(method, target, body and body.encode(), headers | given)
             response = connection.getresponse()
-            status, location, text = response.status, response.getheader("Location"), response.read()
+            status = response.status
+            location = response.getheader("Location")
+            text = response.read()
         if not (options.location and location and status // 100 == 3):
             break
-        url, body = urljoin(url, location), body if status in (307, 308) else None
+        url = urljoin(url, location)
+        body = body if status in (307, 308) else None
     return status, " ".join(text.decode(errors="replace").split())
 
 

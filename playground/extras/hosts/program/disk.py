@@ -24,7 +24,8 @@ from playground.extras.hosts.program.calls import (
     change_content,
 )
 
-JOURNAL, POWER_LOSS = "files", "power loss"
+JOURNAL = "files"
+POWER_LOSS = "power loss"
 WRITEBACK_DELAY = 35_000_000
 """Microseconds. By default, Linux looks every 5 s for data that has been dirty for 30 s (mm/page-writeback.c)."""
 
@@ -43,7 +44,8 @@ class Journal:
     """The changes of one life, after those that restore the files of the earlier ones."""
 
     def __init__(self, saved: Saved) -> None:
-        stored, lost = saved.journal(JOURNAL), saved.cell(POWER_LOSS)
+        stored = saved.journal(JOURNAL)
+        lost = saved.cell(POWER_LOSS)
         changes = [each for each in (stored.records if stored else ()) if isinstance(each, Change)]
         self._changes = _compacted(_files(_spared(changes, lost.seed) if isinstance(lost, PowerLost) else changes))
         self._written = self._written_back = len(self._changes)
@@ -73,12 +75,14 @@ class Journal:
 
     def write(self, sync: bool) -> Append:
         """Pass the new changes to the disk."""
-        first, self._written = self._written, len(self._changes)
+        first = self._written
+        self._written = len(self._changes)
         return Append(JOURNAL, first, tuple(self._changes[first:]), sync)
 
 
 def _files(changes: Sequence[Change]) -> Files:
-    names, contents = dict[str, int](), defaultdict[int, bytearray](bytearray)
+    names = dict[str, int]()
+    contents = defaultdict[int, bytearray](bytearray)
     inodes: dict[int | str, Inode] = {}
     for each in changes:
         if isinstance(each, Renamed):
@@ -102,7 +106,8 @@ def _compacted(files: Files) -> list[Change]:
 
 def _spared(changes: Sequence[Change], seed: str) -> list[Change]:
     """The changes that survive. A file keeps none of its unsynced ones, or some, of which the last may be torn."""
-    spared, unsynced = list[Change](), dict[int, list[Wrote | Resized]]()
+    spared = list[Change]()
+    unsynced = dict[int, list[Wrote | Resized]]()
     for each in changes:
         if isinstance(each, Renamed | Inode):
             spared.append(each)

@@ -26,7 +26,8 @@ class Flood:
         self._second = self._surplus = 0
         self._peers: dict[int, str] = {}
         """By stream: the node at its other end."""
-        self._senders, self._receivers = Counter[str](), set[str]()
+        self._senders = Counter[str]()
+        self._receivers = set[str]()
         """The nodes in this second."""
 
     def failure_after(self, now: int, news: Sequence[News], calls: Sequence[Call]) -> str:
@@ -38,7 +39,8 @@ class Flood:
         if not received:
             return ""
         if now // SECOND != self._second:
-            self._second, self._surplus = now // SECOND, 0
+            self._second = now // SECOND
+            self._surplus = 0
             self._senders.clear()
             self._receivers.clear()
         sent = [call for call in calls if isinstance(call, (Bytes, Packet))]

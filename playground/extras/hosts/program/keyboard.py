@@ -7,7 +7,8 @@ from collections.abc import Iterable
 
 from playground.extras.hosts.program.calls import Launch
 
-KEY, VALUE = "{key}", "{value}"
+KEY = "{key}"
+VALUE = "{value}"
 KEYS = 2
 
 
@@ -16,7 +17,8 @@ class Keyboard:
 
     def __init__(self, launch: Launch) -> None:
         self._launch = launch
-        self._file, self._templates = deque[bytes](), deque(launch.typed)
+        self._file = deque[bytes]()
+        self._templates = deque(launch.typed)
         self._nodes = [*dict.fromkeys((*launch.addresses, launch.node))]
 
     def rewind(self) -> None:

@@ -50,9 +50,14 @@ from playground.session.debugging import passed_over
 if TYPE_CHECKING:
     from playground.extras.hosts.program.trio_sockets import Interface
 
-SLEEP, RETRANSMIT, START, WRITEBACK, REQUEST = "sleep", "retransmit", "start", "writeback", "request "
+SLEEP = "sleep"
+RETRANSMIT = "retransmit"
+START = "start"
+WRITEBACK = "writeback"
+REQUEST = "request "
 """The timers. That of a request ends with its id."""
-TYPE, INTERRUPT = "type", "interrupt"
+TYPE = "type"
+INTERRUPT = "interrupt"
 """The timers of the person at the terminal."""
 KEPT_LINES = 40
 LONGEST_TURN = 5_000_000
@@ -82,13 +87,16 @@ class ProgramMachine(WallClock):
         """The variables of the program, while it runs."""
         self._launch = launch
         self._role = "running" if launch.arguments else "idle"
-        self._uptime, self._now, self._wall = Uptime(), 0, EPOCH
+        self._uptime = Uptime()
+        self._now = 0
+        self._wall = EPOCH
         self._news: list[News] = []
         self._effects: list[Effect] = []
         self._timers: dict[str, int] = {}
         self._process: Process | None = None
         self.starts = 0
-        self._keyboard, self._crash_loop = Keyboard(launch), CrashLoop()
+        self._keyboard = Keyboard(launch)
+        self._crash_loop = CrashLoop()
         self._is_at_prompt = False
         self._arguments = launch.arguments
         """The arguments of the current start, which for a writer have a new key and value."""
@@ -145,14 +153,16 @@ class ProgramMachine(WallClock):
             self._effects.append(Send(self._launch.node, Durable(0, 0)))
 
     def _start(self) -> None:
-        self.starts, self._awaited = self.starts + 1, ""
+        self.starts = self.starts + 1
+        self._awaited = ""
         self._keyboard.rewind()
         self._crash_loop.start()
         if self._launch.is_writer:
             self._arguments = self._keyboard.filled(self._launch.arguments, self._wall - EPOCH)
             self._enter(f"$ {shlex.join(self._arguments)}")
         self._process = self._new_process(f"{self._seed} {self.starts}")
-        self._role, self._due = "running", self._now
+        self._role = "running"
+        self._due = self._now
         self._news += [*self._neighbours, *self._network.busy_ports]
         self._exchange(self._process)  # The script defines its functions before it is asked for any.
         for request_id, command in self._asked.items():
@@ -355,7 +365,9 @@ class ProgramMachine(WallClock):
 
         Many programs answer SIGTERM with an exit code such as 143, which is no crash.
         """
-        self._process, self._due, self.reading = None, None, Reading()
+        self._process = None
+        self._due = None
+        self.reading = Reading()
         if failure:
             self._network.note_exception()
         self._network.close_all()
@@ -388,7 +400,8 @@ class ProgramMachine(WallClock):
 
     def _set(self, timer: str, due: int | None) -> None:
         if due is not None:
-            self._timers[timer], wait = due, max(0, due - self._now)
+            self._timers[timer] = due
+            wait = max(0, due - self._now)
             self._effects.append(SetTimer(timer, wait, wait))
         elif self._timers.pop(timer, None) is not None:
             self._effects.append(CancelTimer(timer))
@@ -433,7 +446,8 @@ class ProgramMachine(WallClock):
         if not launch.arguments:
             return ProgramView(self._role, self._network.count, ports)
         crashes = self.activity.crashes
-        script, crash = script_of(launch.arguments), crashes[-1] if crashes else ""
+        script = script_of(launch.arguments)
+        crash = crashes[-1] if crashes else ""
         facts = self._role, self._network.count, ports, script, self.failure, self.leads, crash
         if not launch.timeout:
             return ProgramView(*facts)

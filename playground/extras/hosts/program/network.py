@@ -66,12 +66,16 @@ class Stream:
     """What the program knows of a connection of the transport."""
 
     def __init__(self, number: int, connection: Connection, activity: Activity) -> None:
-        self.number, self.connection, self._activity = number, connection, activity
+        self.number = number
+        self.connection = connection
+        self._activity = activity
         self.room = WINDOW
         """Bytes that the program may still be given."""
         self.unpaid = 0
         """Bytes that it has written, and for which it has not got new room."""
-        self.is_open, self.has_ended, self.is_broken = connection.is_established, False, False
+        self.is_open = connection.is_established
+        self.has_ended = False
+        self.is_broken = False
         self.keeps_port = False
         """Whether it was accepted at a port that `lingers`, and its end has not been told yet."""
 
@@ -102,7 +106,9 @@ class Line:
     """A stream to a simulated system. `connection` is 0 until the switchboard has answered."""
 
     def __init__(self, stream: int) -> None:
-        self.stream, self.connection, self.unpaid = stream, 0, 0
+        self.stream = stream
+        self.connection = 0
+        self.unpaid = 0
         self.keep_alive: KeepAlive | None = None
 
 
@@ -121,7 +127,9 @@ class Network:
         self._open_requests = open_requests
         self._activity = activity
         self.transport = Transport(rng, at_once=not launch.is_for_trio)
-        self._launch, self._news, self._effects = launch, news, effects
+        self._launch = launch
+        self._news = news
+        self._effects = effects
         self._servers = dict.fromkeys(launch.servers)
         self._ports: dict[tuple[bool, int], None] = {}
         """The program's open ports, each after whether it is for TCP. The tasks of a test may have others."""
@@ -186,7 +194,8 @@ class Network:
     def open_port(self, call: Port) -> None:
         table = self.transport.backlogs if call.is_tcp else self.transport.mailboxes
         if call.is_open:
-            self._ports[call.is_tcp, call.port], table[call.port] = None, deque()
+            self._ports[call.is_tcp, call.port] = None
+            table[call.port] = deque()
             if call.is_tcp:
                 self._lingering[call.port] = call.lingers and self._has_time_wait
         else:
@@ -244,7 +253,8 @@ class Network:
 
     def _leave_port(self, stream: Stream, is_reset: bool = False) -> None:
         if stream.keeps_port:
-            connection, stream.keeps_port = stream.connection, False
+            connection = stream.connection
+            stream.keeps_port = False
             if closes_first := not (is_reset or connection.has_peer_ended or connection.error):
                 self._time_wait[connection.port] = TimeWait(connection.port, self.now + TIME_WAIT)
             self._to_gateway(PortUse(self._launch.service, connection.port, -1, closes_first))
@@ -295,7 +305,8 @@ class Network:
 
     def receive(self, source: str, segment: Segment, now: int) -> None:
         """Take a segment from another node."""
-        transport, port = self.transport, segment.target_port
+        transport = self.transport
+        port = segment.target_port
         key = source, port, segment.connection
         connection = transport.connections.get(key)
         if self._given_up is not None and type(segment) is Data:
@@ -370,7 +381,8 @@ class Network:
         if self._lines.get(line.stream) is not line:  # The program has given up meanwhile.
             self._to_gateway(SocketReset(answer.connection))
         elif answer.connection:
-            line.connection, self._connected[answer.connection] = answer.connection, line
+            line.connection = answer.connection
+            self._connected[answer.connection] = line
             self._news.append(Connected(line.stream))
         else:
             self._news.append(Broken(line.stream, errno.ECONNREFUSED))
@@ -400,7 +412,9 @@ class Network:
 
     def flush(self, now: int) -> int | None:
         """Send what can be sent. Returns the first time at which `check_timeouts` may have new work."""
-        touched, self._touched, retry_at = self._touched, {}, None
+        touched = self._touched
+        self._touched = {}
+        retry_at = None
         self._just_read = None
         self._effects += self.transport.output(now, touched)
         for connection in touched:

@@ -35,8 +35,11 @@ class NoCrash:
     rules = 1
 
     def __init__(self, world: World, service: str, is_supervised: bool = False) -> None:
-        self._world, self._service, self._is_supervised = world, service, is_supervised
-        self._findings, self._minor = Findings(world), Findings(world)
+        self._world = world
+        self._service = service
+        self._is_supervised = is_supervised
+        self._findings = Findings(world)
+        self._minor = Findings(world)
         self._reported: dict[str, int] = {}
         """By node: the last life whose failure was reported."""
         self._taken: dict[Activity, int] = {}
@@ -57,14 +60,16 @@ class NoCrash:
                 self._examine_threads(observation.node, activity)
 
     def _examine(self, node: str) -> None:
-        view, life = self._world.view(node, self._service), self._world.node(node).life
+        view = self._world.view(node, self._service)
+        life = self._world.node(node).life
         if isinstance(view, ProgramView) and view.failure and self._reported.get(node) != life:
             self._reported[node] = life
             sentence = f"{view.program} has failed: {view.failure}"
             _add_crash(self._findings, node, sentence, view.failure)
 
     def _examine_threads(self, node: str, activity: Activity) -> None:
-        taken, self._taken[activity] = self._taken.get(activity, 0), len(activity.raised)
+        taken = self._taken.get(activity, 0)
+        self._taken[activity] = len(activity.raised)
         for raised in activity.raised[taken:]:
             if raised.is_own and not (raised.is_network and self._is_supervised):
                 program = getattr(self._world.view(node, self._service), "program", "")
@@ -83,7 +88,8 @@ class NoCrash:
 def _add_crash(
     book: Findings, node: str, sentence: str, failure: str, is_minor: bool = False, is_survived: bool = False
 ) -> None:
-    which, exception = which_exception(failure), exception_of(failure)
+    which = which_exception(failure)
+    exception = exception_of(failure)
     book.add(NO_CRASH, sentence, (node,), which=which, is_minor=is_minor, exception=exception, is_survived=is_survived)
 
 
@@ -96,9 +102,11 @@ class Settling(AllUp):
 
     def __init__(self, session: Running, service: str) -> None:
         super().__init__(session, service)
-        self._session, self._service = session, service
+        self._session = session
+        self._service = service
         self._request_id: int | None = None
-        self._asked_at, self._reason = -RETRY, "no answer"
+        self._asked_at = -RETRY
+        self._reason = "no answer"
 
     @property
     def _must_read(self) -> bool:
@@ -119,10 +127,12 @@ class Settling(AllUp):
             return super().look()
         if self._request_id is None and self._world.now >= self._asked_at + RETRY:
             done = self._session.do(f"{self._service}: get k1", "the settle phase")
-            self._request_id, self._asked_at = done.request_id, self._world.now
+            self._request_id = done.request_id
+            self._asked_at = self._world.now
         outcome = self._session.outcome(self._request_id) if self._request_id is not None else None
         if isinstance(outcome, Failed | Unknown):
-            self._request_id, self._reason = None, outcome.reason
+            self._request_id = None
+            self._reason = outcome.reason
         return "a get succeeded" if isinstance(outcome, Ok) else None
 
     def why_not(self) -> str:

@@ -99,7 +99,9 @@ class Process:
     """The function of `runtime.start` that installs the stand-ins."""
 
     def __init__(self, launch: Launch, seed: str, files: Files) -> None:
-        self._launch, self._seed, self._files = launch, seed, files
+        self._launch = launch
+        self._seed = seed
+        self._files = files
         self._questions: list[bytes] = []
         self._child: fresh.Child | None = None
         self._is_debugged = False
@@ -114,7 +116,8 @@ class Process:
     def ask(self, question: Question) -> Result:
         """Let the program run until all its threads wait. One that exceeds a limit fails. Raises Refused."""
         check_time()
-        asked, began = len(self._questions), monotonic()
+        asked = len(self._questions)
+        began = monotonic()
         while (result := self._attempt(question, began)) is None:
             del self._questions[asked:]
         return result
@@ -143,7 +146,9 @@ class Process:
 
     def _ask_stoppably(self, child: fresh.Child, question: Question, visit: Debugging | None) -> Result:
         """Pass the debugger's dialogue on. After the visit, it is told to continue."""
-        (now, wall, news), node, self._is_debugged = question, self._launch.node, True
+        (now, wall, news) = question
+        node = self._launch.node
+        self._is_debugged = True
         stop = visit and visit.take_stop(node)
         news = [Debug(stop is not None, stop.message_type if stop else ""), *news]
         while True:
@@ -185,7 +190,8 @@ class Process:
         is_traced, has_switches = _TRACING.get()
         launch = launch._replace(is_traced=is_traced, has_switches=has_switches, tells_caught=_CATCHING.get())
         argument = launch, self._seed, self._files
-        main, prepare = f"{START}:main", f"{START}:{self.prepare}"
+        main = f"{START}:main"
+        prepare = f"{START}:{self.prepare}"
         child = fresh.start(main, argument, prepare, launch.libraries, self._time.seconds, borrowed_folders())
         child.most_memory = memory_limit()
         for each in self._questions:

@@ -45,7 +45,10 @@ class StartLine(NamedTuple):
 def start_line(line: str) -> StartLine:
     """Redirections of the output are ignored, since the checks read it. Raises ValueError."""
     line = line.replace(" \\\n", " ")
-    words, variables, ignored, typed = list[str](), list[str](), list[str](), ""
+    words = list[str]()
+    variables = list[str]()
+    ignored = list[str]()
+    typed = ""
     tokens = zip(WORD.findall(line), shlex.split(line), strict=True)
     for quoted, word in tokens:
         if redirection := REDIRECTION.fullmatch(quoted):

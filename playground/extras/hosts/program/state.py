@@ -102,14 +102,16 @@ class ProgramNarrator(Narrator):
         self._claims: dict[str, str] = {}
 
     def narrate(self, state: ProgramState, turn: Turn | None) -> None:
-        before, self._roles = self._roles, state.programs
+        before = self._roles
+        self._roles = state.programs
         for node, role in self._roles.items():
             if role != before.get(node) and role == "ended":
                 self.say(f"The program on {node} ended.", (node,))
             elif role != before.get(node) and role == "failed":
                 failure = state.field(node, "failure")
                 self.say(f"The program on {node} failed{f': {failure}' if failure else ''}.", (node,), Health.DOWN)
-        known, self._claims = self._claims, state.claims
+        known = self._claims
+        self._claims = state.claims
         for node, term in self._claims.items():
             if term != known.get(node):
                 verb = "becomes the leader in" if state.has_roles else "says that it leads"

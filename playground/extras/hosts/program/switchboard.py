@@ -67,7 +67,10 @@ class Wire:
     """One connection, from the program of `dial.caller` on the node `client`."""
 
     def __init__(self, number: int, client: str, dial: Dial, program: Machine | None) -> None:
-        self.number, self.client, self.dial, self.program = number, client, dial, program
+        self.number = number
+        self.client = client
+        self.dial = dial
+        self.program = program
         self.server: Machine | None = None
         self.gateway: Machine | None = None
         """The connection ends with any of these three machines. The last two are None until it is open."""
@@ -92,7 +95,9 @@ class Switchboard:
         """The services to which a program has tried to connect."""
         self._ended: dict[str, tuple[int, bool]] = {}
         """By node: the last life that a fault has ended, and whether that was a power loss."""
-        self._world, self._clients, self._first_servers = world, spec.clients, spec.nodes
+        self._world = world
+        self._clients = spec.clients
+        self._first_servers = spec.nodes
         self._kinds = {each.name: each.kind for each in spec.services}
         self._ports = {name: port for port, (name, _) in served(spec).items()}
         routed = (each for each in spec.services if each.name in self._ports and _adapter(each.kind).route)
@@ -192,7 +197,8 @@ class Switchboard:
         return not node.up and self._ended.get(name) == (node.life, True)
 
     def _refuse_if_killed(self, caller: str, knock: Knock) -> None:
-        node, syn = self._world.nodes.get(knock.node), knock.syn
+        node = self._world.nodes.get(knock.node)
+        syn = knock.syn
         if node is None or node.up or self._has_no_power(node.name) or self._world.network.blocked(caller, node.name):
             return
         reset = Reset(syn.target_port, syn.source_port, syn.connection)
@@ -203,16 +209,19 @@ class Switchboard:
         if wire.server is None and adapter.route is not None:
             wire.dial = replace(wire.dial, server=adapter.route(self._world, wire.dial.service))
         dial = wire.dial
-        client, server = self._world.nodes[wire.client], self._world.nodes[dial.server]
+        client = self._world.nodes[wire.client]
+        server = self._world.nodes[dial.server]
         if client.machines.get(dial.caller) is not wire.program:
             del self._wires[wire.number]
             if wire.gateway is not None and wire.gateway is client.machines.get(dial.service):
                 self._tell(wire.client, dial.service, SocketReset(wire.number))
             return
         blocked = self._world.network.blocked
-        can_send, can_hear = not blocked(wire.client, dial.server), not blocked(dial.server, wire.client)
+        can_send = not blocked(wire.client, dial.server)
+        can_hear = not blocked(dial.server, wire.client)
         is_silent = not server.up and dial.caller in self.lifelike and self._has_no_power(dial.server)
-        machine, gateway = server.machines.get(dial.service), client.machines.get(dial.service)
+        machine = server.machines.get(dial.service)
+        gateway = client.machines.get(dial.service)
         if machine is not None and not adapter.is_serving(machine):
             machine = None
         if wire.server is None:
@@ -240,13 +249,15 @@ class Switchboard:
             for each in self._first_servers:
                 self._tell(wire.client, dial.service, SocketListens(each, self._ports[dial.service]))
         wire.known_nodes = len(self._first_servers) + len(self._clients)
-        wire.server, wire.gateway = machine, gateway
+        wire.server = machine
+        wire.gateway = gateway
         self._tell(wire.client, dial.service, SocketOpened(wire.number, dial.server, dial.server))
         self._tell(wire.client, dial.caller, Dialled(dial.call, wire.number), ROUND_TRIP)
 
     def _introduce_added_servers(self, wire: Wire) -> None:
         """The program learns their names before a reply can mention them."""
-        names, service = self._world.names, wire.dial.service
+        names = self._world.names
+        service = wire.dial.service
         found = addresses((each for each in names if each not in self._clients), ())
         for each in names[wire.known_nodes :]:
             self._tell(wire.client, wire.dial.caller, ServerAdded(each, found[each]))
@@ -254,7 +265,8 @@ class Switchboard:
         wire.known_nodes = len(names)
 
     def _break(self, wire: Wire, gateway: Machine | None, is_silent: bool) -> None:
-        wire.is_broken, wire.is_half_open = True, is_silent
+        wire.is_broken = True
+        wire.is_half_open = is_silent
         if is_silent:
             wire.to_program.clear()
         wire.to_program.append(SocketReset(wire.number))
@@ -263,7 +275,9 @@ class Switchboard:
 
     def _pass_to_server(self, wire: Wire, can_hear: bool, is_paused: bool) -> None:
         """The server's operating system answers a keep-alive, even while the process is paused."""
-        messages, wire.to_server, wire.is_half_open = wire.to_server, [], False
+        messages = wire.to_server
+        wire.to_server = []
+        wire.is_half_open = False
         for each in () if wire.is_broken else messages:
             if type(each) is LineProbe:
                 if can_hear:
@@ -274,7 +288,8 @@ class Switchboard:
                 self._tell(wire.client, wire.dial.service, each)
 
     def _pass_to_program(self, wire: Wire) -> None:
-        messages, wire.to_program = wire.to_program, []
+        messages = wire.to_program
+        wire.to_program = []
         for each in messages:
             # What ends a connection must not overtake the news that it is open.
             self._tell(wire.client, wire.dial.caller, each, 0 if type(each) is Written else ROUND_TRIP)

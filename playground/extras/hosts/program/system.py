@@ -74,7 +74,8 @@ def _launch(name: str, nodes: tuple[str, ...], line: StartLine) -> Launch:
 class ProgramMachines(Machines):
     settings: type[Record] = ServerSettings
     client_settings: type[Record] = ClientSettings
-    ranges, client_ranges = RANGES, {"start": RANGES["start"]}
+    ranges = RANGES
+    client_ranges = {"start": RANGES["start"]}
 
     def server(self, name: str, nodes: tuple[str, ...], settings: ServerSettings) -> Factory:
         launch = _launch(name, nodes, settings.line(name) if name in nodes else StartLine())
@@ -129,7 +130,8 @@ class ProgramMessaging(Messaging):
 
 
 class ProgramInspection(Inspection):
-    state, narrator = ProgramState, ProgramNarrator
+    state = ProgramState
+    narrator = ProgramNarrator
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
         views = ((name, world.view(name, service)) for name in world.names)

@@ -26,7 +26,9 @@ class TaskSockets(trio.abc.SocketFactory, trio.abc.HostnameResolver):
     """Gives each task the sockets of `service` on the node that `here()` names."""
 
     def __init__(self, host: Host, service: str, here: Callable[[], str]) -> None:
-        self._host, self._service, self._here = host, service, here
+        self._host = host
+        self._service = service
+        self._here = here
         self._interfaces: WeakKeyDictionary[ProgramMachine, Interface] = WeakKeyDictionary()
         self._flushes: dict[str, int] = {}
         """By node: the request that asks for a turn, until the node has had one."""
@@ -70,10 +72,8 @@ class TaskSockets(trio.abc.SocketFactory, trio.abc.HostnameResolver):
 @contextmanager
 def sockets_for_tasks(host: Host, service: str, here: Callable[[], str]) -> Iterator[None]:
     sockets = TaskSockets(host, service, here)
-    factory, resolver = (
-        trio.socket.set_custom_socket_factory(sockets),
-        trio.socket.set_custom_hostname_resolver(sockets),
-    )
+    factory = trio.socket.set_custom_socket_factory(sockets)
+    resolver = trio.socket.set_custom_hostname_resolver(sockets)
     host.world.add_observer(Watch(sockets.observe, service))
     try:
         yield

@@ -42,7 +42,8 @@ class Tracebacks:
         """Returns whether the line is part of a traceback."""
         if line.endswith(BEGINNING):  # A logger may put the time before it.
             self.count += not (self._is_chained or self._lines)
-            self._lines, self._is_chained = [BEGINNING], False
+            self._lines = [BEGINNING]
+            self._is_chained = False
         elif not self._lines:
             self._is_chained = line.startswith(CHAINING)
             return self._is_chained

@@ -26,16 +26,20 @@ class KeepAlive:
     """
 
     def __init__(self, idle: int, interval: int, count: int, now: int) -> None:
-        self._idle, self._interval, self._count = idle, interval, count
+        self._idle = idle
+        self._interval = interval
+        self._count = count
         self.hear(now)
 
     def hear(self, now: int) -> None:
         """Something has come from the peer."""
-        self.due, self._unanswered = now + self._idle, 0
+        self.due = now + self._idle
+        self._unanswered = 0
 
     def probe(self, now: int) -> bool:
         """Call this at `due`. Returns whether to send a probe; if not, the connection has timed out."""
-        self.due, self._unanswered = now + self._interval, self._unanswered + 1
+        self.due = now + self._interval
+        self._unanswered = self._unanswered + 1
         return self._unanswered <= self._count
 
 
@@ -45,7 +49,8 @@ BUFFER = 65_536
 """Bytes that may wait to be sent, and bytes that may wait to be read."""
 MOST_DATAGRAMS = 1_024
 """How many may wait to be read. Later ones are dropped."""
-RETRY, LONGEST_RETRY = 200_000, 1_600_000
+RETRY = 200_000
+LONGEST_RETRY = 1_600_000
 """The time until a segment is sent again, which doubles each time."""
 GIVE_UP = 60_000_000
 """A connection ends if its peer does not answer for this long."""
@@ -70,10 +75,14 @@ class Connection:
     """One end of a connection. Its socket adds to `unsent`, takes from `unread` and sets `is_ending`."""
 
     def __init__(self, port: int, peer: Endpoint, number: int, offer: int = 0) -> None:
-        self.port, self.peer, self.number = port, peer, number
-        self._offer, self.is_offered = offer, bool(offer)
+        self.port = port
+        self.peer = peer
+        self.number = number
+        self._offer = offer
+        self.is_offered = bool(offer)
         """Whether this is the accepting side; only that knows `Segment.offer` from the start."""
-        self.unsent, self.unread = bytearray(), bytearray()
+        self.unsent = bytearray()
+        self.unread = bytearray()
         self.is_established = self.is_ending = self.is_closed = self.has_peer_ended = False
         self.error = 0
         """The `errno` with which it has broken."""
@@ -169,17 +178,22 @@ class Connection:
         if now >= self._heard_at + GIVE_UP:
             self.error = errno.ETIMEDOUT
         self._retry = min(2 * self._retry, LONGEST_RETRY)
-        self._must_repeat, self._doubtful, self.retry_at = True, self._sent, now + self._retry
+        self._must_repeat = True
+        self._doubtful = self._sent
+        self.retry_at = now + self._retry
 
     def output(self, now: int) -> list[Segment]:
         """The segments to send now."""
         if self.error:
             return [Reset(self.port, self.peer.port, self.number)] if self.error == errno.ECONNABORTED else []
-        under_way, expected, room = self._under_way, self._expected, self._expected + BUFFER - len(self.unread)
+        under_way = self._under_way
+        expected = self._expected
+        room = self._expected + BUFFER - len(self.unread)
         pieces = [under_way[0]] if self._must_repeat and under_way else []
         while (self.unsent or self.is_ending or not self._sent) and (piece := self._next_piece()):
             if not under_way:
-                self._heard_at, self.retry_at = now, now + self._retry
+                self._heard_at = now
+                self.retry_at = now + self._retry
             self._sent += len(piece.data) or 1
             under_way.append(piece)
             pieces.append(piece)
@@ -187,8 +201,12 @@ class Connection:
             if not self._owes and not self._must_probe and room - self._offered < BUFFER // 2:
                 return []
             pieces.append(Piece(Probe if self._must_probe else Ack, self._sent, b""))
-        self._owes, self._must_repeat, self._must_probe, self._offered = False, False, False, room
-        segments, peer_port = [], self.peer.port
+        self._owes = False
+        self._must_repeat = False
+        self._must_probe = False
+        self._offered = room
+        segments = []
+        peer_port = self.peer.port
         for each in pieces:
             segments.append(
                 each.kind(self.port, peer_port, self.number, each.place, expected, room, each.data, self._offer)
@@ -213,7 +231,8 @@ class Transport:
 
     def __init__(self, rng: RandomStream, at_once: bool = False) -> None:
         """`at_once` says whether its packets leave without waiting for the node's disk."""
-        self._rng, self._at_once = rng, at_once
+        self._rng = rng
+        self._at_once = at_once
         self.connections: dict[tuple[str, int, int], Connection] = {}
         """By the peer's node, the own port and the number."""
         self.backlogs: dict[int, deque[Connection]] = {}
@@ -238,7 +257,8 @@ class Transport:
 
     def receive(self, source: str, packet: Segment | Datagram, now: int) -> None:
         """Take a packet from the node `source`."""
-        peer, port = Endpoint(source, packet.source_port), packet.target_port
+        peer = Endpoint(source, packet.source_port)
+        port = packet.target_port
         if isinstance(packet, Datagram):
             if port in self.mailboxes and len(self.mailboxes[port]) < MOST_DATAGRAMS:
                 self.mailboxes[port].append((peer, packet.data))
@@ -267,7 +287,8 @@ class Transport:
 
     def output(self, now: int, only: Iterable[Connection] | None = None) -> list[Send]:
         """The packets to send now, of all connections or `only` of some. Connections that are over are forgotten."""
-        sends, self._outbox = self._outbox, []
+        sends = self._outbox
+        self._outbox = []
         for connection in list(self.connections.values()) if only is None else only:
             for segment in connection.output(now):
                 sends.append(Send(connection.peer.node, segment, self._at_once))

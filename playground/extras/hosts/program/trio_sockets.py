@@ -21,7 +21,8 @@ from trio.lowlevel import Abort, Task
 from nodes.random_streams import RandomStream
 from playground.extras.hosts.program.transport import BUFFER, Connection, Endpoint, Transport
 
-ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
+ANY = "0.0.0.0"
+LOOPBACK = "127.0.0.1"
 EPHEMERAL = range(32_768, 61_000)
 LARGEST_DATAGRAM = 65_507
 FIRST_DESCRIPTOR = 1 << 30
@@ -40,7 +41,9 @@ class Interface(trio.abc.SocketFactory, trio.abc.HostnameResolver):
     def __init__(
         self, name: str, hosts: Mapping[str, str], rng: RandomStream, transport: Transport | None = None
     ) -> None:
-        self.name, self.hosts, self._rng = name, hosts, rng
+        self.name = name
+        self.hosts = hosts
+        self._rng = rng
         self.transport = transport or Transport(rng)
         self.bound: dict[tuple[int, int], Socket] = {}
         """By type and port."""
@@ -53,7 +56,8 @@ class Interface(trio.abc.SocketFactory, trio.abc.HostnameResolver):
     def shared(self, on_use: Callable[[], None]) -> Interface:
         """The same network for the tasks of another Trio. `on_use` is called when there may be something to send."""
         other = copy(self)
-        other._waiting, other.on_use = {}, on_use
+        other._waiting = {}
+        other.on_use = on_use
         return other
 
     def socket(self, family: int = socket.AF_INET, type: int = socket.SOCK_STREAM, proto: int = 0) -> Socket:
@@ -137,9 +141,11 @@ class Socket(trio.socket.SocketType):
     proto = 0
 
     def __init__(self, interface: Interface) -> None:
-        self._interface, self._transport = interface, interface.transport
+        self._interface = interface
+        self._transport = interface.transport
         self._descriptor = next(interface.descriptors)
-        self._host, self._port = ANY, 0
+        self._host = ANY
+        self._port = 0
         self._peer: Endpoint | None = None
         self._options: dict[tuple[int, int], Any] = {(socket.SOL_SOCKET, socket.SO_TYPE): self.type}
 
@@ -183,7 +189,8 @@ class Socket(trio.socket.SocketType):
 
     def bind_now(self, address: Address) -> None:
         """Bind without a checkpoint. Other nodes can reach the port even if the address is 127.0.0.1."""
-        interface, (host, port) = self._interface, address
+        interface = self._interface
+        (host, port) = address
         if self._port:
             raise _error(errno.EINVAL)
         if interface.node_of(host) != interface.name:
@@ -237,7 +244,8 @@ class StreamSocket(Socket):
         self._connection = accepted
         self._backlog: deque[Connection] | None = None
         if accepted is not None:
-            self._port, self._peer = accepted.port, accepted.peer
+            self._port = accepted.port
+            self._peer = accepted.peer
 
     def listen(self, backlog: int = 0) -> None:
         self._backlog = self._transport.backlogs.setdefault(self._own_port(), deque())
@@ -354,7 +362,8 @@ class DatagramSocket(Socket):
 
     async def sendto(self, *arguments: Any) -> int:
         await self.wait_writable()
-        data, (host, port) = bytes(memoryview(arguments[0])), arguments[-1]
+        data = bytes(memoryview(arguments[0]))
+        (host, port) = arguments[-1]
         if len(data) > LARGEST_DATAGRAM:
             raise _error(errno.EMSGSIZE)
         is_broadcast = host in ("<broadcast>", "255.255.255.255")

@@ -38,7 +38,8 @@ from playground.extras.hosts.program.trio_sockets import Interface
 from playground.extras.hosts.program.views import FUNCTIONS, ClientView, Flush, ProgramView
 from playground.extras.hosts.trio_program.program import Program
 
-SLEEP, RETRANSMIT = "sleep", "retransmit"
+SLEEP = "sleep"
+RETRANSMIT = "retransmit"
 LONGEST_SLEEP = 1 << 52
 """Microseconds; longer than any run, and short enough to be encoded."""
 
@@ -91,10 +92,12 @@ class Computer:
     """What cannot be copied of a life: the program and its network."""
 
     def __init__(self, launch: Launch, saved: Saved, now: int) -> None:
-        self._launch, self._life = launch, next_life(saved, now)
+        self._launch = launch
+        self._life = next_life(saved, now)
         rng = RandomStream(launch.seed, "program", launch.node, self._life)
         self.interface = Interface(launch.node, launch.hosts, rng)
-        self._uptime, self._now = Uptime(), 0
+        self._uptime = Uptime()
+        self._now = 0
         self._timers: dict[str, int] = {}
         self._asked: list[int] = []
         self._outcomes: Counter[type] = Counter()
@@ -106,7 +109,8 @@ class Computer:
     def handle(self, event: Event, now: int, wall_offset: int) -> list[Effect]:
         """Take one turn at the local time `now` (us)."""
         self._now = max(self._now, self._uptime.read(now))
-        effects, transport = self._take(event), self.interface.transport
+        effects = self._take(event)
+        transport = self.interface.transport
         if self._program is not None:
             effects += self._run(self._program, now + wall_offset)
         effects += transport.output(self._now)
@@ -132,7 +136,8 @@ class Computer:
         return []
 
     def _run(self, program: Program, wall: int) -> list[Effect]:
-        process, effects = program.process, list[Effect]()
+        process = program.process
+        effects = list[Effect]()
         process.now = self._now
         while True:
             if process.can_continue:
@@ -157,7 +162,8 @@ class Computer:
         return [SetTimer(timer, wait, wait)]
 
     def view(self) -> ProgramView:
-        transport, program = self.interface.transport, self._program
+        transport = self.interface.transport
+        program = self._program
         ports = (*(f"tcp/{each}" for each in transport.backlogs), *(f"udp/{each}" for each in transport.mailboxes))
         if program is None:
             return ProgramView("idle", len(transport.connections), ports)
@@ -165,7 +171,8 @@ class Computer:
         facts = role, len(transport.connections), ports, os.path.basename(self._launch.arguments[0]), program.failure
         if not self._launch.patience:
             return ProgramView(*facts)
-        commands, ended = tuple(name for kind, name in FUNCTIONS.items() if program.has(kind)), self._outcomes
+        commands = tuple(name for kind, name in FUNCTIONS.items() if program.has(kind))
+        ended = self._outcomes
         return ClientView(*facts, "", "", commands, ended[Ok], len(self._asked), ended[Failed], ended[Unknown])
 
 
@@ -188,7 +195,9 @@ class Reaper:
     def watch(self, owner: Computer, program: Program) -> None:
         """Kill `program` some time after its owner is gone."""
         if self._pid != os.getpid():
-            self._pid, self._owners = os.getpid(), {}  # After a fork, their threads have stayed in the parent.
+            # After a fork, their threads have stayed in the parent.
+            self._pid = os.getpid()
+            self._owners = {}
             # Unlike `atexit`, this also works at the end of a sweep's worker.
             Finalize(None, lambda: self._kill(list(self._owners)), exitpriority=0)
         if is_crowded := len(self._owners) > self._many:

@@ -43,7 +43,8 @@ class Process(trio.abc.Clock):
         """Functions that are to be started as tasks beside the program's own."""
         self.has_ended = self.is_in_trio = False
         self.thread = threading.Thread(target=self._live, args=(main,), name=f"program {interface.name}", daemon=True)
-        self._resumed, self._rested = SimpleQueue[None](), SimpleQueue[None]()
+        self._resumed = SimpleQueue[None]()
+        self._rested = SimpleQueue[None]()
         self._is_killed = self._is_blocked = False
         self._deadline = 0.0
         """The last deadline that was reached, exactly as Trio computed it."""
@@ -88,7 +89,8 @@ class Process(trio.abc.Clock):
             with suppress(Killed):
                 main()
         finally:
-            self.has_ended, self.due = True, None
+            self.has_ended = True
+            self.due = None
             self._rested.put(None)
 
     def _rest(self, due: int | None) -> None:

@@ -36,7 +36,8 @@ class Program:
         self.process = Process(self._main, interface)
         self.failure = ""
         """What has ended it, if that was an exception or an exit code other than 0."""
-        self._script, self._patience = arguments[0], patience
+        self._script = arguments[0]
+        self._patience = patience
         self._folder = Folder(saved) if any(FOLDER in each for each in arguments) else None
         if self._folder is not None:
             arguments = [each.replace(FOLDER, str(self._folder.path)) for each in arguments]
@@ -60,7 +61,8 @@ class Program:
         if self.process.has_ended:
             self.process.interface.close()
             lines.append(f"the program has failed: {self.failure}" if self.failure else "the program has ended")
-        answers, self._answers = self._answers, []
+        answers = self._answers
+        self._answers = []
         writes = self._folder.changes() if self._folder is not None else ()
         return [*writes, *(Note(brief(line, LONGEST_LINE)) for line in lines), *answers]
 

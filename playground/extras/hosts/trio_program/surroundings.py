@@ -49,9 +49,11 @@ class Surroundings:
         self.main = ModuleType("__main__")
         self.main.__file__ = arguments[0]
         self.printed = ""
-        self.entropy, self._batches = random.Random(seed), random.Random(seed + 2)
+        self.entropy = random.Random(seed)
+        self._batches = random.Random(seed + 2)
         self.sockets: WeakKeyDictionary[socket.socket, Socket] = WeakKeyDictionary()
-        self._arguments, self._folder = arguments, Path(arguments[0]).resolve().parent
+        self._arguments = arguments
+        self._folder = Path(arguments[0]).resolve().parent
         self._random = random.Random(seed + 1).getstate()
         self._modules = {"__main__": self.main}
         self._path = [str(self._folder), *sys.path]
@@ -75,7 +77,8 @@ class Surroundings:
         """Inside the block the process may run."""
         own = {"argv": self._arguments, "stdout": _Output(sys.stdout), "stderr": _Output(sys.stderr)}
         changes = [*_stand_ins(), *((sys, *each) for each in own.items()), (sys, "path", self._path)]
-        before, numbers = [(owner, name, getattr(owner, name)) for owner, name, _ in changes], random.getstate()
+        before = [(owner, name, getattr(owner, name)) for owner, name, _ in changes]
+        numbers = random.getstate()
         try:
             for change in changes:
                 setattr(*change)
@@ -116,7 +119,8 @@ class Surroundings:
     def bind(self, real: socket.socket, address: tuple[Any, ...]) -> None:
         """Servers such as Hypercorn bind a socket of the standard library, and then give it to Trio. A simulated one
         is bound in its place. Nodes have no IPv6, so a socket for that alone gets a network where nothing arrives."""
-        interface, (host, port, *_) = self.process.interface, address
+        interface = self.process.interface
+        (host, port, *_) = address
         if real.family == socket.AF_INET6:
             if host not in ("", "::") or real.getsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY):
                 interface = Interface(interface.name, interface.hosts, RandomStream())

@@ -24,7 +24,8 @@ if TYPE_CHECKING:
 
 
 class TrioMachines(program.ProgramMachines):
-    settings, client_settings = ProgramSettings, ProgramClientSettings
+    settings = ProgramSettings
+    client_settings = ProgramClientSettings
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
         assert isinstance(factory, partial), "It is what `server` or `client` has made."

@@ -66,13 +66,15 @@ class Copier:
         for name, _ in found:
             del self.copies[name], self._prints[name]
         for name, value in attributes.items():
-            data, fingerprint = value, _quick_fingerprint(value)
+            data = value
+            fingerprint = _quick_fingerprint(value)
             if fingerprint is None:
                 data = self._as_data(value)
                 fingerprint = _fingerprint(data)
             if fingerprint is not None and fingerprint == self._prints.get(name):
                 continue
-            self._prints[name], copy = fingerprint, copy_of(data)
+            self._prints[name] = fingerprint
+            copy = copy_of(data)
             if copy != self.copies.get(name):
                 self.copies[name] = copy
                 found.append((name, copy))

@@ -7,11 +7,20 @@ from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from typing import NamedTuple
 
-AUTO, NOWHERE = "auto", "none"
+AUTO = "auto"
+NOWHERE = "none"
 """In place of the name of the class, module or dict that has the variables: look for it, or read nothing."""
 
-TERM, ROLE, VOTE, LOG, COMMIT, APPLIED = "term", "role", "vote", "log", "commit index", "last applied"
-BASE, VOTES, NEXT, MATCH = "snapshot index", "votes", "next index", "match index"
+TERM = "term"
+ROLE = "role"
+VOTE = "vote"
+LOG = "log"
+COMMIT = "commit index"
+APPLIED = "last applied"
+BASE = "snapshot index"
+VOTES = "votes"
+NEXT = "next index"
+MATCH = "match index"
 NAMES = {
     TERM: ("currentterm", "term", "curterm", "currterm", "termnumber", "termnum", "termid", "electionterm"),
     ROLE: ("role", "currentrole", "state", "currentstate", "status", "type", "mode", "isleader", "leading", "leader"),
@@ -37,7 +46,9 @@ NAMES = {
 ESSENTIAL = (TERM, ROLE, VOTE, LOG, COMMIT)
 PROGRESS_OF_PEERS = (NEXT, MATCH)
 
-LEADER, CANDIDATE, FOLLOWER = "leader", "candidate", "follower"
+LEADER = "leader"
+CANDIDATE = "candidate"
+FOLLOWER = "follower"
 ROLES = (LEADER, CANDIDATE, FOLLOWER, "precandidate")
 ROLE_WORD = "(role)"
 """Stands among the names of the variables, for the role as one of `ROLES`."""
@@ -80,7 +91,8 @@ def read_hints(text: str) -> Hints:
     """Of a text like `Server,term=mandat,leader=2`. Raises ValueError."""
     keys = {meaning.split()[0]: meaning for meaning in ESSENTIAL}
     parts = [[word.strip() for word in part.split("=", 1)] for part in text.split(",") if part.strip()]
-    holders, pairs = [part[0] for part in parts if len(part) == 1], [part for part in parts if len(part) == 2]
+    holders = [part[0] for part in parts if len(part) == 1]
+    pairs = [part for part in parts if len(part) == 2]
     if len(holders) > 1 or not all(value and key in (*keys, LEADER, CANDIDATE) for key, value in pairs):
         raise ValueError(f"takes one name, and KEY=NAME for any of {', '.join(keys)}, {LEADER} and {CANDIDATE}")
     meanings = {name: keys[key] for key, name in pairs if key in keys}

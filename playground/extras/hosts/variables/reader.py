@@ -24,7 +24,8 @@ from playground.io.python_sources import is_own
 Path = tuple[str, ...]
 """The attributes or keys that lead from the holder to a variable."""
 
-DEEPEST_PATH, DEEPEST_VALUE = 3, 8
+DEEPEST_PATH = 3
+DEEPEST_VALUE = 8
 LARGEST_RECORD = 60
 """A dict with more keys is data, and is not searched for variables."""
 MEANINGS = {name: (meaning, rank) for meaning, known in NAMES.items() for rank, name in enumerate(known)}
@@ -88,20 +89,25 @@ class Reader:
     def __init__(
         self, constants: Mapping[object, str], wanted: tuple[str, ...] = (), hints: Hints | None = None
     ) -> None:
-        self._constants, self._wanted, self._hints = constants, wanted, hints or Hints()
+        self._constants = constants
+        self._wanted = wanted
+        self._hints = hints or Hints()
         self.meanings: dict[str, Path] = {}
         self.others: dict[str, Path] = {}
         self._paths: dict[str, Path] = {}
         """Both together, by their dotted names."""
         self._unset: list[tuple[str, Path]] = []
         """Variables with the right name for a missing meaning, whose values do not fit yet, as in `role = None`."""
-        self._copier, self._log_copier = Copier(as_data), Copier(as_data)
+        self._copier = Copier(as_data)
+        self._log_copier = Copier(as_data)
         self._entries: list[int] | None = None
         """The identities of the log's entries when it was last copied."""
 
     def locate(self, holder: object) -> Reader:
         """Look for the variables that are still missing. The nearest of several wins. Returns itself."""
-        ranked, unset, variables = [], [], dict(_variables(holder))
+        ranked = []
+        unset = []
+        variables = dict(_variables(holder))
         # Once the server's term is known, whatever else has a term is a message that it has kept, or a peer's record.
         terms = (path for path in variables if path[1:] and normal(path[-1]) in NAMES[TERM])
         foreign = {path[:-1] for path in terms} - {self.meanings[TERM][:-1]} if TERM in self.meanings else set()
@@ -164,7 +170,8 @@ class Reader:
         A long log is costly to compare. Unless this `is_thorough`, a change inside one of its entries is noticed only
         together with the next other change.
         """
-        top, role = fields_in(holder), self.meanings.get(ROLE)
+        top = fields_in(holder)
+        role = self.meanings.get(ROLE)
         values = {name: _at(top, path) for name, path in self._paths.items() if path != role or path[-1] in self.others}
         if role and self.is_raft:
             values[names.ROLE_WORD] = self._role_in(role[-1], _at(top, role))
@@ -172,7 +179,8 @@ class Reader:
         if name not in values:
             return self._copier.changes(values)
         log = values.pop(name)
-        changed, entries = self._copier.changes(values), [*map(id, log)] if type(log) is list else None
+        changed = self._copier.changes(values)
+        entries = [*map(id, log)] if type(log) is list else None
         if changed or is_thorough or entries is None or entries != self._entries:
             self._entries = entries
             changed += self._log_copier.changes({name: log})
@@ -200,7 +208,8 @@ def _at(fields: Mapping[str, Any], path: Path) -> Any:
 
 def _variables(holder: object) -> Iterator[tuple[Path, object]]:
     """The holder's own variables, and then those of the objects and dicts in them."""
-    waiting, seen = deque[tuple[Path, object]]([((), holder)]), {id(holder)}
+    waiting = deque[tuple[Path, object]]([((), holder)])
+    seen = {id(holder)}
     while waiting:
         path, owner = waiting.popleft()
         fields = fields_in(owner)

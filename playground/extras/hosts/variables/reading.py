@@ -121,7 +121,8 @@ def are_same(one: object, other: object, is_whole_entry: bool = True) -> bool:
     """
     if one == other:
         return True
-    one, other = _plain(one), _plain(other)
+    one = _plain(one)
+    other = _plain(other)
     if isinstance(one, list) and isinstance(other, list):
         may_have_more = is_whole_entry and min(len(one), len(other)) > 1  # Both have a term and a command.
         pairs = enumerate(zip_longest(one, other))
@@ -143,7 +144,8 @@ def are_same(one: object, other: object, is_whole_entry: bool = True) -> bool:
 
 def _agree(one: object, other: object, is_optional: bool) -> bool:
     """Compares one field of two entries. Protobuf leaves out a field that is 0."""
-    mine, theirs = _words(one), _words(other)
+    mine = _words(one)
+    theirs = _words(other)
     if {*mine, *theirs} <= {"0"} or (is_optional and not (mine and theirs)):
         return True
     return are_same(one, other, is_whole_entry=False)
@@ -151,7 +153,8 @@ def _agree(one: object, other: object, is_optional: bool) -> bool:
 
 def _is_within(part: object, whole: object) -> bool:
     """For values of different forms, whose fields may come in any order. The words of one field stay together."""
-    fields, text = _texts(part), " ".join(_texts(whole))
+    fields = _texts(part)
+    text = " ".join(_texts(whole))
     if not fields:
         return not text
     return Counter(_words(part)) <= Counter(_words(whole)) and all(f" {field} " in f" {text} " for field in fields)

@@ -82,8 +82,11 @@ class Votes:
         """By server: its last vote."""
 
     def take(self, step: Step) -> Violations:
-        node, reading, before = step.node, step.reading, step.before
-        term, vote = reading.term, reading.vote
+        node = step.node
+        reading = step.reading
+        before = step.before
+        term = reading.term
+        vote = reading.vote
         if reading.leads:
             self._winners.add((term, node))
         elif reading.role == CANDIDATE and vote:
@@ -141,7 +144,8 @@ class Logs:
         self.doubt: Finding | None = None
 
     def take(self, step: Step) -> Violations:
-        node, reading = step.node, step.reading
+        node = step.node
+        reading = step.reading
         if not step.before.copies:
             self._known.pop(node, None)
             self._loser = "" if node == self._loser else self._loser
@@ -157,12 +161,14 @@ class Logs:
                 self.doubt = Finding(f"the log of {node} no longer counts from 0 or 1", step.at, (node,))
         elif violation := next(self._violations(step, reading.log), None):
             if self.may_be_cut:
-                self.doubt, self._loser = violation[1], node if violation[0] == COMMITS_STAY else ""
+                self.doubt = violation[1]
+                self._loser = node if violation[0] == COMMITS_STAY else ""
             else:
                 yield violation
 
     def _violations(self, step: Step, log: list[Any]) -> Violations:
-        node, known = step.node, self._known.get(step.node, [])
+        node = step.node
+        known = self._known.get(step.node, [])
         if (place := _first_missing(known, log)) is not None:
             sentence = f"{node} had committed {self._entry(known, place)}, and now has {_instead(log, place)}"
             yield COMMITS_STAY, Finding(sentence, step.at, (node,))
@@ -174,7 +180,8 @@ class Logs:
 
     def _look_for_snapshots(self, step: Step) -> None:
         """Two things show one: a snapshot index grows, or a leader commits more entries than its log still has."""
-        reading, latest = step.reading, self._latest.get(step.node, step.reading)
+        reading = step.reading
+        latest = self._latest.get(step.node, step.reading)
         self._latest[step.node] = reading
         bases = reading.value(BASE), latest.value(BASE) or 0
         if all(type(base) is int for base in bases) and bases[0] > max(0, bases[1]):

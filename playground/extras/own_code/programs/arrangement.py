@@ -41,7 +41,8 @@ def observe_programs(setup: Setup) -> tuple[Plan, ProgramObservations]:
     if setup.client and not run.seen.has_failed and not {"get", "put"} <= {*run.seen.functions}:
         raise BadInput(f"{brief(setup.client)} must define get(key) and put(key, value), and then come to its end")
     plan = with_leader(as_cluster(_if_started(plan, run), run.seen), run.seen)
-    setup, nodes = plan.setup, {*plan.setup.program_nodes()}
+    setup = plan.setup
+    nodes = {*plan.setup.program_nodes()}
     has_latecomers = nodes - {*setup.peers} or setup.has_input
     if setup.one_host and setup.warm_up and has_latecomers and not (setup.writes and run.seen.prompts):
         run = DryRun(setup)  # The other programs and the typing now start when the servers are ready.
@@ -69,7 +70,8 @@ def _with_services(plan: Plan) -> tuple[Plan, DryRun]:
         plan = plan.with_setup(services=tuple(_larger(system) or system for system in plan.setup.systems()))
     run = DryRun(plan.setup, stops_for=_movable(plan.setup) if may_move else ())
     if may_move and (moved := _moved(plan, run)) is not None:
-        plan, run = moved, DryRun(moved.setup)
+        plan = moved
+        run = DryRun(moved.setup)
     if run.meets_at_localhost():
         plan = plan.with_setup(one_host=True)
         run = DryRun(plan.setup)
@@ -118,7 +120,8 @@ def _with_used_services(plan: Plan) -> Plan:
     probe = plan.with_setup(services=tuple(offered), lossy=False, topics=(), input=())
     run = DryRun(probe.setup, PROBE, _movable(probe.setup))
     if (moved := _moved(probe, run)) is not None:  # What the programs do after that request is still unknown.
-        probe, run = moved, DryRun(moved.setup, PROBE)
+        probe = moved
+        run = DryRun(moved.setup, PROBE)
     systems = dict(zip(offered, probe.setup.services, strict=True))
     used = [system for system in offered if system in named or systems[system] in run.dialled()]
     imported = [system for system in names() if run.imported() & {*system_of(system).client_libraries}]
@@ -130,7 +133,8 @@ def _moved(plan: Plan, run: DryRun) -> Plan | None:
     """The plan with a larger system in the place of one that lacks a request; None if none does."""
     for system in _movable(plan.setup):
         if needed := _needed(run, system):
-            request, larger = next(iter(needed)), _larger(system)
+            request = next(iter(needed))
+            larger = _larger(system)
             what = f"the programs get {_word(larger)}, because they need {request}"
             choice = Choice("service", f"{system} lacks a request", what, "--service NAME", is_announced=True)
             services = tuple(larger if other == system else other for other in plan.setup.systems())

@@ -33,13 +33,15 @@ LONGEST = 600 * SECOND
 """Like `HORIZON`, for a program that is known to end."""
 QUIET = 3 * SECOND
 """After this long, a consumer has subscribed to its topics, or has processed its input."""
-ENOUGH, TOO_MANY = 2_000, 8_000
+ENOUGH = 2_000
+TOO_MANY = 8_000
 """Turns. After the first number a cluster that works has been seen, and after the second one that does not."""
 MOST_IDLE = 40_000
 """Turns, for programs that have said nothing to each other yet. They may be polling their clocks."""
 SERVICE_PORTS = {9092, 2181, 6379}
 """The ports of Kafka, ZooKeeper and Redis. Loading their adapters would take longer than the dry run."""
-ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
+ANY = "0.0.0.0"
+LOOPBACK = "127.0.0.1"
 
 
 class DryRun:
@@ -47,7 +49,8 @@ class DryRun:
 
     def __init__(self, setup: Setup, longest: int = 0, stops_for: Sequence[str] = ()) -> None:
         """Play it, for `longest` (us) at most if that is given, or until a service in `stops_for` lacks a request."""
-        self._setup, transcript = setup, Transcript()
+        self._setup = setup
+        transcript = Transcript()
         self.crashes: list[Printed] = []
         """Each time that a program has failed, with the exception as its text."""
         self._heard = Counter[str]()
@@ -56,9 +59,12 @@ class DryRun:
             setup = replace(setup, promises={"variables": AUTO, **setup.promises})
         scenario = scenario_of(setup, with_faults=False)
         with telling_caught(bool(setup.input)), Run.guarded(scenario, observers=(transcript.watch,)) as self._run:
-            self._world, spec = self._run.session.world, self._run.session.spec
-            self._lives, self.services = Lives[Life](self._world, PROGRAM), spec.services
-            servers, has_services = spec.nodes if setup.servers else (), len(spec.services) > 1
+            self._world = self._run.session.world
+            spec = self._run.session.spec
+            self._lives = Lives[Life](self._world, PROGRAM)
+            self.services = spec.services
+            servers = spec.nodes if setup.servers else ()
+            has_services = len(spec.services) > 1
             self.seen = ProgramObservations(
                 programs=(*servers, *setup.program_nodes()),
                 servers=servers,
@@ -89,7 +95,9 @@ class DryRun:
         self.seen.unreal_timeouts = tuple(dict.fromkeys(sentences))
 
     def _play(self, longest: int, stops_for: Sequence[str]) -> None:
-        setup, seen, nodes = self._setup, self.seen, list(self._setup.program_nodes())
+        setup = self._setup
+        seen = self.seen
+        nodes = list(self._setup.program_nodes())
         must_end = setup.promises.get("ends", ())
         end_of_input = setup.window.stop + QUIET
         end = self._start + (longest or max(LONGEST if must_end else HORIZON, 2 * (setup.duration or 0)))
@@ -128,8 +136,10 @@ class DryRun:
         return sum(life.writes for _, life in self.seen.lives) > STEADY and (not commits or len(commits) > 2)
 
     def _look(self) -> None:
-        self.seen.now, self.seen.turns = self._world.now, self._world.turns
-        now, may_restart = self.seen.now, self._setup.restart
+        self.seen.now = self._world.now
+        self.seen.turns = self._world.turns
+        now = self.seen.now
+        may_restart = self._setup.restart
         roles = {node: getattr(self._world.view(node, PROGRAM), "role", "") for node in self._world.names}
         for node, role in roles.items():
             if role == "ended" or (role == "failed" and not may_restart):
@@ -139,7 +149,8 @@ class DryRun:
             known = sum(crash.node == node for crash in self.crashes)
             self.crashes += (Printed(now, node, failure, False) for failure in life.crashes[known:])
         self.seen.opened_at = dict.fromkeys(sorted(self.seen.listeners), now) | self.seen.opened_at
-        before, self._heard = self._heard, self._lives.heard()
+        before = self._heard
+        self._heard = self._lives.heard()
         for node in self._heard - before:
             self.seen.talk.setdefault(node, []).append(now)
         for node, service in product(self.seen.programs, self.services):

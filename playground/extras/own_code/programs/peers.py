@@ -85,7 +85,8 @@ def with_leader(plan: Plan, seen: ProgramObservations) -> Plan:
         return plan
     what = f'a line like "{brief(seen.leader.example.text, 70)}" names a leader'
     what += f" (--leader {as_argument(seen.leader.pattern)})"
-    reason, flag = "a program has printed that it leads", "--leader PATTERN"
+    reason = "a program has printed that it leads"
+    flag = "--leader PATTERN"
     choice = Choice("leader", reason, what, flag, is_announced=True, suspect_in="no-fault", checks=("one-leader",))
     plan = plan.choosing(choice).demanding(leader=seen.leader.pattern)
     if seen.leader.example.level == ERROR:  # These programs log their victories as errors.
@@ -118,7 +119,8 @@ def with_lasting_progress(plan: Plan, seen: ProgramObservations, has_properties:
     if seen.has_crashed or (not setup.is_cluster and (has_properties or seen.ended)):
         return plan
     if talkers and not (setup.scenario or setup.client or seen.ended):
-        reason, what = "the programs talk throughout the dry run", "they must never stop"
+        reason = "the programs talk throughout the dry run"
+        what = "they must never stop"
         choice = Choice("talking", reason, what, "--allow progress", suspect_in="no-fault", checks=("progress",))
         plan = plan.choosing(choice).demanding(talking="all" if talkers == endless else "some")
     elif not has_properties and not seen.ended and seen.first_talk is not None and not talkers:

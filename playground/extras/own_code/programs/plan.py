@@ -73,10 +73,12 @@ SUPERVISOR = Choice(
 
 def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     """Complete the plan under which the programs were observed. Raises BadInput for a flag that can check nothing."""
-    given, is_queue = plan.setup, _is_task_queue(plan.setup, seen)
+    given = plan.setup
+    is_queue = _is_task_queue(plan.setup, seen)
     plan = doubting_idleness(_doubting_one_server(_with_redirections(plan, seen), seen), seen)
     for library in dict.fromkeys(name for _, life in seen.lives for name in life.stand_ins):
-        reason, what = "the real library does its own I/O", f"the library {library} is simulated"
+        reason = "the real library does its own I/O"
+        what = f"the library {library} is simulated"
         plan = plan.choosing(Choice("stand-in", reason, what, "", is_announced=True))
     if not seen.talk and (apart := pitfalls.separate_disks(seen.lives)):
         plan = plan.remarking(apart)
@@ -105,7 +107,8 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     plan = with_lasting_progress(_with_duration(plan, seen), seen, has_properties)
     plan = without_writes(plan, seen)
     if not has_properties and not given.names and not any(choice.narrows for choice in plan.choices):
-        reason, what = "no property was stated", "no result is checked"
+        reason = "no property was stated"
+        what = "no result is checked"
         plan = plan.choosing(Choice("properties", reason, what, more_to_check(given), narrows=True))
     if exception_of(seen.failure) == TooManyMessages.__name__:
         plan = plan.remarking(Remark(MESSAGE_FLOOD, "a storm of messages has ended the dry run", LOOK_FOR))
@@ -210,7 +213,8 @@ def _is_task_queue(setup: Setup, seen: ProgramObservations) -> bool:
 def _with_incomplete_properties(plan: Plan, seen: ProgramObservations) -> Plan:
     """Point out half a property, which checks nothing. Raises BadInput if an option needs the other half."""
     promises = plan.setup.promises
-    sees_work, sees_input = seen.states(plan.setup, "processed"), seen.states(plan.setup, "acknowledged", "input")
+    sees_work = seen.states(plan.setup, "processed")
+    sees_input = seen.states(plan.setup, "acknowledged", "input")
     for key, option in (("exactly_once", "--exactly-once"), ("in_order", "--in-order")):
         if promises.get(key) and not sees_work:
             raise BadInput(f"nothing says when a record is processed, which {option} needs; add --processed")

@@ -100,7 +100,8 @@ class Complaints:
 
     def against_nearly_all(self, records: Collection[str]) -> Printed | None:
         """The first complaint, if these records are rejected. The run may have ended amid the work for the last."""
-        rejected, end = self.rejected, max(self.named_at.values(), default=0)
+        rejected = self.rejected
+        end = max(self.named_at.values(), default=0)
         named = [name for name in self.named_at if name in records]
         settled = [name for name in named if name in rejected or end - self.named_at[name] >= BATCH]
         found = [name for name in settled if name in rejected]

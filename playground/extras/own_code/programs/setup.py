@@ -48,7 +48,8 @@ READY = 1_500 * MS
 """By then the servers have elected their leaders, and the programs start."""
 CREATING = 300 * MS
 """This much earlier the topics are created."""
-JOINED, REAL_JOINED = 2 * SECOND, 5 * SECOND
+JOINED = 2 * SECOND
+REAL_JOINED = 5 * SECOND
 """This much later a consumer has joined its group, and the input begins."""
 RECORD = '{"id": "{id}"}'
 RECORDS = 40
@@ -228,7 +229,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
 
 def setup_of(options: Options) -> Setup:
     """Raises BadInput."""
-    record, duration = options.record or RECORD, read_duration(options.duration) if options.duration else None
+    record = options.record or RECORD
+    duration = read_duration(options.duration) if options.duration else None
     if "{id}" not in record:
         raise BadInput(f'a record needs {{id}} where its name goes, as in "order {{id}}", unlike "{brief(record)}"')
     for template in options.writes:
@@ -265,7 +267,8 @@ def _command_line(argument: str) -> str:
 def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
     """The scenario that runs the programs, with random faults or without. Raises BadInput."""
     tables = _given_tables(setup) if setup.scenario else _usual_tables(setup)
-    cluster, nodes = tables["cluster"], setup.program_nodes()
+    cluster = tables["cluster"]
+    nodes = setup.program_nodes()
     on_servers = {node: nodes.pop(node) for node in setup.peers}
     if len(setup.servers) > 1:
         on_servers = dict(zip(_server_names(cluster, len(setup.servers)), setup.servers, strict=True))
@@ -304,9 +307,11 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
         *(LOSSES if setup.lossy else ()),
         *(["steps"] if with_faults and bool(setup.input) else []),
     )
-    expect, settle = tables.get("expect", {}), SETTLE
+    expect = tables.get("expect", {})
+    settle = SETTLE
     if setup.real_timings:
-        cluster["real_timings"], settle = True, REAL_SETTLE
+        cluster["real_timings"] = True
+        settle = REAL_SETTLE
     tables["expect"] = {
         "settle": expect.get("settle", write_duration(settle)),
         "may_fail": [*expect.get("may_fail", ()), *allowed],
@@ -422,7 +427,8 @@ def _topic_steps(setup: Setup) -> Iterator[str]:
     for topic in dict.fromkeys((*setup.topics, *setup.input)):
         yield f"at {write_duration(setup.start - CREATING)} topic create {write_value(topic)}"
     for number, offset in enumerate(_arrivals(setup) if setup.input else (), 1):
-        topic, value = topic_of_record(setup.input, number), setup.record.replace("{id}", f"record-{number}")
+        topic = topic_of_record(setup.input, number)
+        value = setup.record.replace("{id}", f"record-{number}")
         at = write_duration(setup.window.start + offset)
         yield f"at {at} produce {write_value(topic)} key-{number // 2 % KEYS + 1} {write_value(value)}"
 

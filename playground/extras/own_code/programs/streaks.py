@@ -24,7 +24,8 @@ from playground.session.language.sockets import SocketData
 MESSAGE_FLOOD = "flood"
 """The kind of remark."""
 LOOK_FOR = "look for messages that answer each other for ever, and for retries without a delay"
-LIKELY, CERTAIN = 150, 500
+LIKELY = 150
+CERTAIN = 500
 """Messages in one streak. A shorter one may be a burst of work, unless it still goes on."""
 PAUSE = 25 * MS
 """It ends a streak. The slowest network needs less for a message and its answer."""
@@ -65,7 +66,8 @@ class Streaks:
         self.is_certain = False
 
     def take(self, turn: Turn) -> None:
-        node, event = turn.node, turn.event
+        node = turn.node
+        event = turn.event
         self._now = turn.at
         sent = [*_sent_in(turn)]
         if type(event) is Received and isinstance(event.message, HEARD):

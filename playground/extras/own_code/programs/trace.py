@@ -22,7 +22,9 @@ from playground.extras.hosts.variables.names import LEADER, PROGRESS_OF_PEERS
 from playground.extras.hosts.variables.safety import Step
 from playground.runs.chaos.program_lives import machine_on
 
-LAST_CHANGES, LAST_ELECTIONS, LAST_MESSAGES = 10, 3, 6
+LAST_CHANGES = 10
+LAST_ELECTIONS = 3
+LAST_MESSAGES = 6
 REACTION = 10_000
 """Microseconds. A handler may wait for a lock or the disk before it changes a variable."""
 
@@ -41,9 +43,11 @@ class Trace:
     """Attach `observe` to the turns of the programs, in a run that is `traced`."""
 
     def __init__(self, world: World, servers: tuple[str, ...]) -> None:
-        self._world, self._servers = world, servers
+        self._world = world
+        self._servers = servers
         self.happenings: list[Happening] = []
-        self._steps, self._writer = Steps(world, self._take_step), Writer({}, shows_keys=True)
+        self._steps = Steps(world, self._take_step)
+        self._writer = Writer({}, shows_keys=True)
         self._words: dict[tuple[str, bytes], str] = {}
         """By sender and content. Only the sender knows the fields of a protobuf, and it may die before the arrival."""
         self._variables: dict[tuple[str, int], dict[str, Any]] = {}
@@ -52,7 +56,8 @@ class Trace:
     def observe(self, seen: Observation) -> None:
         if type(seen) is not Turn:
             return
-        machine, event = machine_on(self._world, seen.node, seen.service), seen.event
+        machine = machine_on(self._world, seen.node, seen.service)
+        event = seen.event
         protobufs = machine.activity.protobufs if isinstance(machine, ProgramMachine) else {}
         for effect in seen.effects:
             if type(effect) is Send and isinstance(packet := effect.message, Data | Datagram):
@@ -68,7 +73,8 @@ class Trace:
         life = node, self._world.node(node).life
         minor = {reading.meanings.get(meaning, "").rpartition(".")[2] for meaning in PROGRESS_OF_PEERS}
         now = {name: self._writer.plain(value) for name, value in reading.variables().items() if name not in minor}
-        before, self._variables[life] = self._variables.get(life, {}), now
+        before = self._variables.get(life, {})
+        self._variables[life] = now
         if changed := changes(before, now):
             is_election = reading.leads and LEADER not in before.values()
             text = f"{'sets' if before else 'starts with'} {', '.join(changed)}"
@@ -92,7 +98,8 @@ def decisive(happenings: list[Happening], proofs: set[tuple[int, str]]) -> list[
     chosen = [*changed[-LAST_CHANGES:], *elections[-LAST_ELECTIONS:], *happenings[-1:]]
     for at, node in proofs:  # A change is checked when it is complete, which may be a little later.
         chosen += [happening for happening in changed if happening.node == node and happening.at <= at][-1:]
-    shown, last_message = set(chosen), dict[str, Happening]()
+    shown = set(chosen)
+    last_message = dict[str, Happening]()
     for happening in happenings:
         if not happening.is_change:
             last_message[happening.node] = happening

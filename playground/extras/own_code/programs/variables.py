@@ -38,7 +38,8 @@ def with_variables(plan: Plan, seen: ProgramObservations) -> Plan:
                 f"no single object, module or global dict{where} has {what}; name it and them, as in {EXAMPLE}"
             )
         return _without_variables(plan, seen)
-    plan, steps = plan.demanding(variables=name), seen.consensus_steps
+    plan = plan.demanding(variables=name)
+    steps = seen.consensus_steps
     has_consensus = plan.setup.is_cluster and len({step.node for step in steps}) > 1
     if not has_consensus and not promises.get("rules"):
         return _without_variables(plan, seen)
@@ -47,7 +48,8 @@ def with_variables(plan: Plan, seen: ProgramObservations) -> Plan:
     names = [reading.meanings[meaning] for meaning in meanings if meaning in reading.meanings] or [*reading.variables()]
     what = f"we read {brief(listed(names), 200)} in {reading.holder}"
     reason = "the servers have Raft's variables" if has_consensus else "the rules name variables"
-    checks, flag = ("one-leader", "always", *GUARANTEES), f"{FLAG}, or --variables {NOWHERE}"
+    checks = ("one-leader", "always", *GUARANTEES)
+    flag = f"{FLAG}, or --variables {NOWHERE}"
     plan = plan.choosing(
         Choice("variables", reason, what, flag, is_announced=True, suspect_in="no-fault", checks=checks)
     )
@@ -77,19 +79,24 @@ def _checking_consensus(plan: Plan, seen: ProgramObservations) -> Plan:
     if seen.has_roles and seen.first_election is None and seen.first_talk is not None:
         return plan.remarking(UNELECTED, forbids_a_pass=seen.first_success is None)
     if not seen.has_roles and seen.leader is None:
-        reason, flag = "no variable says who leads", "--variables role=NAME,leader=VALUE"
+        reason = "no variable says who leads"
+        flag = "--variables role=NAME,leader=VALUE"
         plan = plan.choosing(Choice("role", reason, "leaders are not checked", flag, narrows=True))
     with_logs = [step for step in steps if step.reading.log is not None and step.reading.commit is not None]
     if not with_logs:
-        reason, flag = "no log with a commit index was found", "--client FILE, or --applied PATTERN"
+        reason = "no log with a commit index was found"
+        flag = "--client FILE, or --applied PATTERN"
     elif not any(map(_commits, with_logs)):
-        reason, flag = "nothing was committed without faults", "--write TEMPLATE"
+        reason = "nothing was committed without faults"
+        flag = "--write TEMPLATE"
     elif not (counting := _counting(with_logs)):
-        reason, flag = "the commit index does not fit the length of the log", "--applied PATTERN"
+        reason = "the commit index does not fit the length of the log"
+        flag = "--applied PATTERN"
     elif finding := _early_violation(with_logs, counting):
         if not plan.setup.promises.get("applied") and SAME_COMMITS not in plan.setup.allow:
             plan = plan.remarking(_doubt_about_logs(finding), forbids_a_pass=True)
-        reason, flag = "the servers' committed entries look different even without faults", "--applied PATTERN"
+        reason = "the servers' committed entries look different even without faults"
+        flag = "--applied PATTERN"
     else:
         return plan.demanding(commit_index=counting)
     return plan.choosing(Choice("logs", reason, "the logs are not checked", flag, narrows=True))
@@ -122,7 +129,9 @@ def _counting(steps: Sequence[Step]) -> Counting:
     Only a server's first reading counts, and that of the first server to commit an entry: followers may run ahead of
     their logs. To take a position for a length is safe, and merely leaves the last committed entry unchecked.
     """
-    logs, gaps, highest = Logs("length"), [], None
+    logs = Logs("length")
+    gaps = []
+    highest = None
     for step in steps:
         list(logs.take(step))
         commit = step.reading.commit or 0
@@ -135,7 +144,8 @@ def _counting(steps: Sequence[Step]) -> Counting:
 
 def _early_violation(steps: Sequence[Step], counting: Counting) -> Finding | None:
     """How the logs disagree under their first leader. That is a bug, or one entry in two forms that we cannot match."""
-    logs, elections = Logs(counting), 0
+    logs = Logs(counting)
+    elections = 0
     for step in steps:
         elections += step.is_elected
         if elections < 2 and (violation := next(logs.take(step), None)):

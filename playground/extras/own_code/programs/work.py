@@ -31,11 +31,13 @@ from playground.io.wording import listed
 from playground.runs.playing.result import EXERCISED
 
 OF_RECORDS = ("at-least-once", "at-most-once", "in-order")
-REJECTED, OTHERWISE = "rejected", "otherwise"
+REJECTED = "rejected"
+OTHERWISE = "otherwise"
 """The kind of doubt that no line is proof of work, and of the remark with the less likely way on."""
 REAL_RECORD = """--record '{"id": "{id}", "FIELD": "VALUE"}'"""
 GIVE_A_RECORD = f"give a real record, with {{id}} in a field that the program prints: {REAL_RECORD}"
-PROCESSED, BOTH_PATTERNS = "--processed PATTERN", "--acknowledged PATTERN --processed PATTERN"
+PROCESSED = "--processed PATTERN"
+BOTH_PATTERNS = "--acknowledged PATTERN --processed PATTERN"
 
 
 def is_unproven(plan: Plan) -> bool:
@@ -96,7 +98,8 @@ def checking_input(plan: Plan, seen: ProgramObservations) -> Plan:
 
 def _doubting_input(plan: Plan, seen: ProgramObservations, complaints: Complaints, first: Printed) -> Plan:
     """Some programs log their successes as warnings, or have a harmless error beside each. They need a way on too."""
-    setup, quote = plan.setup, complaints.quote(first)
+    setup = plan.setup
+    quote = complaints.quote(first)
     if setup.promises.get("processed"):
         fact = f"no line matches --processed, and the records seem to be rejected: {quote}"
         return _unproven(plan, seen, fact, GIVE_A_RECORD)
@@ -125,7 +128,8 @@ def checking_jobs(plan: Plan, seen: ProgramObservations) -> Plan:
         return plan
     harmless = harmless_names(plan.setup, seen)
     printed = [line for line in seen.lines if line.by_program]
-    clean, failed = list[Printed](), set[str]()
+    clean = list[Printed]()
+    failed = set[str]()
     for line in printed:
         if complaint_in(line.text, line.level, harmless):
             failed.update(re.findall(r"[\w-]+", line.text), line.text.split())

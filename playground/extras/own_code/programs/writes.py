@@ -69,19 +69,22 @@ def without_writes(plan: Plan, seen: ProgramObservations) -> Plan:
 
 def doubting_idleness(plan: Plan, seen: ProgramObservations) -> Plan:
     """Forbid a pass if the writes do not work, or if the programs do nothing until somebody asks them."""
-    setup, lives = plan.setup, [life for _, life in seen.lives]
+    setup = plan.setup
+    lives = [life for _, life in seen.lives]
     holds_elections = len({step.reading.term for step in seen.consensus_steps}) > 1
     has_work = holds_elections or setup.client or setup.writes or setup.states_more or seen.has_called()
     if seen.has_crashed or any(death.is_own for life in lives for death in life.raised):  # The runs report it.
         return plan
     if setup.writes and not any(life.writes for life in lives):
         why = next((life.write_failure for life in lives if life.write_failure), "no program has taken it")
-        fact, advice = f"without faults, no write works ({brief(why, 200)})", "compare --write with what you would type"
+        fact = f"without faults, no write works ({brief(why, 200)})"
+        advice = "compare --write with what you would type"
     elif has_work or not setup.is_cluster or len(seen.listeners) < 2 or any(life.has_tried for life in lives):
         return plan
     elif seen.prompts:
         fact = f"{listed(seen.prompts)} {'wait' if seen.prompts[1:] else 'waits'} for input"
         advice = f'end the start line with "< FILE" to type that file, or add {AT_A_PROMPT}'
     else:
-        fact, advice = "the programs wait for requests, and send nothing by themselves", f"add {BY_A_COMMAND}"
+        fact = "the programs wait for requests, and send nothing by themselves"
+        advice = f"add {BY_A_COMMAND}"
     return replace(plan, is_futile=True).remarking(Remark("waiting", fact, advice), forbids_a_pass=True)

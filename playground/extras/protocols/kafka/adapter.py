@@ -53,13 +53,15 @@ from playground.session.plugin.vocabulary import Vocabulary
 from playground.systems.broker.checks.first_batches import FirstBatches
 from playground.systems.broker.settings import REAL_TIMINGS
 
-LARGEST_REQUEST, LARGEST_WITHOUT_RECORDS = 8 << 20, 1 << 20
+LARGEST_REQUEST = 8 << 20
+LARGEST_WITHOUT_RECORDS = 1 << 20
 """Bytes of a Produce request (socket.request.max.bytes), and of any other."""
 LONGEST_CLIENT_ID = 100
 """Characters of a client's id that go into the name of its connection."""
 START = struct.Struct(">hhi")
 """Every request begins with its API key, its version and its correlation id."""
-FIRST_REPEAT, SLOWEST_REPEAT = 500_000, 4_000_000
+FIRST_REPEAT = 500_000
+SLOWEST_REPEAT = 4_000_000
 """The time before a request is repeated (us). It doubles from one to the other."""
 PATIENCE = 30_000_000
 """How long a response may be overdue before its connection is closed (us)."""
@@ -73,7 +75,8 @@ UNANSWERED = 0
 class ApiVersions(Call[Response]):
     """The versions that are served. The gateway answers this by itself."""
 
-    key, versions = 18, (0, 4)
+    key = 18
+    versions = (0, 4)
     newest_of_2_3 = 3
 
     def ask(self) -> Sequence[Request]:
@@ -113,7 +116,8 @@ def _listed(edition: Edition, kafka_version: str) -> Fields:
     return {"api_keys": [{"api_key": key, "min_version": it[0], "max_version": it[1]} for key, it in offered if it]}
 
 
-_request_schema, _response_schema = cache(load_request_schema), cache(load_response_schema)
+_request_schema = cache(load_request_schema)
+_response_schema = cache(load_response_schema)
 
 
 @dataclass(slots=True)
@@ -201,7 +205,8 @@ class KafkaGateway(Gateway[KafkaConnection]):
             raise ProtocolError(
                 f"{kind.__name__} of {len(frame):,} bytes, and the limit is {LARGEST_WITHOUT_RECORDS:,}"
             )
-        reader, schema = Reader(frame), _request_schema(kind.key, version)
+        reader = Reader(frame)
+        schema = _request_schema(kind.key, version)
         name = (reader.read(schema.__header_schema__).client_id or "")[:LONGEST_CLIENT_ID]
         body = reader.read(schema, _request_schema(kind.key, kind.versions[1]))
         connection.client = name if name and name.isprintable() else self.name
@@ -227,7 +232,9 @@ class KafkaGateway(Gateway[KafkaConnection]):
         self._ask(connection, exchange, messages)
 
     def _ask(self, connection: KafkaConnection, exchange: _Exchange, messages: Sequence[Request | Response]) -> None:
-        call, exchange.responses, exchange.forwards = exchange.call, {}, 0
+        call = exchange.call
+        exchange.responses = {}
+        exchange.forwards = 0
         for each in messages:
             self._correlation += 1
             if isinstance(each, Request):
@@ -246,7 +253,8 @@ class KafkaGateway(Gateway[KafkaConnection]):
             return _reply(call.key, call.version, correlation_id, fields)
 
         has_reply = not isinstance(call, data.Produce) or call.body.acks != 0
-        kind, topics = type(call).__name__, faults.topics_of(call) if self.faults.waiting else ()
+        kind = type(call).__name__
+        topics = faults.topics_of(call) if self.faults.waiting else ()
         return bool(
             self.admit(connection, kind, refusal if has_reply else None, faults.subjects_of(call), None, topics)
         )
@@ -276,7 +284,8 @@ class KafkaGateway(Gateway[KafkaConnection]):
         connection = self.connections.get(int(message.client_id.rpartition("-")[2]))
         if connection is None:
             return
-        number, exchange = message.correlation_id, connection.exchange
+        number = message.correlation_id
+        exchange = connection.exchange
         if number == UNANSWERED:
             self._hang_up(connection, "has refused records that were sent with acks=0")
         elif exchange is not None and number in exchange.waiting and exchange.call.accepts(message):
@@ -300,7 +309,8 @@ class KafkaGateway(Gateway[KafkaConnection]):
             self._finish(connection, exchange)
 
     def _finish(self, connection: KafkaConnection, exchange: _Exchange) -> None:
-        call, responses = exchange.call, [exchange.responses[number] for number in sorted(exchange.responses)]
+        call = exchange.call
+        responses = [exchange.responses[number] for number in sorted(exchange.responses)]
         if messages := call.follow_up(responses):
             self._ask(connection, exchange, messages)
             return
@@ -311,7 +321,8 @@ class KafkaGateway(Gateway[KafkaConnection]):
         connection.delay = max(0, self.now - call.context.now - call.usual_wait)
         connection.timeout = call.session_timeout or connection.timeout
         if 0 < call.session_timeout < SHORTEST_SESSION:
-            own, least = write_duration(call.session_timeout), write_duration(SHORTEST_SESSION)
+            own = write_duration(call.session_timeout)
+            least = write_duration(SHORTEST_SESSION)
             what = f"a session timeout of {own}, and Kafka would refuse less than {least} (INVALID_SESSION_TIMEOUT)"
             self.experiences[connection.client].unreal_timeout = what
         self.reply(connection, exchange.slot, _reply(call.key, call.version, exchange.correlation_id, fields))
@@ -327,7 +338,8 @@ class KafkaGateway(Gateway[KafkaConnection]):
         connection = self.connections.get(int(timer.removeprefix("connection ")))
         if connection is None or connection.exchange is None:
             return
-        exchange, call = connection.exchange, connection.exchange.call
+        exchange = connection.exchange
+        call = connection.exchange.call
         if exchange.backoff < SLOWEST_REPEAT:
             exchange.backoff *= 2
         if not exchange.waiting:

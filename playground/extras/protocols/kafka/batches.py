@@ -33,10 +33,14 @@ PLACE = struct.Struct(">qii")
 SEAL = struct.Struct(">bI")
 """Magic, and the CRC-32C of all that follows it."""
 HEADER = struct.Struct(">hiqqqhii")
-BEFORE_LENGTH, BEFORE_HEADER = 12, PLACE.size + SEAL.size
+BEFORE_LENGTH = 12
+BEFORE_HEADER = PLACE.size + SEAL.size
 BEFORE_RECORDS = BEFORE_HEADER + HEADER.size
 MAGIC = 2
-COMPRESSION, LOG_APPEND_TIME, TRANSACTIONAL, CONTROL = 0x07, 0x08, 0x10, 0x20
+COMPRESSION = 0x07
+LOG_APPEND_TIME = 0x08
+TRANSACTIONAL = 0x10
+CONTROL = 0x20
 """Bits of a batch's attributes."""
 XERIAL = b"\x82SNAPPY\0" + struct.pack(">ii", 1, 1)
 """Java frames Snappy's blocks in this way; librdkafka sends one bare block."""
@@ -47,7 +51,8 @@ MOST_RECORDS = 200_000
 """Records and their headers in one request."""
 LATEST_TIME = (1 << 63) // MS - 1
 """The largest timestamp (ms) that fits 64 bits as microseconds."""
-LONGEST_TEXT, PREVIEW = 256, 24
+LONGEST_TEXT = 256
+PREVIEW = 24
 """Bytes of a key or value that stands for itself, and of the beginning by which a longer one is shown."""
 
 
@@ -91,7 +96,8 @@ def summary(data: bytes | None) -> str | None:
 def _unsnap(data: bytes, into: bytearray) -> int:
     if not data.startswith(XERIAL):
         return cramjam.snappy.decompress_raw_into(data, into)
-    at, size = len(XERIAL), 0
+    at = len(XERIAL)
+    size = 0
     while at < len(data):
         start = at + 4
         at = start + int.from_bytes(data[at:start])
@@ -115,8 +121,10 @@ class BatchReader:
     """Reads the batches of one request, which share its limits."""
 
     def __init__(self) -> None:
-        self._bytes_left, self._records_left = MOST_INFLATED, MOST_RECORDS
-        self._data, self._at = b"", 0
+        self._bytes_left = MOST_INFLATED
+        self._records_left = MOST_RECORDS
+        self._data = b""
+        self._at = 0
 
     def read(self, data: bytes, now: int) -> ExternalBatch:
         """The one batch that a producer sends for a partition; it arrives at `now` (us). Raises BadBatch."""
@@ -138,13 +146,17 @@ class BatchReader:
 
     def records(self, header: _Header, data: bytes) -> Iterator[tuple[KeyValue, bytes]]:
         """Each record of a batch, and its bytes."""
-        self._data, self._at = self._inflated(header.attributes & COMPRESSION, data[BEFORE_RECORDS:]), 0
+        self._data = self._inflated(header.attributes & COMPRESSION, data[BEFORE_RECORDS:])
+        self._at = 0
         for delta in self._counted(header.records):
-            start, length = self._at, self._number()
+            start = self._at
+            length = self._number()
             end = self._at + length
             self._number()  # The attributes, which are 0.
-            timestamp, offset_delta = header.base_timestamp + self._number(), self._number()
-            key, value = self._bytes(), self._bytes()
+            timestamp = header.base_timestamp + self._number()
+            offset_delta = self._number()
+            key = self._bytes()
+            value = self._bytes()
             for _ in self._counted(self._number()):
                 self._skip_header()
             if self._at != end or offset_delta != delta:
@@ -195,7 +207,8 @@ class BatchReader:
 
     def _skip_header(self) -> None:
         """Consumers stop for good at a header whose name is not text."""
-        name, _ = self._bytes(), self._bytes()
+        name = self._bytes()
+        _ = self._bytes()
         if name is None:
             raise BadBatch
         name.decode()
@@ -212,7 +225,8 @@ def sequence_of(data: bytes) -> tuple[int, int, int] | None:
 def _checked_header(data: bytes) -> _Header:
     if len(data) < BEFORE_RECORDS:
         raise IncompleteBatch
-    size, (magic, crc) = BEFORE_LENGTH + PLACE.unpack_from(data)[1], SEAL.unpack_from(data, PLACE.size)
+    size = BEFORE_LENGTH + PLACE.unpack_from(data)[1]
+    (magic, crc) = SEAL.unpack_from(data, PLACE.size)
     if magic != MAGIC or size < len(data):
         raise BadBatch
     if size > len(data):
@@ -271,9 +285,11 @@ def _compacted(batch: ExternalBatch) -> bytes:
 def _simulated(batch: RecordBatch) -> bytes:
     """A transaction marker, or the records of a simulated client or a coordinator."""
     times = [max(0, each.timestamp // MS) for each in batch.records]
-    first, last = min(times, default=-1), max(times, default=-1)
+    first = min(times, default=-1)
+    last = max(times, default=-1)
     if batch.control:
-        key, value = struct.pack(">hh", 0, batch.control == "COMMIT"), struct.pack(">hi", 0, batch.coordinator_epoch)
+        key = struct.pack(">hh", 0, batch.control == "COMMIT")
+        value = struct.pack(">hi", 0, batch.coordinator_epoch)
         records = [_record(0, 0, key, value)]
     else:
         records = [

@@ -92,7 +92,8 @@ def described(context: Context, cluster: DescribeClusterResponse, broker_id: str
 
 def _derived(context: Context, cluster: DescribeClusterResponse, broker_id: str) -> dict[str, str]:
     address = context.address(context.brokers.name_of(int(broker_id)))
-    listener, retention = f"PLAINTEXT://{address['host']}:{address['port']}", cluster.defaults.retention_time
+    listener = f"PLAINTEXT://{address['host']}:{address['port']}"
+    retention = cluster.defaults.retention_time
     hours = retention // (3_600 * SECOND) if retention else -1
     return {"advertised.listeners": listener, "listeners": listener, "log.retention.hours": str(hours)}
 

@@ -17,13 +17,15 @@ from playground.extras.protocols.kafka.topics import brokers_up
 
 OF_BROKERS = 1
 """The type of endpoint that these ports are (KIP-919)."""
-PREFERRED, UNCLEAN = 0, 1
+PREFERRED = 0
+UNCLEAN = 1
 
 
 class DescribeCluster(Inquiry):
     """The brokers with their addresses and racks."""
 
-    key, versions = 60, (0, 2)
+    key = 60
+    versions = (0, 2)
 
     def answer(self, responses: Sequence[DescribeClusterResponse]) -> Fields:
         if self.body.endpoint_type != OF_BROKERS:
@@ -48,7 +50,8 @@ class DescribeCluster(Inquiry):
 class ElectLeaders(Administration):
     """Gives some partitions, or all, to their preferred leaders; or, if they have no leader, to any replica."""
 
-    key, versions = 43, (0, 2)
+    key = 43
+    versions = (0, 2)
 
     def ask(self) -> Sequence[Request]:
         self.partitions = tuple(by_partition(self.body.topic_partitions or (), "topic", "partitions"))
@@ -78,7 +81,8 @@ class ElectLeaders(Administration):
 class AlterPartitionReassignments(Administration):
     """Moves partitions to other brokers. Without replicas it cancels a move."""
 
-    key, versions = 45, (0, 1)
+    key = 45
+    versions = (0, 1)
 
     def ask(self) -> Sequence[Request | Response]:
         self.moves = by_partition(self.body.topics, *USUAL)
@@ -109,7 +113,8 @@ class AlterPartitionReassignments(Administration):
 
     def _rate(self, cluster: DescribeClusterResponse, partition: TopicPartition, broker_id: int) -> int:
         """The bytes a second at which a new replica may copy the partition; 0 for no limit (KIP-73)."""
-        config, changed = config_in(cluster, partition.topic), set_by_clients(self.context, cluster)
+        config = config_in(cluster, partition.topic)
+        changed = set_by_clients(self.context, cluster)
         throttled = unused_settings(config).get("follower.replication.throttled.replicas", "") if config else ""
         if throttled != "*" and f"{partition.partition}:{broker_id}" not in throttled.split(","):
             return 0
@@ -123,10 +128,12 @@ class AlterPartitionReassignments(Administration):
 class ListPartitionReassignments(Inquiry):
     """The moves that are under way, of some partitions or of all."""
 
-    key, versions = 46, (0, 0)
+    key = 46
+    versions = (0, 0)
 
     def answer(self, responses: Sequence[DescribeClusterResponse]) -> Fields:
-        wanted, id_of = by_partition(self.body.topics or (), "name", "partition_indexes"), self.context.brokers.id_of
+        wanted = by_partition(self.body.topics or (), "name", "partition_indexes")
+        id_of = self.context.brokers.id_of
         found = {
             each.partition: {
                 "replicas": list(map(id_of, each.replicas)),
@@ -142,7 +149,8 @@ class ListPartitionReassignments(Inquiry):
 class DescribeLogDirs(Call[DescribeLogDirsResponse]):
     """The sizes of some replicas on this broker, or of all. A broker has one log directory."""
 
-    key, versions = 35, (1, 4)
+    key = 35
+    versions = (1, 4)
 
     def ask(self) -> Sequence[Request]:
         return [messages.DescribeLogDirsRequest(*BLANK)]
@@ -160,13 +168,15 @@ class DescribeLogDirs(Call[DescribeLogDirsResponse]):
 class AlterReplicaLogDirs(Call[DescribeLogDirsResponse]):
     """Moves replicas to another log directory of their broker. It succeeds only for the one in which they are."""
 
-    key, versions = 34, (1, 2)
+    key = 34
+    versions = (1, 2)
 
     def ask(self) -> Sequence[Request]:
         return [messages.DescribeLogDirsRequest(*BLANK)]
 
     def answer(self, responses: Sequence[DescribeLogDirsResponse]) -> Fields:
-        stored, found = {each.partition for each in responses[0].replicas}, {}
+        stored = {each.partition for each in responses[0].replicas}
+        found = {}
         for directory in self.body.dirs:
             for partition in by_partition(directory.topics, "name", "partitions"):
                 error = Error.NONE if partition in stored else Error.REPLICA_NOT_AVAILABLE

@@ -38,7 +38,8 @@ LONGEST_NAME = 4_096
 """Characters of a string. Names are repeated in the answers to other clients, and shown on the screen."""
 FREE_TEXT = ("client_id", "committed_metadata", "reason")
 """The fields whose strings are not names."""
-INT16, INT32 = struct.Struct(">h"), struct.Struct(">i")
+INT16 = struct.Struct(">h")
+INT32 = struct.Struct(">i")
 NUMBERS = {"int8": "b", "int16": "h", "int32": "i", "timedelta_i32": "i"}
 NUMBERS |= dict.fromkeys(("int64", "timedelta_i64", "datetime_i64"), "q")
 """By type of a fixed size: its letter in the formats of `struct`."""
@@ -154,7 +155,8 @@ def _defaults(schema: Any) -> dict[str, object]:
 
 def _field(schema: Any, field: dataclasses.Field[Any]) -> _Field:
     choices = get_args(field.type) if get_origin(field.type) in (Union, UnionType) else (field.type,)
-    is_array, is_nullable = get_origin(choices[0]) is tuple, NoneType in choices
+    is_array = get_origin(choices[0]) is tuple
+    is_nullable = NoneType in choices
     kind = field.metadata.get("kafka_type", "")
     # The client id of a header is never compact: a broker must be able to read it in a version that it does not know.
     primitives = COMPACT if schema.__flexible__ and schema.__name__ != "RequestHeader" else PRIMITIVES

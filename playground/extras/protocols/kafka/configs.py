@@ -35,7 +35,9 @@ from playground.extras.protocols.kafka.topic_settings import (
 from playground.extras.protocols.kafka.without_effect import ignored
 from playground.io.escaping import brief, visible
 
-TOPIC, BROKER, GROUP = 2, 4, 32
+TOPIC = 2
+BROKER = 4
+GROUP = 32
 """Types of resources."""
 SET, DELETE, APPEND, SUBTRACT = range(4)
 OF_GROUPS = ("consumer.heartbeat.interval.ms", "consumer.session.timeout.ms")
@@ -56,7 +58,8 @@ def config_in(cluster: DescribeClusterResponse, topic: str) -> TopicConfig | Non
 class DescribeConfigs(Inquiry):
     """The settings of topics, brokers and groups."""
 
-    key, versions = 32, (1, 4)
+    key = 32
+    versions = (1, 4)
 
     def ask(self) -> Sequence[Request]:
         return [DescribeSettingsRequest(*BLANK)]
@@ -66,7 +69,8 @@ class DescribeConfigs(Inquiry):
         return {"results": [{**vars(each), **self._result(responses[0], each)} for each in resources.values()]}
 
     def _result(self, cluster: DescribeClusterResponse, resource: SimpleNamespace) -> Fields:
-        name, wanted = resource.resource_name, resource.configuration_keys
+        name = resource.resource_name
+        wanted = resource.configuration_keys
         if resource.resource_type == TOPIC:
             config = config_in(cluster, name)
             if config is None:
@@ -93,7 +97,8 @@ class DescribeConfigs(Inquiry):
 class IncrementalAlterConfigs(Administration):
     """Sets some settings of topics and brokers, or returns them to their defaults (KIP-339)."""
 
-    key, versions = 44, (0, 1)
+    key = 44
+    versions = (0, 1)
 
     def ask(self) -> Sequence[Request | Response]:
         return self.look_up() if limited(self.body.resources) else ()
@@ -102,7 +107,8 @@ class IncrementalAlterConfigs(Administration):
         return [self._alteration(cluster, each) for each in self.body.resources]
 
     def _alteration(self, cluster: DescribeClusterResponse, resource: SimpleNamespace) -> Request | Response:
-        topic, names = resource.resource_name, [each.name for each in resource.configs]
+        topic = resource.resource_name
+        names = [each.name for each in resource.configs]
         if resource.resource_type != TOPIC:
             return self.alter_broker(cluster, resource)
         if len(dict.fromkeys(names)) < len(names):
@@ -119,7 +125,8 @@ class IncrementalAlterConfigs(Administration):
 
     def alter_broker(self, cluster: DescribeClusterResponse, resource: SimpleNamespace) -> Request | Response:
         """The request for the controller, or the response if it needs none."""
-        name, changed = resource.resource_name, broker_settings.set_by_clients(self.context, cluster)
+        name = resource.resource_name
+        changed = broker_settings.set_by_clients(self.context, cluster)
         if resource.resource_type != BROKER or not is_broker(self.context, cluster, name):
             return Response(*BLANK, Error.INVALID_REQUEST, "only topics and running brokers can be altered")
         before = changed.get(name, {})
@@ -154,13 +161,16 @@ class IncrementalAlterConfigs(Administration):
 
 
 def _changed(change: SimpleNamespace, before: Mapping[str, str]) -> str | None:
-    name, operation, value = change.name, change.config_operation, change.value or ""
+    name = change.name
+    operation = change.config_operation
+    value = change.value or ""
     must_exist(name)
     if operation in (SET, DELETE):
         return value if operation == SET else None
     if operation not in (APPEND, SUBTRACT) or type_of(name, "") != LIST:
         raise ValueError(f"{name} can be set or deleted, and only a list can be appended to or subtracted from")
-    old, named = before[name].split(","), value.replace(" ", "").split(",")
+    old = before[name].split(",")
+    named = value.replace(" ", "").split(",")
     new = dict.fromkeys((*old, *named)) if operation == APPEND else (each for each in old if each not in named)
     return ",".join(filter(None, new))
 
@@ -168,7 +178,8 @@ def _changed(change: SimpleNamespace, before: Mapping[str, str]) -> str | None:
 class AlterConfigs(IncrementalAlterConfigs):
     """Replaces all settings of topics or brokers: those that it does not name return to their defaults."""
 
-    key, versions = 33, (0, 2)
+    key = 33
+    versions = (0, 2)
 
     def values(self, configs: list[SimpleNamespace], before: Mapping[str, str]) -> dict[str, str | None]:
         return dict.fromkeys(before) | {each.name: each.value for each in configs}

@@ -19,7 +19,8 @@ from playground.io.escaping import brief
 UNCHANGED = -1
 """In place of a rebalance timeout."""
 LAST_TOPIC_ID = 1 << 31
-CLASSIC_MEMBER, CONSUMER_MEMBER = 0, 1
+CLASSIC_MEMBER = 0
+CONSUMER_MEMBER = 1
 
 
 class ConsumerGroupHeartbeat(Call[ConsumerGroupHeartbeatResponse]):
@@ -28,7 +29,8 @@ class ConsumerGroupHeartbeat(Call[ConsumerGroupHeartbeatResponse]):
     From version 1 on it makes up its own member id (KIP-1082). Before, a new one is named after its connection.
     """
 
-    key, versions = 68, (0, 1)
+    key = 68
+    versions = (0, 1)
 
     def ask(self) -> Sequence[Request | ConsumerGroupHeartbeatResponse]:
         body = self.body
@@ -37,7 +39,8 @@ class ConsumerGroupHeartbeat(Call[ConsumerGroupHeartbeatResponse]):
             self.gap = "a subscription by pattern with group.protocol=consumer", "name the topics"
         if wrong := self.refusal or _empty_field(body):
             return [ConsumerGroupHeartbeatResponse(*BLANK, Error.INVALID_REQUEST, wrong)]
-        is_joining, topics = body.member_epoch == JOINING, body.subscribed_topic_names
+        is_joining = body.member_epoch == JOINING
+        topics = body.subscribed_topic_names
         if topics is None and is_joining and body.subscribed_topic_regex is not None:
             topics = ()
         request = messages.ConsumerGroupHeartbeatRequest(
@@ -91,7 +94,8 @@ class ConsumerGroupDescribe(Call[messages.DescribeGroupsResponse]):
     """The epochs of groups, and each member's current and target assignment. A client that hears GROUP_ID_NOT_FOUND
     asks again with DescribeGroups, in case the group is a classic one."""
 
-    key, versions = 69, (0, 1)
+    key = 69
+    versions = (0, 1)
 
     def ask(self) -> Sequence[Request | messages.DescribeGroupsResponse]:
         self.groups = tuple(dict.fromkeys(self.body.group_ids))

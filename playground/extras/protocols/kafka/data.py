@@ -57,7 +57,8 @@ LARGEST_FETCH = 1 << 20
 """Bytes of records after which a reply takes no further batch (the broker's fetch.max.bytes)."""
 LONGEST_POLL = 60_000_000
 """A broker remembers a fetch until it answers, even if the client is gone; so it answers after this long (us)."""
-EARLIEST_LOCAL, LATEST_TIERED = -4, -5
+EARLIEST_LOCAL = -4
+LATEST_TIERED = -5
 """In place of a time. Without tiered storage every record is local (KIP-405, KIP-1005)."""
 FIRST_VERSION_WITH = {EARLIEST: 0, LATEST: 0, MAX_TIMESTAMP: 7, EARLIEST_LOCAL: 8, LATEST_TIERED: 9}
 MOVED = Error.NOT_LEADER_OR_FOLLOWER, Error.FENCED_LEADER_EPOCH
@@ -67,14 +68,17 @@ MOVED = Error.NOT_LEADER_OR_FOLLOWER, Error.FENCED_LEADER_EPOCH
 class Produce(Call[ProduceResponse]):
     """One batch for each of some partitions. Those that cannot be read never reach the broker."""
 
-    key, versions = 0, (3, 11)
+    key = 0
+    versions = (3, 11)
     newest_of_2_3 = 7
     was_repeated = False
     tells_date = True
     """Whether the leader learns the real date, without which it leaves timestamps alone."""
 
     def ask(self) -> Sequence[Request]:
-        body, context, reader = self.body, self.context, BatchReader()
+        body = self.body
+        context = self.context
+        reader = BatchReader()
         self.answers: dict[TopicPartition, PartitionProduceResponse] = {}
         batches = []
         for partition, each in self._arrive().items():
@@ -86,7 +90,8 @@ class Produce(Call[ProduceResponse]):
         self.sent = {each.partition: context.operations.attempt(context.client_id, each, body.acks) for each in batches}
         self.is_repeatable = all(each.batch.producer_id >= 0 for each in batches)
         self.longest_wait = microseconds(body.timeout)
-        name, date = body.transactional_id or "", context.date if self.tells_date else 0
+        name = body.transactional_id or ""
+        date = context.date if self.tells_date else 0
         return [ProduceRequest(*BLANK, body.acks, self.longest_wait, name, tuple(batches), date)] if batches else []
 
     def _arrive(self) -> dict[TopicPartition, SimpleNamespace]:
@@ -140,7 +145,8 @@ class Produce(Call[ProduceResponse]):
         return {"responses": by_topic(found, "name", "partition_responses", "index"), "node_endpoints": leaders}
 
     def _follow_sequences(self) -> None:
-        first_batches, client = self.context.operations.first_batches, self.context.client_id.rpartition("-")[0]
+        first_batches = self.context.operations.first_batches
+        client = self.context.client_id.rpartition("-")[0]
         for each in self.sequenced:
             answer = self.answers[each.partition]
             if answer.error is Error.NONE:
@@ -161,7 +167,8 @@ class Produce(Call[ProduceResponse]):
 class Fetch(Call[FetchResponse]):
     """A consumer's long poll. The reply opens no fetch session (KIP-227), so each request names all its partitions."""
 
-    key, versions = 1, (4, 17)
+    key = 1
+    versions = (4, 17)
     newest_of_2_3 = 11
     shortest_wait = 1
     """A broker names the partitions without news only at the end of a wait, and `kcat -e` needs their ends (us)."""
@@ -205,7 +212,8 @@ class Fetch(Call[FetchResponse]):
 
     def _name_topics(self) -> None:
         """Give the request's topics their names. Of two ids for one name, the older belongs to a deleted topic."""
-        names, asked = self.context.memory.topic_names, [(topic_id_of(it.topic_id), it) for it in self.body.topics]
+        names = self.context.memory.topic_names
+        asked = [(topic_id_of(it.topic_id), it) for it in self.body.topics]
         self.topic_ids = {names[each]: each for each in sorted(each for each, _ in asked) if each in names}
         self.body.topics = []
         for topic_id, topic in asked:
@@ -229,7 +237,8 @@ class Fetch(Call[FetchResponse]):
 
     def _partition(self, fetched: FetchedPartition) -> Fields:
         aborted = [{"producer_id": each.producer_id, "first_offset": each.first_offset} for each in fetched.aborted]
-        error, diverging = fetched.error, fetched.diverging
+        error = fetched.error
+        diverging = fetched.diverging
         if self.topic_ids and error in (Error.UNKNOWN_TOPIC_OR_PARTITION, Error.INCONSISTENT_TOPIC_ID):
             error = Error.UNKNOWN_TOPIC_ID
         if error in self.without_offsets:
@@ -251,7 +260,8 @@ class Fetch(Call[FetchResponse]):
 class ListOffsets(Call[ListOffsetsResponse]):
     """The first or last offset of partitions, or the one for a timestamp."""
 
-    key, versions = 2, (1, 10)
+    key = 2
+    versions = (1, 10)
     newest_of_2_3 = 3
 
     def ask(self) -> Sequence[Request]:
@@ -270,7 +280,8 @@ class ListOffsets(Call[ListOffsetsResponse]):
         return {"topics": by_topic({each.partition: self._listed(each) for each in responses[0].partitions}, *USUAL)}
 
     def _listed(self, listed: OffsetListed) -> Fields:
-        time, error = self.asked[listed.partition].timestamp, listed.error
+        time = self.asked[listed.partition].timestamp
+        error = listed.error
         if time < 0 and (time not in FIRST_VERSION_WITH or self.version < FIRST_VERSION_WITH[time]):
             error = Error.UNSUPPORTED_VERSION
         elif error is Error.OFFSET_NOT_AVAILABLE and self.version < 5:
@@ -287,7 +298,8 @@ class ListOffsets(Call[ListOffsetsResponse]):
 class OffsetForLeaderEpoch(Call[OffsetForLeaderEpochResponse]):
     """Where an epoch ends. After a change of leader, a consumer asks whether what it has read is still there."""
 
-    key, versions = 23, (2, 4)
+    key = 23
+    versions = (2, 4)
     names = "topic", "partitions", "partition"
 
     def ask(self) -> Sequence[Request]:
@@ -311,7 +323,8 @@ class DeleteRecords(Call[Response]):
     acknowledged, so the gateway waits for it, as ListOffsets makes a consumer wait (KIP-207).
     """
 
-    key, versions = 21, (0, 2)
+    key = 21
+    versions = (0, 2)
 
     def ask(self) -> Sequence[Request]:
         self.offsets = {partition: each.offset for partition, each in by_partition(self.body.topics, *USUAL).items()}
@@ -343,7 +356,8 @@ class DeleteRecords(Call[Response]):
         return [DeleteRecordsRequest(*BLANK, each, self.offsets[each]) for each in self.open]
 
     def _resolve(self, start: OffsetListed, end: OffsetListed) -> None:
-        partition, offset = start.partition, self.offsets[start.partition]
+        partition = start.partition
+        offset = self.offsets[start.partition]
         if end.error is Error.OFFSET_NOT_AVAILABLE:
             self.errors[partition] = Error.REQUEST_TIMED_OUT
         elif start.error is not Error.NONE or end.error is not Error.NONE:

@@ -116,7 +116,8 @@ def _identity(asked: Any) -> dict[str, Any]:
 
 def subjects_of(call: Call[Any]) -> list[Hashable]:
     """Each partition is a subject of its own, so that a success with one does not end the stall of another."""
-    kind, body = type(call).__name__, call.body
+    kind = type(call).__name__
+    body = call.body
     if kind == "Produce":
         return [(kind, topic.name, each.index) for topic in body.topic_data for each in topic.partition_data]
     if kind == "Fetch":
@@ -129,7 +130,8 @@ def topics_of(call: Call[Any]) -> list[str]:
     """The topics that a request names, by name or by id."""
     if type(call).__name__ not in WITH_TOPICS:
         return []
-    parts, names = (call.body, *getattr(call.body, "groups", ())), call.context.memory.topic_names
+    parts = (call.body, *getattr(call.body, "groups", ()))
+    names = call.context.memory.topic_names
     lists = (getattr(each, field, None) for each in parts for field in ("topics", "topic_data", "v3_and_below_topics"))
     topics = [vars(topic) for each in lists for topic in each or ()]
     found = (it.get("name") or it.get("topic") or names.get(topic_id_of(it.get("topic_id")), "") for it in topics)

@@ -67,7 +67,8 @@ class Produce(data.Produce):
 class Fetch(data.Fetch):
     """Without a wait it left out the partitions without news, and it told offsets beside an error."""
 
-    shortest_wait, without_offsets = 0, ()
+    shortest_wait = 0
+    without_offsets = ()
 
 
 # ---------------------------------------------------------------- groups and transactions
@@ -90,7 +91,8 @@ class SyncGroup(groups.SyncGroup):
 class ConsumerGroupHeartbeat(Call[Response]):
     """It offered the consumer protocol only to refuse it, since a client that misses it may wait in silence."""
 
-    key, versions = 68, (0, 1)
+    key = 68
+    versions = (0, 1)
     refusal = "group.protocol=consumer (KIP-848) is not served; set group.protocol=classic in the client"
 
     def ask(self) -> Sequence[Request]:
@@ -185,7 +187,8 @@ class AlterConfigs(IncrementalAlterConfigs, configs.AlterConfigs):
 
 def _config_of(values: Values) -> TopicConfig:
     """It had bounds and sentences of its own."""
-    used, unused = {}, {}
+    used = {}
+    unused = {}
     for name, value in values:
         must_exist(name)
         if name in SETTINGS:

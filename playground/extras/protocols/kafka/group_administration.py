@@ -29,7 +29,8 @@ from playground.extras.protocols.kafka.groups import (
 class DescribeGroups(Call[DescribeGroupsResponse]):
     """The states and members of groups. A member's host is its node."""
 
-    key, versions = 15, (0, 6)
+    key = 15
+    versions = (0, 6)
     newest_of_2_3 = 4
 
     def ask(self) -> Sequence[Request]:
@@ -71,7 +72,8 @@ def _described(member: DescribedMember) -> Fields:
 class ListGroups(Call[Response]):
     """The groups that one broker coordinates. From version 4 on, a second round finds their states and types."""
 
-    key, versions = 16, (0, 5)
+    key = 16
+    versions = (0, 5)
     newest_of_2_3 = 2
 
     def ask(self) -> Sequence[Request]:
@@ -109,7 +111,8 @@ def _passes(word: str, wanted: Sequence[str]) -> bool:
 class DeleteGroups(Call[GroupDeletionResponse]):
     """The end of groups without members, and of their offsets."""
 
-    key, versions = 42, (0, 2)
+    key = 42
+    versions = (0, 2)
     is_repeatable = False
 
     def ask(self) -> Sequence[Request]:
@@ -124,7 +127,8 @@ class DeleteGroups(Call[GroupDeletionResponse]):
 class OffsetDelete(Call[GroupDeletionResponse]):
     """The end of a group's offsets for partitions that it no longer reads."""
 
-    key, versions = 47, (0, 0)
+    key = 47
+    versions = (0, 0)
     is_repeatable = False
 
     def ask(self) -> Sequence[Request]:

@@ -52,7 +52,8 @@ MOST_PROTOCOLS = 32
 """How many of a member's protocols count, in its order of preference. The vote compares each with each."""
 LONGEST_REBALANCE = 300_000_000
 """How long a member waits for its assignment (us): the default of max.poll.interval.ms."""
-VERSION_0, VERSION_1 = b"\0\0", b"\0\1"
+VERSION_0 = b"\0\0"
+VERSION_1 = b"\0\1"
 """A subscription or assignment begins with its version. Later versions only add fields at the end."""
 MEMBER_ERRORS = Error.NONE, Error.UNKNOWN_MEMBER_ID, Error.FENCED_INSTANCE_ID
 """The results that concern one member of a LeaveGroup, and not the whole request."""
@@ -125,7 +126,8 @@ def write_assignment(partitions: tuple[TopicPartition, ...], data: bytes | None)
 class FindCoordinator(Call[messages.FindCoordinatorResponse]):
     """The addresses of the coordinators of groups, or of transactional ids."""
 
-    key, versions = 10, (0, 6)
+    key = 10
+    versions = (0, 6)
     newest_of_2_3 = 1
 
     def ask(self) -> Sequence[Request | messages.FindCoordinatorResponse]:
@@ -157,7 +159,8 @@ class JoinGroup(Call[messages.JoinGroupResponse]):
     it is still one member and not two (KIP-394).
     """
 
-    key, versions = 11, (0, 9)
+    key = 11
+    versions = (0, 9)
     newest_of_2_3 = 5
 
     def ask(self) -> Sequence[Request | messages.JoinGroupResponse]:
@@ -173,7 +176,8 @@ class JoinGroup(Call[messages.JoinGroupResponse]):
 
     def follow_up(self, responses: Sequence[messages.JoinGroupResponse]) -> Sequence[Request]:
         """The coordinator does not know the id that a new member was promised, and admits it as one without an id."""
-        promised, member = self.context.memory.promised, (self.body.group_id, self.body.member_id)
+        promised = self.context.memory.promised
+        member = (self.body.group_id, self.body.member_id)
         error = responses[0].error
         if member not in promised or error not in (Error.NONE, Error.UNKNOWN_MEMBER_ID):
             return ()
@@ -183,7 +187,8 @@ class JoinGroup(Call[messages.JoinGroupResponse]):
         return ()
 
     def _join(self, member_id: str) -> Request:
-        body, self.named = self.body, member_id
+        body = self.body
+        self.named = member_id
         protocols = tuple(
             GroupProtocol(assignor_name(each.name), _read_subscription(body.protocol_type, each.metadata))
             for each in body.protocols[:MOST_PROTOCOLS]
@@ -226,7 +231,8 @@ class JoinGroup(Call[messages.JoinGroupResponse]):
 class SyncGroup(Call[messages.SyncGroupResponse]):
     """The second phase of a rebalance."""
 
-    key, versions = 14, (0, 5)
+    key = 14
+    versions = (0, 5)
     newest_of_2_3 = 3
     longest_wait = LONGEST_REBALANCE
 
@@ -259,7 +265,8 @@ class SyncGroup(Call[messages.SyncGroupResponse]):
 class Heartbeat(Call[Response]):
     """A member's sign of life."""
 
-    key, versions = 12, (0, 4)
+    key = 12
+    versions = (0, 4)
     newest_of_2_3 = 1
 
     def ask(self) -> Sequence[Request]:
@@ -277,11 +284,13 @@ class Heartbeat(Call[Response]):
 class LeaveGroup(Call[Response]):
     """Members leave, or an administrator removes them, so that the others need not wait for their sessions to end."""
 
-    key, versions = 13, (0, 5)
+    key = 13
+    versions = (0, 5)
     newest_of_2_3 = 1
 
     def ask(self) -> Sequence[Request]:
-        body, group = self.body, group_name(self.body.group_id)
+        body = self.body
+        group = group_name(self.body.group_id)
         if self.version < 3:
             return [messages.LeaveGroupRequest(*BLANK, group, body.member_id, "")]
         return [
@@ -321,12 +330,14 @@ def commit_reply(body: SimpleNamespace, error: Error, unknown: Sequence[TopicPar
 class OffsetCommit(Call[messages.OffsetCommitResponse]):
     """Where a group is to continue."""
 
-    key, versions = 8, (2, 9)
+    key = 8
+    versions = (2, 9)
     newest_of_2_3 = 3
 
     def ask(self) -> Sequence[Request]:
         body = self.body
-        group, generation = any_group_name(self.context, body.group_id), body.generation_id_or_member_epoch
+        group = any_group_name(self.context, body.group_id)
+        generation = body.generation_id_or_member_epoch
         member = body.member_id, body.group_instance_id or ""
         offsets = offsets_of(body), self.context.edition.reports_missing
         is_old = self.version < 9 and self.context.edition.tells_old_commits
@@ -346,7 +357,8 @@ class OffsetFetch(Call[messages.OffsetFetchResponse]):
     asks for each partition alone.
     """
 
-    key, versions = 9, (1, 9)
+    key = 9
+    versions = (1, 9)
     newest_of_2_3 = 3
 
     def ask(self) -> Sequence[Request]:
@@ -376,7 +388,8 @@ class OffsetFetch(Call[messages.OffsetFetchResponse]):
         ]
 
     def follow_up(self, responses: Sequence[messages.OffsetFetchResponse]) -> Sequence[Request]:
-        asked, self.asked = self.asked, []
+        asked = self.asked
+        self.asked = []
         for (group, partitions, is_stable), response in zip(asked, responses, strict=True):
             is_unstable = response.error is Error.UNSTABLE_OFFSET_COMMIT
             if is_unstable and not partitions:

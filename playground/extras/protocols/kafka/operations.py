@@ -93,10 +93,12 @@ class Operations:
 
     def attempt(self, process: str, sent: PartitionBatch, acks: int) -> Sending:
         """A batch leaves for its broker, for the first time or again."""
-        batch, identity = sent.batch, _identity(sent)
+        batch = sent.batch
+        identity = _identity(sent)
         sending = self._batches.get(identity)
         if sending is None:
-            producer, retries = (batch.producer_id, batch.producer_epoch), self._take_retries(sent)
+            producer = (batch.producer_id, batch.producer_epoch)
+            retries = self._take_retries(sent)
             transaction = self._transactions[producer].number if batch.is_transactional else 0
             request_id = self._invoke(ExternalProduce(_records(sent, acks), process, transaction, retries))
             sending = Sending(request_id, sent, attempts=int(bool(retries)))
@@ -127,7 +129,8 @@ class Operations:
         """An attempt has ended. An error that comes with an offset leaves open whether the records stay."""
         if sending.has_ended:
             return
-        base, count = answer.base_offset, len(sending.sent.batch.records)
+        base = answer.base_offset
+        count = len(sending.sent.batch.records)
         if answer.error is Error.NONE:
             offsets = range(base, base + count) if base >= 0 else (-1,) * count
             ends = tuple(Produced(answer.partition, offset, answer.topic_id) for offset in offsets)
@@ -188,7 +191,9 @@ def _identity(sent: PartitionBatch) -> Hashable:
 
 
 def _records(sent: PartitionBatch, acks: int) -> tuple[ProduceRecord, ...]:
-    topic, number, word = sent.partition.topic, sent.partition.partition, "all" if acks < 0 else str(acks)
+    topic = sent.partition.topic
+    number = sent.partition.partition
+    word = "all" if acks < 0 else str(acks)
     return tuple(
         ProduceRecord(topic, each.key, each.value if isinstance(each.value, str) else None, number, word)
         for each in sent.batch.records

@@ -14,9 +14,14 @@ from playground.extras.protocols.kafka.codec import Fields
 
 OF_TOPIC, OF_BROKER, OF_ALL_BROKERS, AT_START, BY_DEFAULT = range(1, 6)
 """Where a value comes from."""
-BOOLEAN, STRING, LONG, DOUBLE, LIST = 1, 2, 5, 6, 7
+BOOLEAN = 1
+STRING = 2
+LONG = 5
+DOUBLE = 6
+LIST = 7
 """Types of values."""
-MOST_INT, MOST_LONG = (1 << 31) - 1, (1 << 63) - 1
+MOST_INT = (1 << 31) - 1
+MOST_LONG = (1 << 63) - 1
 NEVER = str(MOST_LONG)
 
 SETTINGS = {name.replace("_time", "_ms").replace("_", "."): name for name in TopicConfig.__struct_fields__}
@@ -97,7 +102,8 @@ def _checked(name: str, value: str | None) -> str:
     must_exist(name)
     if value is None:
         raise ValueError(f"{name} needs a value")
-    text, kind = value.strip(), type_of(name, AS_TEXT.get(name, "false" if name.endswith(".enable") else "0"))
+    text = value.strip()
+    kind = type_of(name, AS_TEXT.get(name, "false" if name.endswith(".enable") else "0"))
     if kind == LONG:
         return whole_number(name, text, *BOUNDS.get(name, (0, MOST_LONG)))
     if kind == LIST:
@@ -191,7 +197,8 @@ def entry(name: str, values: Mapping[int, str], read_only: bool = False) -> Fiel
 def described(config: TopicConfig, defaults: TopicConfig, of_all_brokers: tuple[str, ...]) -> list[Fields]:
     """Every setting of a topic, as DescribeConfigs and CreateTopics list them. The defaults of the settings named last
     count as set for all brokers."""
-    own, entries = texts_of(config), []
+    own = texts_of(config)
+    entries = []
     for name, default in sorted((texts_of(defaults) | AS_TEXT).items()):
         usual = {OF_ALL_BROKERS if name in of_all_brokers else BY_DEFAULT: default}
         entries.append(entry(name, {OF_TOPIC: own[name], **usual} if name in own else usual))

@@ -78,7 +78,8 @@ def _partition(context: Context, known: PartitionMetadata, up: list[str]) -> Fie
 class Metadata(Call[MetadataResponse]):
     """The brokers with their addresses, and the leaders of some topics or of all. Topics are named, or given by id."""
 
-    key, versions = 3, (0, 13)
+    key = 3
+    versions = (0, 13)
     newest_of_2_3 = 5
 
     def ask(self) -> Sequence[Request]:
@@ -108,7 +109,8 @@ class Metadata(Call[MetadataResponse]):
         return next((each for each in errors if each is not Error.NONE), None)
 
     def answer(self, responses: Sequence[MetadataResponse]) -> Fields:
-        context, known = self.context, {each.topic: each for response in responses for each in response.topics}
+        context = self.context
+        known = {each.topic: each for response in responses for each in response.topics}
         up, controller = brokers_up(context, responses[-1])
         topics = [_topic(context, name, known.get(name), up) for name in (known if self.wants_all else self.names)]
         by_id = {uuid_of(each.topic_id): each for each in known.values()} if self.ids else {}
@@ -133,17 +135,20 @@ class Metadata(Call[MetadataResponse]):
 class DescribeTopicPartitions(Inquiry):
     """The partitions of some topics or of all, by name and in pages, with their eligible leaders (KIP-966)."""
 
-    key, versions = 75, (0, 0)
+    key = 75
+    versions = (0, 0)
 
     def answer(self, responses: Sequence[DescribeClusterResponse]) -> Fields:
-        body, known = self.body, {each.topic: each for each in responses[0].topics}
+        body = self.body
+        known = {each.topic: each for each in responses[0].topics}
         up, _ = brokers_up(self.context, responses[0])
         first, start = (body.cursor.topic_name, max(0, body.cursor.partition_index)) if body.cursor else ("", 0)
         names = sorted(name for name in dict.fromkeys(each.name for each in body.topics) or known if name >= first)
         topics: list[Fields] = []
         room = max(1, min(body.response_partition_limit, MOST_DESCRIBED))
         for name in names:
-            topic, skipped = _topic(self.context, name, known.get(name), up), start if name == first else 0
+            topic = _topic(self.context, name, known.get(name), up)
+            skipped = start if name == first else 0
             rest = [{**each, "error_code": Error.NONE} for each in topic.get("partitions", [])[skipped:]]
             if room or not rest:
                 topics.append({**topic, **self.context.authorized("topic"), "partitions": rest[:room]})
@@ -171,7 +176,8 @@ NAMED_TWICE = AdministrationResponse(*BLANK, Error.INVALID_REQUEST, "the request
 class CreateTopics(ChangeOfTopics):
     """New topics, with numbers of partitions and replicas or with the brokers of each partition."""
 
-    key, versions = 19, (2, 7)
+    key = 19
+    versions = (2, 7)
     newest_of_2_3 = 4
 
     def ask(self) -> Sequence[Request | Response]:
@@ -201,9 +207,11 @@ class CreateTopics(ChangeOfTopics):
         given = {each.partition_index: each.broker_ids for each in topic.assignments}
         name_of = self.context.brokers.name_of
         assignments = tuple(tuple(map(name_of, given.get(number, ()))) for number in range(len(topic.assignments)))
-        count, factor = topic.num_partitions, topic.replication_factor
+        count = topic.num_partitions
+        factor = topic.replication_factor
         if assignments:
-            count, factor = len(assignments), len(assignments[0]) or DEFAULT
+            count = len(assignments)
+            factor = len(assignments[0]) or DEFAULT
         if count != DEFAULT and not 1 <= count <= PARTITIONS.most:
             what = f"a topic has 1 to {PARTITIONS.most} partitions, not {count}"
             return AdministrationResponse(*BLANK, Error.INVALID_PARTITIONS, what)
@@ -245,7 +253,8 @@ def _created(context: Context, asked: ExternalCreateTopicsRequest, cluster: Desc
 class CreatePartitions(ChangeOfTopics):
     """More partitions for topics. `count` is the new total."""
 
-    key, versions = 37, (0, 3)
+    key = 37
+    versions = (0, 3)
 
     def ask(self) -> Sequence[Request | Response]:
         self.body.topics = self.each_once(self.body.topics)
@@ -268,7 +277,8 @@ class CreatePartitions(ChangeOfTopics):
 class DeleteTopics(ChangeOfTopics):
     """The end of topics, with their records and the offsets that groups have committed for them."""
 
-    key, versions = 20, (1, 6)
+    key = 20
+    versions = (1, 6)
     newest_of_2_3 = 3
 
     def ask(self) -> Sequence[Request | Response]:

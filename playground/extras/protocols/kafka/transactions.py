@@ -34,11 +34,13 @@ def _error(response: Response, version: int, since: int = 2) -> Error:
 class InitProducerId(Call[messages.InitProducerIdResponse]):
     """A producer's id and epoch. One that names those it has gets the next epoch, unless it is fenced (KIP-360)."""
 
-    key, versions = 22, (0, 5)
+    key = 22
+    versions = (0, 5)
     newest_of_2_3 = 1
 
     def ask(self) -> Sequence[Request | messages.InitProducerIdResponse]:
-        body, name = self.body, self.body.transactional_id or ""
+        body = self.body
+        name = self.body.transactional_id or ""
         if body.transactional_id == "" or (body.producer_id < 0) != (body.producer_epoch < 0):
             return [messages.InitProducerIdResponse(*BLANK, Error.INVALID_REQUEST)]
         had = (body.producer_id, body.producer_epoch) if body.producer_id >= 0 else (-1, -1)
@@ -59,11 +61,13 @@ class InitProducerId(Call[messages.InitProducerIdResponse]):
 class AddPartitionsToTxn(Call[Response]):
     """The partitions that a transaction is about to write to."""
 
-    key, versions = 24, (0, 3)
+    key = 24
+    versions = (0, 3)
     newest_of_2_3 = 2
 
     def ask(self) -> Sequence[Request]:
-        body, name = self.body, self.body.v3_and_below_transactional_id
+        body = self.body
+        name = self.body.v3_and_below_transactional_id
         self.producer = body.v3_and_below_producer_id, body.v3_and_below_producer_epoch
         self.partitions = tuple(by_partition(body.v3_and_below_topics, "name", "partitions"))
         return [messages.AddPartitionsToTxnRequest(*BLANK, name, *self.producer, self.partitions)]
@@ -100,11 +104,13 @@ class _OfProducer(Call[Response]):
 class AddOffsetsToTxn(_OfProducer):
     """The group whose offsets a transaction is about to commit."""
 
-    key, versions = 25, (0, 4)
+    key = 25
+    versions = (0, 4)
     newest_of_2_3 = 2
 
     def ask(self) -> Sequence[Request]:
-        name, group = self.body.transactional_id, group_name(self.body.group_id)
+        name = self.body.transactional_id
+        group = group_name(self.body.group_id)
         return [messages.AddOffsetsToTxnRequest(*BLANK, name, *self.producer, group)]
 
     def answer(self, responses: Sequence[Response]) -> Fields:
@@ -117,7 +123,8 @@ class AddOffsetsToTxn(_OfProducer):
 class TxnOffsetCommit(_OfProducer):
     """Offsets that count if the transaction commits."""
 
-    key, versions = 28, (0, 4)
+    key = 28
+    versions = (0, 4)
     newest_of_2_3 = 3
 
     def ask(self) -> Sequence[Request | Response]:
@@ -125,7 +132,8 @@ class TxnOffsetCommit(_OfProducer):
         if not self.context.operations.is_added(self.producer, body.group_id):
             return [messages.TxnOffsetCommitResponse(*BLANK, self.not_added())]
         names = body.transactional_id, group_name(body.group_id)
-        generation, member = body.generation_id, (body.member_id, body.group_instance_id or "")
+        generation = body.generation_id
+        member = (body.member_id, body.group_instance_id or "")
         offsets = offsets_of(body), self.context.edition.reports_missing
         return [messages.TxnOffsetCommitRequest(*BLANK, *names, *self.producer, generation, *member, *offsets)]
 
@@ -143,7 +151,8 @@ class TxnOffsetCommit(_OfProducer):
 class EndTxn(_OfProducer):
     """The decision to commit or abort."""
 
-    key, versions = 26, (0, 4)
+    key = 26
+    versions = (0, 4)
     newest_of_2_3 = 2
 
     def ask(self) -> Sequence[Request]:

@@ -107,7 +107,8 @@ class KafkaWitness:
 
     def _reconciled(self, request: ConsumerGroupHeartbeatRequest, response: ConsumerGroupHeartbeatResponse) -> None:
         """Each change of a member's assignment counts as one rebalance, as it does in Kafka's client."""
-        client, member = _client_of(request.client_id), (request.group, request.member_id)
+        client = _client_of(request.client_id)
+        member = (request.group, request.member_id)
         counts = self._counts[client]
         if response.error in EXPULSIONS and request.member_epoch > JOINING:
             counts["expulsions"] += 1
@@ -123,7 +124,8 @@ class KafkaWitness:
 
     def _fetched(self, request: FetchRequest, response: FetchResponse, polled: Polled | None) -> None:
         client = _client_of(request.client_id)
-        counts, asked = self._counts[client], {each.partition: each.fetch_offset for each in request.partitions}
+        counts = self._counts[client]
+        asked = {each.partition: each.fetch_offset for each in request.partitions}
         readers = {each: reader for each in asked if (reader := self._reader(client, each))}
         for record in polled.records if polled else ():
             if reader := readers.get(record.partition):

@@ -150,7 +150,8 @@ def _scan(cursor: bytes, *words: bytes) -> Listing:
     options = {name.upper(): value for name, value in zip(words[::2], words[1::2], strict=False)}
     if len(options) < len(words) // 2:
         raise Refusal("ERR syntax error")
-    size, pattern = integer(options.pop(b"COUNT", b"10")), patterns.checked(options.pop(b"MATCH", b"*"))
+    size = integer(options.pop(b"COUNT", b"10"))
+    pattern = patterns.checked(options.pop(b"MATCH", b"*"))
     wants_strings = options.pop(b"TYPE", b"string").lower() == b"string"
     if options or len(words) % 2 or size < 1:
         raise Refusal("ERR syntax error")

@@ -73,7 +73,9 @@ class RedisConnection(Connection):
             case [b"CLIENT", b"ID"]:
                 return self.number
             case [b"RESET"]:
-                self.protocol, self._name, self.is_in_transaction = 2, None, False
+                self.protocol = 2
+                self._name = None
+                self.is_in_transaction = False
                 return "RESET"
         return self._about_server(verb, arguments, now)
 
@@ -96,7 +98,8 @@ class RedisConnection(Connection):
             raise Refusal(
                 f"ERR Client names cannot contain spaces, newlines or special characters, or over {LONGEST_NAME} bytes."
             )
-        self._name, self.client = name or None, name.decode() or self.client
+        self._name = name or None
+        self.client = name.decode() or self.client
 
     def _hello(self, arguments: list[bytes]) -> Reply:
         if arguments and arguments[0] not in (b"2", b"3"):

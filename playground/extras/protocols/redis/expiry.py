@@ -22,7 +22,10 @@ class Scale(NamedTuple):
     is_relative: bool
 
 
-EX, PX, EXAT, PXAT = Scale(1_000, True), Scale(1, True), Scale(1_000, False), Scale(1, False)
+EX = Scale(1_000, True)
+PX = Scale(1, True)
+EXAT = Scale(1_000, False)
+PXAT = Scale(1, False)
 SCALES = {b"EX": EX, b"PX": PX, b"EXAT": EXAT, b"PXAT": PXAT}
 
 
@@ -45,12 +48,14 @@ class Expiry(NamedTuple):
 def read_options(command: str, words: Sequence[bytes], known: Collection[bytes]) -> tuple[list[bytes], Expiry | None]:
     """The flags of SET or GETEX in capitals, and its time. A later time of the same scale wins. Raises Refusal."""
     flags: list[bytes] = []
-    expiry, rest = None, iter(words)
+    expiry = None
+    rest = iter(words)
     for option in map(bytes.upper, rest):
         if option in known:
             flags.append(option)
             continue
-        scale, word = SCALES.get(option), next(rest, None)
+        scale = SCALES.get(option)
+        word = next(rest, None)
         if scale is None or word is None or (expiry is not None and expiry.scale != scale):
             raise Refusal("ERR syntax error")
         expiry = Expiry(command, scale, word)

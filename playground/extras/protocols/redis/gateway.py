@@ -98,7 +98,9 @@ class Job:
     """A command under way."""
 
     def __init__(self, connection: RedisConnection, slot: Slot, plan: Plan) -> None:
-        self.connection, self.slot, self.plan = connection, slot, plan
+        self.connection = connection
+        self.slot = slot
+        self.plan = plan
         self.replies: list[Reply] = [None] * len(plan.steps)
         self.begun = self.ended = self.size = 0
         self.refusal: Refusal | None = None
@@ -180,7 +182,8 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
             self.write(connection, encoded(Refusal(f"ERR Protocol error: {error}"), connection.protocol))
             raise
         if words:
-            kind, key = words[0][:LONGEST_NOTE].upper().decode("latin-1"), b"".join(words[1:2])[:LONGEST_NOTE]
+            kind = words[0][:LONGEST_NOTE].upper().decode("latin-1")
+            key = b"".join(words[1:2])[:LONGEST_NOTE]
             if self.admit(connection, kind, injected, content=key):
                 self._begin(connection, words[0].upper(), words[1:])
         return words is not None
@@ -223,7 +226,8 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
             self.reply(job.connection, job.slot, encoded(reply, job.connection.protocol))
 
     def _begin_step(self, task: Task) -> None:
-        step, store = task.step, self._store
+        step = task.step
+        store = self._store
         place = Place(task.job.connection.server, as_text(step.key))
         if step.access is Access.READ:
             self._ask(place, store.read(place.key), partial(self._was_read, place, task))
@@ -283,7 +287,8 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         if refusal := _refusal(read):
             self._end_change(place, tasks, [refusal] * len(tasks))
             return
-        store, (old, _) = self._store, self._found(read)
+        store = self._store
+        (old, _) = self._found(read)
         new, replies = self._applied(tasks, old)
         then = partial(self._was_changed, place, tasks, tries, replies)
         if all(isinstance(each, Refusal) for each in replies) or (store.swap is not None and new == old):

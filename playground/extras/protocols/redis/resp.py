@@ -66,13 +66,15 @@ class RequestReader:
             if not line.startswith(b"*"):
                 del self._buffer[: len(line)]
                 return inline_words(line.strip())
-            self._count, self._at = _length(line, "multibulk", MOST_WORDS), len(line)
+            self._count = _length(line, "multibulk", MOST_WORDS)
+            self._at = len(line)
         while len(self._words) < self._count:
             if not self._take_word():
                 return None
         words = [bytes(self._buffer[each]) for each in self._words]
         del self._buffer[: self._at]
-        self._at, self._words = 0, []
+        self._at = 0
+        self._words = []
         return words
 
     def _take_word(self) -> bool:
@@ -109,7 +111,8 @@ def _length(line: bytes, what: str, limit: int) -> int:
 
 def inline_words(line: bytes) -> list[bytes]:
     """The words of a line that somebody has typed, with Redis' quotes and escapes."""
-    words, at = [], 0
+    words = []
+    at = 0
     while at < len(line):
         found = WORD.match(line, at)
         if found is None:

@@ -9,7 +9,9 @@ from playground.extras.protocols.redis.facts import CONFIGURATION, OWN_COMMANDS,
 
 COLUMNS = ("command", "carried out as", "difference from Redis 7.0")
 
-READ, SWAP, LISTING = "a read", "a read and a compare-and-set", "a listing, then a read of each key"
+READ = "a read"
+SWAP = "a read and a compare-and-set"
+LISTING = "a listing, then a read of each key"
 NOT_ATOMIC = "It is not atomic across keys."
 NOT_ON_RING = "The ring refuses it."
 PARAMETERS = ", ".join(f"`{each.decode()}`" for each in CONFIGURATION)

@@ -28,7 +28,9 @@ class LostWrites:
     rules = 1
 
     def __init__(self, world: World, service: str) -> None:
-        self._world, self._service, self._findings = world, service, Findings(world)
+        self._world = world
+        self._service = service
+        self._findings = Findings(world)
         self.harm = Harm()
         self._acknowledged: list[Position] = []
         self._logs: dict[str, list[Entry]] = {}
@@ -65,7 +67,8 @@ class LostWrites:
     def _compare_with_log(self, successor: str) -> None:
         """A successor has only the log, so a change that never got there is lost whatever the settings are."""
         if self._server is not None and self._newest is not None and (keys := self._server.unlogged_keys()):
-            key, writer = visible(brief(keys[0].decode(errors="replace"))), self._newest.name
+            key = visible(brief(keys[0].decode(errors="replace")))
+            writer = self._newest.name
             self.harm.lose(len(keys), f"{successor} began with older data", successor)
             sentence = f'{successor} lacks a change of the key "{key}", which {writer} did not write to its log'
             self._findings.add(LOST_WRITE, f"{sentence}; that is a bug in the playground", (successor,))
@@ -86,15 +89,19 @@ class LostWrites:
             self.harm.lost += 1
 
     def _succeed(self, primary: Replication) -> None:
-        self._newest, self._history, self._doomed = primary, primary.history, False
+        self._newest = primary
+        self._history = primary.history
+        self._doomed = False
         if lost := [each for each in self._acknowledged if not self._has(each)]:
             self._acknowledged = [each for each in self._acknowledged if self._has(each)]
             self._report(lost)
 
     def _report(self, lost: list[Position]) -> None:
-        primary, first = self._newest, lost[0]
+        primary = self._newest
+        first = lost[0]
         assert primary is not None, "Somebody has written."
-        writer, settings = first.history.rsplit(".", 2)[0], primary.settings
+        writer = first.history.rsplit(".", 2)[0]
+        settings = primary.settings
         what = f'"{described(self._logs[first.history][first.offset - 1])}"'
         if len(lost) > 1:
             what += f" and {counted(len(lost) - 1, 'later write')}"

@@ -81,7 +81,8 @@ def _stored_value(text: str) -> kv.Value:
 def take_text(rest: deque[bytes]) -> str | None:
     """Take one value of RESP2. An array is written as in `[a, b]`."""
     line, _, after = rest.pop().partition(b"\r\n")
-    mark, word = line[:1], line[1:]
+    mark = line[:1]
+    word = line[1:]
     size = int(word) if mark in (b"$", b"*") else 0
     rest.append(after[size + 2 :] if mark == b"$" and size >= 0 else after)
     if size < 0:
@@ -97,7 +98,9 @@ class RedisClient:
     def __init__(self, nodes: tuple[str, ...], settings: RedisClientSettings) -> None:
         self.acknowledged: list[Position] = []
         """The writes whose replies have arrived in the last turn."""
-        self._nodes, self._timeout, self._server = nodes, settings.timeout, nodes[0]
+        self._nodes = nodes
+        self._timeout = settings.timeout
+        self._server = nodes[0]
         self._queue = deque[Asked]()
         self._number = self._done = 0
         self._effects: list[Effect] = []
@@ -106,7 +109,8 @@ class RedisClient:
         return RedisClientView(server=self._server, done=self._done, waiting=len(self._queue))
 
     def handle(self, event: Event, now: int) -> list[Effect]:
-        self._effects, self.acknowledged = [], []
+        self._effects = []
+        self.acknowledged = []
         match event:
             case Asked():
                 self._queue.append(event)

@@ -25,7 +25,9 @@ class WriteTracer(Tracer):
 
     def __init__(self, trail: Trail, command: kv.Put | kv.CompareAndSet) -> None:
         super().__init__(trail)
-        self.key, self.label, self._words = command.key, label_of(command), tuple(words_of(command))
+        self.key = command.key
+        self.label = label_of(command)
+        self._words = tuple(words_of(command))
         self._number = 0
         self._position: Position | None = None
         self._epoch = 0
@@ -40,7 +42,8 @@ class WriteTracer(Tracer):
         return [name for name in self.trail.running(RedisServer) if self._state(name) and self._state(name).is_primary]
 
     def take(self, turn: Turn) -> None:
-        node, trail = turn.node, self.trail
+        node = turn.node
+        trail = self.trail
         for target, request in sends(turn, Request) if node == trail.client and trail.outcome is None else ():
             if request.words == self._words:
                 self._number = request.number
@@ -52,12 +55,14 @@ class WriteTracer(Tracer):
                 trail.tell_once(("points", node), f"{node} is a replica, and points to {refusal.primary}.", node)
         for target, reply in sends(turn, Reply):
             if (target, reply.number) == (trail.client, self._number) and reply.written is not None:
-                self._position, self._holders[node] = reply.written, None
+                self._position = reply.written
+                self._holders[node] = None
                 trail.tell_write(turn, f"{node} carries out the write, and waits for no replica.")
         self._look_at_server(turn, self._state(node))
 
     def _look_at_server(self, turn: Turn, state: Replication) -> None:
-        node, position = turn.node, self._position
+        node = turn.node
+        position = self._position
         has_it = position is not None and state.log.history_at(position.offset) == position.history
         if has_it and state.is_primary:
             self._epoch = max(self._epoch, state.configuration.epoch)

@@ -58,7 +58,8 @@ class Commands(Collection[str]):
 COMMANDS = Commands()
 
 
-FIRST_PORT, PORTS = 32_768, 28_000
+FIRST_PORT = 32_768
+PORTS = 28_000
 WAITING = frozenset((
     "BLPOP", "BRPOP", "BLMPOP", "BLMOVE", "BRPOPLPUSH", "BZPOPMIN", "BZPOPMAX", "BZMPOP", "XREAD", "XREADGROUP", "WAIT",
 ))  # fmt: skip
@@ -70,7 +71,9 @@ class ClientConnection(Connection):
 
     def __init__(self, opened: SocketOpened, tcp: TcpConnection) -> None:
         super().__init__(opened)
-        self.tcp, self.unpacker, self.requests = tcp, Unpacker(), RequestReader(self.buffer)
+        self.tcp = tcp
+        self.unpacker = Unpacker()
+        self.requests = RequestReader(self.buffer)
         self.asked = deque[tuple[Slot, list[bytes]]]()
         self.has_name = self.has_begun_work = False
 
@@ -84,7 +87,8 @@ class RedisServerGateway(Gateway[ClientConnection]):
         self.acknowledged: list[Position] = []
         """The writes whose replies have arrived in the last turn."""
         self._by_tcp: dict[TcpConnection, ClientConnection] = {}
-        self._server, self._done = "", 0
+        self._server = ""
+        self._done = 0
 
     @property
     def transport(self) -> Transport:
@@ -200,10 +204,12 @@ class RedisServerGateway(Gateway[ClientConnection]):
 
 def _learn_name(connection: ClientConnection, words: list[bytes]) -> None:
     """Reports call a client by the name that it has set, or else by its library."""
-    start, name = [each.upper() for each in words[1:-1]], words[-1][:LONGEST_NOTE].decode("latin-1")
+    start = [each.upper() for each in words[1:-1]]
+    name = words[-1][:LONGEST_NOTE].decode("latin-1")
     is_library = start == [b"SETINFO", b"LIB-NAME"] and not connection.has_name
     if (start == [b"SETNAME"] or is_library) and name and name.isascii() and name.isprintable():
-        connection.client, connection.has_name = name, not is_library
+        connection.client = name
+        connection.has_name = not is_library
 
 
 def primary_of(world: World, service: str) -> str:

@@ -40,7 +40,8 @@ class EngineProcess:
     """It starts with the first question, and is killed when this object is dropped."""
 
     def __init__(self, node: str, settings: RedisSettings, seed: str, booted_at: int) -> None:
-        self._node, self._argument = node, (settings, seed, booted_at)
+        self._node = node
+        self._argument = (settings, seed, booted_at)
         self._questions: list[bytes] = []
         self._child: fresh.Child | None = None
 

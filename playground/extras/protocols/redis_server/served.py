@@ -8,7 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-NUMBER, SIZE, YES_OR_NO = r"[0-9]{1,18}", r"-?[0-9]{1,18}([kmg]?b?)", "yes|no"
+NUMBER = r"[0-9]{1,18}"
+SIZE = r"-?[0-9]{1,18}([kmg]?b?)"
+YES_OR_NO = "yes|no"
 POLICIES = "noeviction|volatile-ttl|(volatile|allkeys)-(lru|lfu|random)"
 
 

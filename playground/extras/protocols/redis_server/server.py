@@ -53,7 +53,8 @@ DUE = "due"
 TCP_KEEPALIVE = 300 * SECOND
 """Redis' default. It then probes three times, a third of this time apart."""
 LONGEST_WAIT = 3_600 * SECOND
-SLOW_RESTARTS, LONGEST_LOADING = 0.5, 1 * SECOND
+SLOW_RESTARTS = 0.5
+LONGEST_LOADING = 1 * SECOND
 """Redis accepts connections before it has read its data. So many restarts take a noticeable time for that."""
 
 
@@ -61,15 +62,19 @@ class RealClient:
     """The connection of a gateway."""
 
     def __init__(self, number: int, connection: Connection) -> None:
-        self.number, self.connection, self.unpacker = number, connection, Unpacker()
+        self.number = number
+        self.connection = connection
+        self.unpacker = Unpacker()
 
 
 class SimulatedClient:
     """A client node that sends plain messages. `unanswered` are the numbers of its requests."""
 
     def __init__(self, number: int, node: str) -> None:
-        self.number, self.node = number, node
-        self.last, self.unanswered = 0, deque[int]()
+        self.number = number
+        self.node = node
+        self.last = 0
+        self.unanswered = deque[int]()
 
 
 class RedisServer(WallClock):
@@ -78,8 +83,12 @@ class RedisServer(WallClock):
     def __init__(
         self, name: str, nodes: tuple[str, ...], settings: RedisSettings, seed: str = "", loads_slowly: bool = False
     ) -> None:
-        self._loads_slowly, self._is_loading = loads_slowly, False
-        self._name, self._nodes, self._settings, self._seed = name, nodes, settings, seed
+        self._loads_slowly = loads_slowly
+        self._is_loading = False
+        self._name = name
+        self._nodes = nodes
+        self._settings = settings
+        self._seed = seed
         self._effects: list[Effect] = []
         self._orders: Orders = []
         self._clients: dict[int, RealClient | SimulatedClient] = {}
@@ -124,7 +133,8 @@ class RedisServer(WallClock):
     def view(self) -> RedisView:
         if (state := self.replication) is None:
             return RedisView()
-        who, log = state.configuration, state.log
+        who = state.configuration
+        log = state.log
         counts = len(log), log.synced, len(self._clients), self._blocked
         return RedisView("primary" if state.is_primary else "replica", who.epoch, who.primary, *counts)
 
@@ -208,7 +218,9 @@ class RedisServer(WallClock):
     # ------------------------------------------------------------ the engine
 
     def _run_engine(self, now: int, is_due: bool) -> None:
-        state, orders, self._orders = self._state, self._orders, []
+        state = self._state
+        orders = self._orders
+        self._orders = []
         closed = [each.connection for each in orders if type(each) is Close]
         if self._engine is None and len(orders) > len(closed):
             self._engine = EngineProcess(self._name, self._settings, self._seed, self.epoch + self._booted_at)
@@ -224,17 +236,21 @@ class RedisServer(WallClock):
             self._close(each)
 
     def _unloaded(self) -> list[Load]:
-        log, (replacements, loaded) = self._state.log, self._loaded
+        log = self._state.log
+        (replacements, loaded) = self._loaded
         if replacements != log.replacements:
             return [Load(log.entries, is_whole=True)]
         return [Load(log.entries[loaded:], is_whole=False)] if loaded < len(log) else []
 
     def _ask(self, engine: EngineProcess, now: int, orders: Orders) -> None:
-        state, unix_time = self._state, self.epoch + now + self.wall_offset
-        result, self._asked_at = engine.ask(unix_time, orders), unix_time
+        state = self._state
+        unix_time = self.epoch + now + self.wall_offset
+        result = engine.ask(unix_time, orders)
+        self._asked_at = unix_time
         if result.writes:
             state.write(result.writes, unix_time)
-        self._loaded, self._blocked = (state.log.replacements, len(state.log)), result.blocked
+        self._loaded = (state.log.replacements, len(state.log))
+        self._blocked = result.blocked
         for each in result.outputs:
             self._deliver(each)
         # A timer that comes too early costs less than moving it in each turn.

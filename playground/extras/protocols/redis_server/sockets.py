@@ -16,7 +16,8 @@ class Sockets:
     """It adds to the list `effects`. Packets wait for the machine's disk. Times are microseconds."""
 
     def __init__(self, rng: RandomStream, effects: list[Effect]) -> None:
-        self.transport, self.effects = Transport(rng), effects
+        self.transport = Transport(rng)
+        self.effects = effects
         self._touched: dict[Connection, None] = {}
         self._timer: int | None = None
 
@@ -54,9 +55,11 @@ class Sockets:
         return list(self._touched)
 
     def flush(self, now: int) -> None:
-        touched, self._touched = self._touched, {}
+        touched = self._touched
+        self._touched = {}
         self.effects += self.transport.output(now, touched)
         due = min((each.due for each in touched if each.due is not None), default=None)
         if due is not None and (self._timer is None or due < self._timer):
-            self._timer, wait = due, max(1, due - now)
+            self._timer = due
+            wait = max(1, due - now)
             self.effects.append(SetTimer(RETRANSMIT, wait, wait))

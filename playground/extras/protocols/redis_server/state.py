@@ -17,7 +17,8 @@ if TYPE_CHECKING:
 
 
 class RedisState(ServiceState):
-    title, term_noun = "Redis", "epoch"
+    title = "Redis"
+    term_noun = "epoch"
     has_leaders = lists_leaders = True
     blocking = ("call",)
     refusals = ("ERR", "WRONGTYPE", "NOSCRIPT", "EXECABORT")
@@ -56,7 +57,8 @@ class RedisState(ServiceState):
 
     @property
     def status(self) -> Status:
-        servers, primary = self.servers, self.leader
+        servers = self.servers
+        primary = self.leader
         if len(primaries := [each.node for each in self.leaders if each.works]) > 1:
             sentence = f"{listed(sorted(primaries), 3)} each act as primary; {primary} has the newest epoch."
             return Status(Health.DEGRADED, "two primaries", sentence)

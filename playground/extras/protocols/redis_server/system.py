@@ -71,7 +71,8 @@ class RedisMessaging(Messaging):
 
 class RedisInspection(Inspection):
     roles = ("primary", "replica")
-    state, narrator = RedisState, RedisNarrator
+    state = RedisState
+    narrator = RedisNarrator
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
         views = ((name, world.view(name, service)) for name in world.names)

@@ -129,17 +129,20 @@ class KeeperGateway(Gateway[KeeperConnection]):
             self._request(connection, Reader(frame))
         else:
             request = protocol.read_connect(Reader(frame), self.name)
-            connection.session_id, connection.asked_at = request.session_id, self.now
+            connection.session_id = request.session_id
+            connection.asked_at = self.now
             self._open(connection, request)
         return True
 
     def _open(self, connection: KeeperConnection, first: Record) -> None:
-        connection.channel, connection.takes_requests = self._channels.connect(connection.peer), False
+        connection.channel = self._channels.connect(connection.peer)
+        connection.takes_requests = False
         self.expect(connection)
         self._send(connection, first)
 
     def _request(self, connection: KeeperConnection, read: Reader) -> None:
-        xid, code = read.integer(), read.integer()
+        xid = read.integer()
+        code = read.integer()
         if code in (Op.SET_WATCHES, Op.SET_WATCHES_2):
             self._send(connection, protocol.read_watches(code, read))
             code = Op.PING  # The server does not answer this; its pong says that the watches are set.
@@ -149,7 +152,8 @@ class KeeperGateway(Gateway[KeeperConnection]):
             return
         if code == Op.SASL:
             self.lacks("sasl", instead="there are no accounts; connect without SASL")
-        kind, content = KINDS.get(code, ""), read.peek(TELLING)
+        kind = KINDS.get(code, "")
+        content = read.peek(TELLING)
         if not self.admit(connection, kind, lambda error: protocol.frame(xid, 0, Error[error]), content=content):
             return
         try:
@@ -206,14 +210,18 @@ class KeeperGateway(Gateway[KeeperConnection]):
 
     def _connected(self, connection: KeeperConnection, response: ConnectResponse) -> None:
         """Without a session id, the response says that the session has expired."""
-        waited, session_id = self.now - self._waits_since(connection), response.session_id or connection.session_id
+        waited = self.now - self._waits_since(connection)
+        session_id = response.session_id or connection.session_id
         if waited >= PATIENCE and session_id:
             self.experiences[f"session {session_id:#x}"].note_wait(waited)
-        connection.timeout, connection.takes_requests = response.timeout, True
+        connection.timeout = response.timeout
+        connection.takes_requests = True
         if response.session_id:
-            connection.session_id, connection.client = response.session_id, f"session {response.session_id:#x}"
+            connection.session_id = response.session_id
+            connection.client = f"session {response.session_id:#x}"
             if response.timeout < SHORTEST_SESSION:
-                own, least = write_duration(response.timeout), write_duration(SHORTEST_SESSION)
+                own = write_duration(response.timeout)
+                least = write_duration(SHORTEST_SESSION)
                 what = f"a session timeout of {own}, and ZooKeeper would raise it to {least}"
                 self.experiences[connection.client].unreal_timeout = what
         self.reply(connection, connection.slots[0], protocol.connect_frame(response))

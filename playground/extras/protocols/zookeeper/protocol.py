@@ -112,20 +112,19 @@ class Request(NamedTuple):
 
 def read_connect(read: Reader, client: str) -> messages.ConnectRequest:
     """The first frame of a connection. Clients before 3.4 do not say whether they accept a read-only server."""
-    _version, zxid, timeout, session_id, password = (
-        read.integer(),
-        read.long(),
-        read.integer(),
-        read.long(),
-        read.text(),
-    )
+    _version = read.integer()
+    zxid = read.long()
+    timeout = read.integer()
+    session_id = read.long()
+    password = read.text()
     read_only = read.has_more and read.flag()
     return messages.ConnectRequest(client, session_id, password, timeout * MS, zxid_of(zxid), read_only)
 
 
 def read_watches(code: int, read: Reader) -> messages.SetWatches:
     """The watches that a client sets again on a new connection."""
-    zxid, kinds = zxid_of(read.long()), WATCH_KINDS[: 3 if code == Op.SET_WATCHES else None]
+    zxid = zxid_of(read.long())
+    kinds = WATCH_KINDS[: 3 if code == Op.SET_WATCHES else None]
     watches = (messages.SetWatch(kind, path) for kind in kinds for path in read.vector(read.text))
     return messages.SetWatches(zxid, tuple(each for each in watches if not why_not(each.path)))
 
@@ -153,7 +152,9 @@ def _parts(read: Reader, part: Callable[[int, Reader], T]) -> tuple[tuple[int, .
     codes: list[int] = []
     parts: list[T] = []
     while True:
-        code, is_done, _error = read.integer(), read.flag(), read.integer()
+        code = read.integer()
+        is_done = read.flag()
+        _error = read.integer()
         if is_done:
             return tuple(codes), tuple(parts)
         codes.append(code)
@@ -164,7 +165,8 @@ def _part_of_multi_read(code: int, read: Reader) -> commands.GetData | commands.
     """ZooKeeper ignores the flag that asks for a watch here (MultiOperationRecord.deserialize)."""
     if code not in (Op.GET_DATA, Op.GET_CHILDREN):
         raise Declined(Error.UNIMPLEMENTED)
-    path, _watch = read.text(), read.flag()
+    path = read.text()
+    _watch = read.flag()
     return commands.GetData(path) if code == Op.GET_DATA else commands.GetChildren(path)
 
 
@@ -174,7 +176,10 @@ _Change = commands.Create | commands.Delete | commands.SetData | commands.Check
 def _change(code: int, read: Reader) -> _Change:
     match code:
         case Op.CREATE | Op.CREATE_2 | Op.CREATE_CONTAINER | Op.CREATE_TTL:
-            path, data, acl, flags = read.text(), read.data(), read.vector(read.acl), read.integer()
+            path = read.text()
+            data = read.data()
+            acl = read.vector(read.acl)
+            flags = read.integer()
             ttl = read.long() * MS if code == Op.CREATE_TTL else 0
             if flags not in range(len(MODES)) or not MODES[flags].allows(ttl):
                 raise Declined(Error.BADARGUMENTS)
@@ -189,7 +194,9 @@ def _change(code: int, read: Reader) -> _Change:
 
 
 def _auth(read: Reader) -> Sendable:
-    _kind, scheme, credentials = read.integer(), read.text(), read.text()
+    _kind = read.integer()
+    scheme = read.text()
+    credentials = read.text()
     return commands.AddAuth(scheme, credentials)
 
 
@@ -205,7 +212,8 @@ def _watcher_type(read: Reader) -> tuple[str, ...]:
 
 
 def _remove_watches(read: Reader) -> Operation:
-    path, kinds = read.text(), _watcher_type(read)
+    path = read.text()
+    kinds = _watcher_type(read)
     if kinds == WATCH_KINDS:
         return commands.RemoveWatches(path)
     return commands.RemoveWatchesOfKinds(path, kinds)
@@ -256,7 +264,8 @@ def event_frame(event: messages.WatchEvent) -> bytes:
 
 def reply_frame(request: Request, reply: messages.Reply, epoch: int = 0) -> bytes:
     """A multi that has failed has no error in its header, but one for each of its parts. `epoch` as in `jute.stat`."""
-    xid, zxid = request.xid, reply.zxid.number
+    xid = request.xid
+    zxid = reply.zxid.number
     if isinstance(reply.result, messages.MultiResult):
         return frame(xid, zxid, body=_multi_result(request.codes, reply.result, epoch))
     if isinstance(reply.result, messages.ReadsAre):

@@ -55,7 +55,8 @@ def _configuration(status: Status) -> str:
 
 
 def _watches(status: Status) -> str:
-    sessions, paths = len(dict(status.watches)), len({path for _, path in status.watches})
+    sessions = len(dict(status.watches))
+    paths = len({path for _, path in status.watches})
     return f"{sessions} connections watching {paths} paths\nTotal watches:{len(status.watches)}\n"
 
 

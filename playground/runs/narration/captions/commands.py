@@ -176,7 +176,8 @@ def _on_nodes(command: OnNodes, naming: Naming) -> str:
 
 
 def _on_links(command: OnLinks, naming: Naming) -> str:
-    sources, targets = naming.group(command.sources), naming.group(command.targets)
+    sources = naming.group(command.sources)
+    targets = naming.group(command.targets)
     way = f"between {sources} and {targets}" if command.both else f"from {sources} to {targets}"
     if command.both and command.sources == command.targets == (Some(Choice.EVERYONE),):
         way = "on all links"
@@ -190,8 +191,10 @@ def _on_links(command: OnLinks, naming: Naming) -> str:
 
 
 def _request(ask: Ask, naming: Naming) -> str:
-    written, client = write(Ask(ask.request, reach=ask.reach)), naming.name(ask.client) if ask.client else "a client"
-    template, nodes = REQUESTS.get(verb_of(ask.request)), naming.group(nodes_of(ask.request))
+    written = write(Ask(ask.request, reach=ask.reach))
+    client = naming.name(ask.client) if ask.client else "a client"
+    template = REQUESTS.get(verb_of(ask.request))
+    nodes = naming.group(nodes_of(ask.request))
     words, flags = _split(written)
     if template is None or ("{nodes}" in template and not nodes and verb_of(ask.request) != "add node"):
         # The verb `call` only wraps a command of the server's own protocol.

@@ -197,7 +197,9 @@ def _fact(call: Call, naming: Naming, holds: bool) -> str:
 
 
 def _comparison(comparison: ValueComparison, naming: Naming) -> str:
-    left, operator, right = comparison.left, comparison.operator, comparison.right
+    left = comparison.left
+    operator = comparison.operator
+    right = comparison.right
     if isinstance(left, Call) and isinstance(right, Constant) and (count := _count(left, operator, right, naming)):
         return count
     if isinstance(left, Call) and (_is_role(left) or left.function in PLACES) and operator == "!=":

@@ -24,7 +24,8 @@ def captions_so_far(
     """As of the session's moment, which may be earlier than the script's. `foreseen` has nodes of names yet to come."""
     ended = [at for at in script.ended_at if at <= session.world.now]
     lets = [(place, each.step.name) for place, each in enumerate(lines) if isinstance(each.step, Let)]
-    given, names = named(dict(script.names)), [name for _, name in lets]
+    given = named(dict(script.names))
+    names = [name for _, name in lets]
     nodes = {
         name: tuple(given[name] if place < len(ended) else foreseen.get(name, ()))
         for place, name in lets
@@ -34,7 +35,9 @@ def captions_so_far(
     resolved = {
         (each.at, each.typed): each.text for each in session.interventions if each.typed and each.at in instants
     }
-    done, failed, skipped = [], {each.line for each in script.claims if not each.held}, set()
+    done = []
+    failed = {each.line for each in script.claims if not each.held}
+    skipped = set()
     for place, (at, line) in enumerate(zip(ended, lines, strict=False)):
         actions = line.step.actions if isinstance(line.step, Now | At | After) else ()
         if len(actions) == 1 and (text := resolved.get((at, write(actions[0].command)))):

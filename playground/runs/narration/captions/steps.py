@@ -58,7 +58,9 @@ def captions(
     `nodes` are those that the names of `let` are known to denote. `done` has, by the place of a step, its only command
     as it was carried out. With these, the captions name the nodes.
     """
-    naming, nodes, done = Naming(services), nodes or {}, done or {}
+    naming = Naming(services)
+    nodes = nodes or {}
+    done = done or {}
     names: dict[str, _Name] = {}
     found: list[Caption] = []
     for place, step in enumerate(steps):
@@ -131,7 +133,8 @@ def _as_done(step: Step, done: Command | None, naming: Naming) -> Step:
     if done is None or not isinstance(step, Now | At | After):
         return step
     action = step.actions[0]
-    typed, nodes = action.command, concerned(done)
+    typed = action.command
+    nodes = concerned(done)
     if isinstance(typed, OnNodes) and any(not isinstance(who, Named) or who.name == IT for who in typed.nodes):
         if len(nodes) == 1 and isinstance(typed.nodes[0], InRole | PlaceSelector):
             nodes = (Named(naming.group(nodes) + _aside(naming.group(typed.nodes))),)

@@ -99,7 +99,9 @@ class ActionFollower(BaseFollower):
     def _reopen(self) -> None:
         self._trail.begin_anew()
         self.is_over = self._has_reacted = self._has_told_cut = False
-        self._commands, self._acted_at, self._awaited = len(self._session.interventions), self._trail.world.now, ""
+        self._commands = len(self._session.interventions)
+        self._acted_at = self._trail.world.now
+        self._awaited = ""
         self._lost.clear()
 
     def _notice_commands(self) -> None:
@@ -147,7 +149,8 @@ class ActionFollower(BaseFollower):
 
     def look(self) -> None:
         """Tell what no observation shows: that the reaction has ended, or what it waits for."""
-        trail, reaction = self._trail, self._reaction
+        trail = self._trail
+        reaction = self._reaction
         self._end_faults()
         self._notice_commands()
         if self.is_over:
@@ -178,7 +181,8 @@ class ActionFollower(BaseFollower):
 
     def _rest(self, unfinished: str) -> None:
         self._trail.tell_once(unfinished, unfinished, tone="waiting")
-        self._awaited, self._rests_after = unfinished, len(self.steps)
+        self._awaited = unfinished
+        self._rests_after = len(self.steps)
 
     def followed(self, steps: int | None = None) -> Followed:
         """The walk now, with only its first `steps` steps if that is given, and no packet of a later step."""

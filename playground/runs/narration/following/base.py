@@ -56,7 +56,9 @@ class BaseFollower:
         """Whether the reaction has finished or come to rest, so that the next step may well be the outcome."""
         self.turns: dict[int, Turn] = {}
         """By the place of a step: the turn in which it was told, if it was told in one."""
-        self._session, self._trail, self._tracer = session, trail, tracer
+        self._session = session
+        self._trail = trail
+        self._tracer = tracer
         self._ending = Ending(session, monitor, trail.service) if monitor is not None else None
         self._faults: dict[Fault, bool] = {}
         self._exits: list[Fault] = []
@@ -157,7 +159,8 @@ class BaseFollower:
             self._tell_loss(observation)
 
     def _take(self, turn: Turn) -> None:
-        trail, told = self._trail, len(self.steps)
+        trail = self._trail
+        told = len(self.steps)
         trail.turning = turn.node
         self._tracer.take(turn)
         trail.tell_gathered()
@@ -180,8 +183,10 @@ class BaseFollower:
         if self._faults and isinstance(self._tracer, Reaction):
             self._trail.begin_anew()
             self._tracer.notice_action()
-        faults, self._faults = worth_telling(self._faults), {}
-        world, clients = self._session.world, self._session.spec.clients
+        faults = worth_telling(self._faults)
+        self._faults = {}
+        world = self._session.world
+        clients = self._session.spec.clients
         servers = [name for name in world.names if name not in clients] if faults else []
         exits = self._exits
         self._exits = []
@@ -202,7 +207,8 @@ class BaseFollower:
         """Copies of a message that are lost one after the other share a step, and a link's losses are told once."""
         if lost.service != self._trail.service or self._trail.is_repeating:
             return
-        label, steps = self._tracer.carried(lost.source, lost.target, lost.message), self._trail.steps
+        label = self._tracer.carried(lost.source, lost.target, lost.message)
+        steps = self._trail.steps
         if label is None or lost.source == lost.target or (lost.source, lost.target) in self._lost:
             return
         self._lost.add((lost.source, lost.target))
@@ -213,7 +219,8 @@ class BaseFollower:
             self._losses = []
         self._losses.append(lost)
         self._loss_step = len(steps), label
-        sources, targets = sorted({it.source for it in self._losses}), sorted({it.target for it in self._losses})
+        sources = sorted({it.source for it in self._losses})
+        targets = sorted({it.target for it in self._losses})
         why = LOSSES.get(lost.reason, lost.reason).format(targets=listed(targets), be="are" if targets[1:] else "is")
         text = f'The message "{label}" from {listed(sources)} does not reach {listed(targets)}: {why}.'
         steps.append(Step(self._losses[0].at, text, "waiting", (*sources, *targets)))
@@ -227,7 +234,8 @@ class BaseFollower:
 
     def carriers(self, sent_before: int | None = None) -> tuple[Carrier, ...]:
         """The packets under way that the steps speak of."""
-        world, found = self._session.world, []
+        world = self._session.world
+        found = []
         room = LONGEST_MESSAGE_NAME if isinstance(self._tracer, Reaction) else LONGEST_LABEL
         for packet in world.agenda.packets():
             if sent_before is not None and packet.sent >= sent_before:
@@ -239,7 +247,8 @@ class BaseFollower:
         return tuple(found)
 
     def _latest(self) -> Step | None:
-        steps, session = self._trail.steps, self._session
+        steps = self._trail.steps
+        session = self._session
         if not steps or (self.is_over and self._ended != (session.world.now, len(session.interventions))):
             return None
         if steps[-1].text == self._awaited and (unfinished := self._tracer.unfinished()) != self._awaited:
@@ -247,7 +256,8 @@ class BaseFollower:
         return steps[-1] if steps[-1].text == self._awaited or session.world.now - steps[-1].at <= PATIENCE else None
 
     def _followed(self, title: str, remarks: Sequence[Remark], steps: int | None) -> Followed:
-        trail, tracer = self._trail, self._tracer
+        trail = self._trail
+        tracer = self._tracer
         told = tuple(trail.steps[:steps])
         is_whole = len(told) == len(trail.steps)
         return Followed(

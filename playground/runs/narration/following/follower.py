@@ -43,7 +43,8 @@ class MessageTracer(Tracer):
     def take(self, turn: Turn) -> None:
         if self.trail.outcome is not None or (cause := self._cause(turn)) is None:
             return
-        node, targets = turn.node, dict[str, list[str]]()
+        node = turn.node
+        targets = dict[str, list[str]]()
         for effect in turn.effects:
             if type(effect) is Send and self._system.messaging.payload(effect.message) is not None:
                 self._under_way.append((node, effect.target, effect.message))
@@ -94,7 +95,8 @@ class Follower(BaseFollower):
         assert ask.client is not None, "A request that was sent names its client."
         assert ask.service is not None, "A request that was sent names its service."
         self.request_id = request_id
-        self._ask, self._system = ask, session.system(ask.service)
+        self._ask = ask
+        self._system = session.system(ask.service)
         self._title = write(Ask(ask.request, reach=ask.reach))
         trail = Trail(session.world, ask.service, ask.client, request_id, ask.request)
         super().__init__(session, trail, MessageTracer(trail, self._system, verb_of(ask.request)), monitor)
@@ -116,9 +118,12 @@ class Follower(BaseFollower):
             self._look_for_loss()
 
     def _take(self, turn: Turn) -> None:
-        trail, event = self._trail, turn.event
+        trail = self._trail
+        event = turn.event
         if type(event) is Asked and event.request_id == self.request_id:
-            trail.client, trail.command, self._has_begun = turn.node, event.command, True
+            trail.client = turn.node
+            trail.command = event.command
+            self._has_begun = True
             self._tracer = following_of(self._system).tracer(trail) or self._tracer
         if not self._has_begun or trail.machine(turn.node) is None:
             return
@@ -136,7 +141,8 @@ class Follower(BaseFollower):
 
     def look(self) -> None:
         """Tell what no observation shows: the client's answer, and that a story has come to rest."""
-        trail, session = self._trail, self._session
+        trail = self._trail
+        session = self._session
         if self.is_over:
             return
         self._end_faults()
@@ -164,7 +170,8 @@ class Follower(BaseFollower):
 
     def _look_for_loss(self) -> None:
         """No step keeps its tick for a write that is gone."""
-        trail, client = self._trail, self._trail.client
+        trail = self._trail
+        client = self._trail.client
         if self.is_over:
             return
         has_written = self._answer.tone != "bad" and self._tracer.is_write and trail.outcome not in (None, Ok(False))
@@ -187,15 +194,18 @@ class Follower(BaseFollower):
     def _tell_outcome(self, outcome: Record, at: int) -> None:
         trail = self._trail
         trail.end_gathering()
-        trail.outcome, client = outcome, trail.client
+        trail.outcome = outcome
+        client = trail.client
         took = round(at, -3) - round(self.began, -3)  # It must agree with the steps' times, which are rounded.
         after = f" after {lasting(took)}" if took else ""
         tone: Tone = "bad"
         if isinstance(outcome, Failed):
-            answer, text = "failed", f"The request fails{after}, and has changed nothing: {in_all(outcome.reason)}."
+            answer = "failed"
+            text = f"The request fails{after}, and has changed nothing: {in_all(outcome.reason)}."
         elif isinstance(outcome, Unknown):
             reason = in_all(outcome.reason)
-            answer, text = "unknown", f"{client} gives up{after}, and cannot know the outcome: {reason}."
+            answer = "unknown"
+            text = f"{client} gives up{after}, and cannot know the outcome: {reason}."
             if (is_down := not trail.world.node(client).up) or outcome.reason == CLIENT_WENT_DOWN.format(client):
                 text = f"{client} {'is down' if is_down else 'has restarted'}, and does not know the outcome."
         else:
@@ -205,7 +215,8 @@ class Follower(BaseFollower):
                 tone = self._tracer.assurance()
                 if tone == "good" and (liars := trail.liars(sorted(self._tracer.holders()))):
                     disks = "disks lie" if liars[1:] else "disk lies"
-                    tone, meaning = "waiting", f"A power loss can still take it from {listed(liars, 5)}, whose {disks}."
+                    tone = "waiting"
+                    meaning = f"A power loss can still take it from {listed(liars, 5)}, whose {disks}."
             elif not any(each.tone == "bad" for each in trail.steps):
                 tone = "waiting" if self._tracer.is_doubtful else "good"
             is_blind = self._tracer.is_write and answer == ONLY_SENT
@@ -230,7 +241,8 @@ class Follower(BaseFollower):
 
     def followed(self, steps: int | None = None) -> Followed:
         """The request now, with only its first `steps` steps if that is given, and no packet of a later step."""
-        trail, tracer = self._trail, self._tracer
+        trail = self._trail
+        tracer = self._tracer
         own = Remark(trail.client, f"{tracer.label}: {self._answer.text}".removeprefix(": "), self._answer.tone)
         remarks = [own, *(each for each in tracer.remarks() if each.node != trail.client)]
         if self.is_lost and remarks[1:] and all(each.tone == "good" for each in remarks[1:]):

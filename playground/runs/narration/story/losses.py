@@ -20,7 +20,8 @@ class Losses:
     """Call `tell` now and then."""
 
     def __init__(self, harm: Harm, narrator: Narrator) -> None:
-        self._harm, self._narrator = harm, narrator
+        self._harm = harm
+        self._narrator = narrator
         self.marks: deque[int] = deque(maxlen=MOST_MARKS)
         """The latest instants at which there was a new cause for alarm."""
         self._seen = self._marked = 0
@@ -36,7 +37,8 @@ class Losses:
 
     def tell(self, now: int) -> None:
         """Say what is new. The first alarm of each kind is an outcome, so that time stands on it."""
-        harm, say = self._harm, self._narrator.say
+        harm = self._harm
+        say = self._narrator.say
         ever_lost = harm.lost + harm.regained
         self._seen = ever_lost + harm.stale
         if harm.alarms > self._marked:
@@ -48,7 +50,8 @@ class Losses:
             why = ": " if harm.with_cause >= count else ", the latest because "
             text = f"{writes} {'is' if count == 1 else 'are'} lost{why}{harm.cause}."
             say(text, harm.nodes, Health.DOWN, not self._lost, kind=LineKind.DATA_LOST)
-            self._lost, self._lost_at = ever_lost, now
+            self._lost = ever_lost
+            self._lost_at = now
         if count := harm.regained - self._regained:
             them = "it" if count == 1 else "them"
             say(f"{counted(count, 'lost write')} came back from a server that had kept {them}.")

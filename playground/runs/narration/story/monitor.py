@@ -43,7 +43,8 @@ class Monitor:
         A `listener` gets each line at once, and in place of the story. So no lines are joined or left out.
         """
         self._listener = listener
-        self._world, self._spec = world, spec
+        self._world = world
+        self._spec = spec
         self.is_production = spec.production
         self.skips_start = spec.script_rules
         self.first_nodes = world.names
@@ -104,7 +105,8 @@ class Monitor:
     def lane(self, service: str) -> Sequence[tuple[int, Health]]:
         """The instants at which the service's health changed, each with the health from then on."""
         watched = self.services[service]
-        lane, health = watched.timeline.healths, watched.status().health
+        lane = watched.timeline.healths
+        health = watched.status().health
         if lane and lane[-1][1] is health:
             return tuple(lane)
         changes = (*lane, *watched.while_idle(), (self._world.now, health))
@@ -179,10 +181,12 @@ class Monitor:
         return not self._world.is_exiting and not is_void(fault, self._world)
 
     def _end_command(self) -> None:
-        links, self._links = worth_telling(self._links), {}
+        links = worth_telling(self._links)
+        self._links = {}
         if links:
             self.tell(action_line(self._world.now, links, self._servers()))
-        before, self._load = self._load, load_of(self._world, self._spec)
+        before = self._load
+        self._load = load_of(self._world, self._spec)
         if self._load != before:
             self.episode.note_action(self._world.now)
             level = "the usual level" if self._load == 1 else f"{self._load:g} times the usual"
@@ -193,7 +197,8 @@ class Monitor:
         return [name for name in self._world.names if name not in self._clients]
 
     def _tell_of(self, at: int, fault: Fault) -> None:
-        done, trigger = self._faults, self._world.firing
+        done = self._faults
+        trigger = self._world.firing
         is_same_moment = bool(self._lines) and (self._lines[-1].at, self._trigger) == (at, trigger)
         if done and is_same_moment and continues(done[-1], fault):
             self._lines.pop()
@@ -201,7 +206,8 @@ class Monitor:
         else:
             done = []
         self.tell(fired(action_line(at, [*done, fault], self._servers()), trigger))
-        self._faults, self._trigger = [*done, fault], trigger
+        self._faults = [*done, fault]
+        self._trigger = trigger
 
 
 def _sets_link_fault(seen: Observation) -> bool:

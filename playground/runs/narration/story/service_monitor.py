@@ -45,7 +45,8 @@ START = 3_000_000
 RECOVERY = {Stage.DONE: 3_000_000, Stage.WORKING: 10_000_000}
 """By the stage of its servers: how long a service that recovers by itself may leave clients unserved (us)."""
 
-CALM_LOOK, CLOSE_LOOK = 100_000, 20_000
+CALM_LOOK = 100_000
+CLOSE_LOOK = 20_000
 """The time between two routine looks at a service (us), and that during an episode or soon after a fault."""
 
 
@@ -66,8 +67,11 @@ class ServiceMonitor:
 
     def __init__(self, monitor: RunMonitor, timeline: Timeline, workload: WorkloadSpec | None, watcher: object) -> None:
         servers = timeline.servers
-        self._world, self._name, self._clients = servers.world, servers.service, servers.clients
-        self.timeline, self.system = timeline, system_of(timeline.spec.kind)
+        self._world = servers.world
+        self._name = servers.service
+        self._clients = servers.clients
+        self.timeline = timeline
+        self.system = system_of(timeline.spec.kind)
         self.narrator = narrator_of(self.system, timeline, monitor.tell)
         self.meter = ServiceMeter(timeline, workload, monitor.skips_start)
         self.requests = RecentRequests(self.meter)
@@ -83,7 +87,8 @@ class ServiceMonitor:
         """The status at the last look, which costs nothing to read."""
         self._cues = frozenset(rule.id for rule in self.narrator.cues)
         self._timer = self.narrator.timer
-        self._next_look, self._last_seen = 0, self._world.now
+        self._next_look = 0
+        self._last_seen = self._world.now
         self._disturbed_at: int | None = None
         """The instant of a fault that no look has followed yet."""
         self._outage: int | None = None
@@ -140,14 +145,17 @@ class ServiceMonitor:
     def while_idle(self) -> Iterator[tuple[int, Health]]:
         """The health at the looks that a pause in the turns has left out. Only the clients' waits change in one."""
         if self._disturbed_at is None:
-            state, begin = self.state(), self._last_seen
-            status, longest = self.narrator.status(state), max(SILENCE, self.meter.patience)
+            state = self.state()
+            begin = self._last_seen
+            status = self.narrator.status(state)
+            longest = max(SILENCE, self.meter.patience)
             for at in range(begin, min(self._world.now, begin + longest + 2 * CALM_LOOK), CALM_LOOK):
                 yield at, self._with_clients(state, status, at).health
 
     def _disturb(self, seen: Observation) -> None:
         """A fault is reported before it has an effect. The look comes after the command, or with the next turn."""
-        self._faults, self._last_fault = self._faults + 1, seen.at
+        self._faults = self._faults + 1
+        self._last_fault = seen.at
         self._next_look = seen.at + 1
         if self._disturbed_at is None:
             self._disturbed_at = seen.at
@@ -165,8 +173,10 @@ class ServiceMonitor:
 
     def look(self, turn: Turn | None = None) -> None:
         """Bring the story and the lane up to date. `turn` is the cue, if there is one."""
-        now, state = self._world.now, self.state()
-        self.narrator.is_expecting, self._leader = False, self.timeline.leader
+        now = self._world.now
+        state = self.state()
+        self.narrator.is_expecting = False
+        self._leader = self.timeline.leader
         self.narrator.narrate(state, turn)
         status = self.latest = self._assess(state)
         if not (self._has_started or status.is_starting) and self._monitor.episode.since is None:
@@ -193,7 +203,8 @@ class ServiceMonitor:
 
         It is not told right after a command, which would seem to be its cause and may well be its cure.
         """
-        requests, patience = self.requests, self.meter.patience
+        requests = self.requests
+        patience = self.meter.patience
         is_long = status.stalled >= LONG * patience and self._world.now - self._last_fault >= patience
         if self._outage is None and status.headline == OUTAGE and is_long:
             self._outage = requests.succeeded
@@ -342,7 +353,8 @@ class ServiceMonitor:
             if status.is_starting and status.headline == RECOVERING:
                 status = replace(status, headline="starting")
         if len(status.headline) > HEADLINE or len(status.sentence) > SENTENCE:
-            headline, sentence = fitted(status.headline, HEADLINE), fitted(status.sentence, SENTENCE)
+            headline = fitted(status.headline, HEADLINE)
+            sentence = fitted(status.sentence, SENTENCE)
             return replace(status, headline=headline, sentence=sentence)
         return status
 
@@ -353,7 +365,9 @@ class ServiceMonitor:
 
     def _with_clients(self, state: ServiceState, status: Status, now: int) -> Status:
         """A service is as well as what its clients get. The state's words stay if they name a cause."""
-        requests, outages, patience = self.requests, self.meter.outages.full, self.meter.patience
+        requests = self.requests
+        outages = self.meter.outages.full
+        patience = self.meter.patience
         if status.health is Health.DOWN and requests.last_served > max(self._last_fault, now - patience):
             return replace(status, health=Health.DEGRADED)  # Such as a cut-off leader that acknowledges alone.
         if status.health is Health.DOWN or (status.health is not Health.OK and state.has_stuck_shards):

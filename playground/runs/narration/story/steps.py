@@ -19,7 +19,9 @@ class NextStep(NamedTuple):
 
 def coming_step(script: Script) -> NextStep | None:
     """The script's next command, or else its end; None once it has ended. Steps that only look are passed over."""
-    at, done, is_certain = script.since, script.actions_done, True
+    at = script.since
+    done = script.actions_done
+    is_certain = True
     for line in script.left:
         at = at if isinstance(line.step, At) else max(at, script.undone_at)
         match step := line.step:
@@ -32,7 +34,8 @@ def coming_step(script: Script) -> NextStep | None:
             case RollingRestart():
                 return NextStep("Restart the next server", None)
             case Now() | At() | After() if done == len(step.actions):  # It waits for an answer, or for a shutdown.
-                done, is_certain = 0, False
+                done = 0
+                is_certain = False
             case Now() | At() | After():
                 if not done and isinstance(step, At | After):
                     at = max(at, script.start + step.at) if isinstance(step, At) else at + step.delay

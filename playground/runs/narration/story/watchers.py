@@ -10,7 +10,8 @@ from playground.session.session import Session
 
 def watching(session: Session, watchers: list[Watcher] | None) -> list[Watcher]:
     """Let these watchers observe the session, or else new ones: one for each service."""
-    world, spec = session.world, session.spec
+    world = session.world
+    spec = session.spec
     watchers = watchers or [
         system_of(each.kind).checking.watcher_in(world, each, spec.clients) for each in spec.services
     ]

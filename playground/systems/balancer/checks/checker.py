@@ -21,8 +21,11 @@ from playground.checks.search import never
 from playground.checks.verdict import CheckResult
 from playground.systems.balancer.checks import guarantees
 
-ANSWERED_ONCE, NO_SILENT_LOSS, QUEUES_DRAIN = "answered-once", "no-silent-loss", "queues-drain"
-NEWEST_POOL, RETRIES_ROTATE = "newest-pool", "retries-rotate"
+ANSWERED_ONCE = "answered-once"
+NO_SILENT_LOSS = "no-silent-loss"
+QUEUES_DRAIN = "queues-drain"
+NEWEST_POOL = "newest-pool"
+RETRIES_ROTATE = "retries-rotate"
 
 WATCHED = {
     ANSWERED_ONCE: "a balancer answers no request twice between restarts",
@@ -63,7 +66,8 @@ class BalancerChecker:
 
     def __init__(self, world: World, service: str) -> None:
         self.findings = Findings(world)
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
         self._accounts: defaultdict[str, Account] = defaultdict(Account)
         self._pools: dict[str, int] = {}
         """By request id: the place of each pool in the order in which clients sent them."""

@@ -22,7 +22,9 @@ from playground.checks.findings import Findings
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
 
-TRUE_ANSWERS, POOL_HOLDS, LIMITS_HOLD = "answers-are-true", "pool-holds", "limits-hold"
+TRUE_ANSWERS = "answers-are-true"
+POOL_HOLDS = "pool-holds"
+LIMITS_HOLD = "limits-hold"
 
 GUARANTEES = {
     TRUE_ANSWERS: "a request is reported as done only if it was done, and as failed only if every try was refused",
@@ -70,8 +72,11 @@ class GuaranteeChecker:
     names = tuple(GUARANTEES)
 
     def __init__(self, world: World, service: str, balancers: tuple[str, ...]) -> None:
-        self._world, self._service, self._balancers = world, service, balancers
-        self._findings, self._amnesia = Findings(world), Amnesia(world)
+        self._world = world
+        self._service = service
+        self._balancers = balancers
+        self._findings = Findings(world)
+        self._amnesia = Amnesia(world)
         self._machines: dict[str, object] = {}
         self._fronts: dict[str, Front] = {}
         self._calls: dict[str, dict[int, Call]] = {}
@@ -164,7 +169,8 @@ class GuaranteeChecker:
 
     def _changes_pool(self, turn: Turn, front: Front, client: str, request: str, pool: Pool) -> None:
         """A balancer may confirm a pool without saving it only if it has had a later one of the same client."""
-        place, newest = self._pools.get(request, -1), self._newest.get((turn.node, client), -1)
+        place = self._pools.get(request, -1)
+        newest = self._newest.get((turn.node, client), -1)
         is_synced = False
         for effect in turn.effects:
             if type(effect) is Save and effect.cell == "pool":
@@ -177,7 +183,8 @@ class GuaranteeChecker:
                     self._fail(POOL_HOLDS, turn, f"confirms the pool {', '.join(pool.workers)}, but has not synced it")
 
     def _sends(self, turn: Turn, front: Front, machine: Balancer, worker: str, job: Job) -> None:
-        settings, tries = machine.settings, front.tries.setdefault(job.id, Tries())
+        settings = machine.settings
+        tries = front.tries.setdefault(job.id, Tries())
         tries.workers.append(worker)
         tries.unrefused.add(len(tries.workers))
         if worker not in front.missed:
@@ -196,7 +203,8 @@ class GuaranteeChecker:
             self._fail(LIMITS_HOLD, turn, "has a wrong count of the unanswered jobs of some worker")
 
     def _responds(self, turn: Turn, front: Front, machine: Balancer, response: Response) -> None:
-        tries, status = front.tries.pop(response.id, None) or Tries(), response.status
+        tries = front.tries.pop(response.id, None) or Tries()
+        status = response.status
         if status == "ok":
             if (tries.workers or response.worker) and response.worker not in tries.finished:
                 self._fail(TRUE_ANSWERS, turn, f"reports request {response.id} as done, but no worker has said so")
@@ -209,7 +217,8 @@ class GuaranteeChecker:
     # ------------------------------------------------------------ clients
 
     def _client(self, turn: Turn) -> None:
-        event, calls = turn.event, self._calls.setdefault(turn.node, {})
+        event = turn.event
+        calls = self._calls.setdefault(turn.node, {})
         if type(event) is Started:
             calls.clear()
         elif (asked := call_in(turn)) is not None:

@@ -28,7 +28,9 @@ LOOK_BACK = 100
 
 class Appends:
     def __init__(self, world: World, service: str, broken: Broken) -> None:
-        self._world, self._service, self._broken = world, service, broken
+        self._world = world
+        self._service = service
+        self._broken = broken
         self.awaited: dict[str, tuple[BrokerClient, dict[int, list[Batch]]]] = {}
         """By client node: its machine, and for each request that it still waits for, the batches that were appended."""
 
@@ -42,7 +44,8 @@ class Appends:
                 if wrong := _out_of_order(log, is_lenient(state, log.batches[-1])):
                     what = f"appends a batch of producer {log.batches[-1].producer_id} to {partition} {wrong}"
                     self._broken(turn.node, what, "KIP-98")
-        source, number = source_of(turn), request.correlation_id
+        source = source_of(turn)
+        number = request.correlation_id
         client = client_of(self._world, source, self._service)
         if client is None or client.session.client_id != request.client_id:
             return
@@ -71,7 +74,8 @@ def _out_of_order(log: PartitionLog, may_begin_anywhere: bool) -> str:
     batch = log.batches[-1]
     if batch.producer_id < 0 or batch.base_sequence < 0:
         return ""
-    reached, expected = batch.base_offset, 0
+    reached = batch.base_offset
+    expected = 0
     for each in islice(reversed(log.batches), 1, LOOK_BACK):
         if each.next_offset != reached:
             return ""
@@ -84,7 +88,8 @@ def _out_of_order(log: PartitionLog, may_begin_anywhere: bool) -> str:
             reached = log.start_offset
             break
         if not each.control and each.base_sequence >= 0:
-            reached, expected = 0, each.last_sequence + 1
+            reached = 0
+            expected = each.last_sequence + 1
             break
     is_free = not expected and (log.start_offset > 0 or may_begin_anywhere)
     is_wrong = not reached and not is_free and batch.base_sequence != expected % SEQUENCES

@@ -54,7 +54,9 @@ class BrokerChecker:
     names = NAMES
 
     def __init__(self, world: World, service: str, settings: BrokerSettings, clients: tuple[str, ...]) -> None:
-        self._service, self._settings, self._clients = service, settings, clients
+        self._service = service
+        self._settings = settings
+        self._clients = clients
         self._nodes = world.nodes
         self.findings = Findings(world)
         self.collector = Collector(world, service, clients)
@@ -100,7 +102,8 @@ class BrokerChecker:
         self.look(world)
         reader = LastReader(world, self._service, self._clients, self.collector, self.replication)
         history = reader.with_uncommitted(self.collector.history)
-        logs, known = reader.logs(history), reader.known(self.real.reached, self._written.never)
+        logs = reader.logs(history)
+        known = reader.known(self.real.reached, self._written.never)
         found = record_names.find(with_cleaned(history, logs, known), logs, known, self.collector.retried)
         self._add_skipped(world, found)
         processed = self.collector.processing.result(logs, known, self._settings, self.replication.why_lost)

@@ -41,8 +41,11 @@ class _Sending:
     __slots__ = ("acks", "at", "key", "offset", "outcome", "partition", "process", "topic", "transaction", "value")
 
     def __init__(self, process: str, command: ProduceRecord, transaction: int) -> None:
-        self.process, self.topic, self.transaction = process, command.topic, transaction
-        self.key, self.value = command.key, command.value or ""
+        self.process = process
+        self.topic = command.topic
+        self.transaction = transaction
+        self.key = command.key
+        self.value = command.value or ""
         self.partition = command.topic
         self.at: int | None = None
         self.offset = -1
@@ -74,7 +77,8 @@ class Collector:
     """Collects the history of one service's clients."""
 
     def __init__(self, world: World, service: str, clients: tuple[str, ...]) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
         self._life = dict.fromkeys(clients, 1)
         self._sends: dict[_Sending, None] = {}
         self._in_doubt: dict[ProduceRecord, list[_Sending]] = {}
@@ -232,7 +236,8 @@ class Collector:
 
     def _transacted(self, sends: list[_Sending], produced: tuple[Produced, ...]) -> None:
         for send, place in zip(sends, produced, strict=True):
-            send.outcome, send.offset = "ok", place.offset
+            send.outcome = "ok"
+            send.offset = place.offset
             send.partition = self.name((place.partition, place.topic_id))
 
     def _produced(self, client: str, command: Record, sends: list[_Sending], result: Record) -> None:
@@ -249,12 +254,14 @@ class Collector:
     def _ended(self, gateway: str, end: ExternalEnd) -> None:
         self._transactions += 1
         for send in self._undecided.pop((self._process(gateway), end.transaction), ()):
-            send.transaction, send.outcome = self._transactions, "ok" if end.committed else "fail"
+            send.transaction = self._transactions
+            send.outcome = "ok" if end.committed else "fail"
 
     def _sent(self, client: str, send: _Sending, result: Record) -> None:
         """Within a transaction an acknowledged record counts only once the transaction is committed."""
         if isinstance(result, Produced):
-            send.partition, send.offset = self.name((result.partition, result.topic_id)), result.offset
+            send.partition = self.name((result.partition, result.topic_id))
+            send.offset = result.offset
             send.outcome = "info" if send in self._by_hand.get(client, ()) else "ok"
         elif isinstance(result, Failed):
             send.outcome = "fail"
@@ -299,7 +306,8 @@ class Collector:
         self._add_polls(self._process(client), committed, polled)
 
     def _add_polls(self, process: str, committed: bool, polled: Polled) -> None:
-        fresh, at = self._fresh.setdefault(process, {}), self._world.now
+        fresh = self._fresh.setdefault(process, {})
+        at = self._world.now
         fresh.update(dict.fromkeys(polled.fresh))
         for each in polled.records:
             first = each.partition in fresh

@@ -69,12 +69,14 @@ class Attempts:
 
     def sends(self, request: ProduceRequest) -> str:
         """What is wrong with this attempt; empty if nothing is."""
-        in_flight, wrong = self._machine.producer.sender.requests.get(request.correlation_id), ""
+        in_flight = self._machine.producer.sender.requests.get(request.correlation_id)
+        wrong = ""
         if in_flight is None:
             return wrong
         self.requests[request.correlation_id] = in_flight.batches
         for batch, each in zip(in_flight.batches, request.batches, strict=True):
-            before, self._sent[batch] = self._sent.get(batch), each.batch
+            before = self._sent.get(batch)
+            self._sent[batch] = each.batch
             if before is None or before == each.batch:
                 continue
             if before.records != each.batch.records:
@@ -132,7 +134,9 @@ class ClientInvariants:
     """Checks the simulated clients of one service."""
 
     def __init__(self, world: World, service: str, broken: Broken) -> None:
-        self._world, self._service, self._broken = world, service, broken
+        self._world = world
+        self._service = service
+        self._broken = broken
         idle = ((name, each) for name, each in lookup.clients(world, service).items() if not each.transactions.state)
         self._clients = {name: _Client(each) for name, each in idle}
         """A client whose transactions began before the checking is checked from its next life on."""
@@ -221,7 +225,8 @@ def _follow(turn: Turn, client: _Client) -> list[tuple[str, str]]:
     if client.unfinished and type(turn.event) is TimerFired and turn.event.name == "consumer busy":
         client.unfinished = {}
     if transactions._program is not client.program:
-        client.program, client.polled_in = transactions._program, client.machine.consumer.generation
+        client.program = transactions._program
+        client.polled_in = client.machine.consumer.generation
         client.owed = _uncommitted_input(client)
     for effect in turn.effects:
         if type(effect) is Send:
@@ -240,7 +245,8 @@ def _uncommitted_input(client: _Client) -> dict[TopicPartition, int]:
 
 
 def _answers(client: _Client, answer: Answer) -> Wrong:
-    result, machine = answer.result, client.machine
+    result = answer.result
+    machine = client.machine
     if answer.request_id in client.in_doubt:
         client.in_doubt.remove(answer.request_id)
         if type(result) is Failed:
@@ -263,7 +269,8 @@ def _stuck(machine: BrokerClient, timers: set[str]) -> list[tuple[str, str]]:
 
 
 def _waits_in_vain(machine: BrokerClient, timers: set[str]) -> str:
-    consumer, pending = machine.consumer, machine.session._pending
+    consumer = machine.consumer
+    pending = machine.session._pending
     under_way = [each for number, each in pending.items() if f"request {number}" in timers]
     purposes = {each.purpose.partition(" ")[0] for each in under_way}
     for broker in consumer._fetcher._out:
@@ -363,7 +370,8 @@ def _commits_in_transaction(turn: Turn, client: _Client, request: TxnOffsetCommi
 
 
 def _ends(turn: Turn, client: _Client, request: EndTxnRequest) -> Wrong:
-    ending, producer = client.machine.transactions._ending, client.machine.producer
+    ending = client.machine.transactions._ending
+    producer = client.machine.producer
     client.added.clear()
     if request.committed and ending is not None:
         client.asked[request.correlation_id] = request, ending.request_id
@@ -420,7 +428,8 @@ def _reports(turn: Turn, client: _Client, request: ConsumerGroupHeartbeatRequest
 
 def _syncs(turn: Turn, client: _Client, request: SyncGroupRequest) -> Wrong:
     """A partition has one owner. In a cooperative group it gets a new one only after the last has given it up."""
-    joined, owners = received(turn), dict[TopicPartition, str]()
+    joined = received(turn)
+    owners = dict[TopicPartition, str]()
     for each in request.assignments:
         for partition in each.partitions:
             if owners.setdefault(partition, each.member_id) != each.member_id:

@@ -29,7 +29,8 @@ class CompleteReplicas:
     """Checks one service. `state_of` gives the state of a broker in its latest life."""
 
     def __init__(self, state_of: Callable[[str], State | None], broken: Broken) -> None:
-        self._state_of, self._broken = state_of, broken
+        self._state_of = state_of
+        self._broken = broken
         self._checked: dict[tuple[str, TopicPartition], int] = {}
         """By leader and partition: the high watermark at the last check."""
         self._removed: dict[tuple[str, TopicPartition], int] = {}
@@ -97,7 +98,8 @@ class CompleteReplicas:
                 self._broken(turn.node, f"{what}, but the in-sync replica {name} has older records", "KIP-107")
 
     def _must_be_complete(self, image: Image, record: PartitionRecord, names: Iterable[str]) -> None:
-        leader, partition = self._state_of(record.leader), record.partition
+        leader = self._state_of(record.leader)
+        partition = record.partition
         replica = leader.leading(partition) if leader is not None else None
         if leader is None or replica is None or leader.settings.truncation != "leader_epoch":
             return
@@ -113,7 +115,8 @@ class CompleteReplicas:
 
     def _copy(self, image: Image, name: str, original: Replica) -> Replica | None:
         """The broker's replica of the same log; None if it has none, or may rightly have lost records."""
-        state, known = self._state_of(name), image.brokers.get(name)
+        state = self._state_of(name)
+        known = image.brokers.get(name)
         if state is None or known is None or known.incarnation != state.incarnation:
             return None
         if self._removed.get((name, original.partition)) == original.leader_epoch:
@@ -126,7 +129,8 @@ def _agrees(copy: PartitionLog, original: PartitionLog, end: int) -> bool:
     """Two logs agree up to an offset if the same leader wrote the record before it."""
     if copy.end_offset < end:
         return False
-    one, other = _epoch_of(copy, end - 1), _epoch_of(original, end - 1)
+    one = _epoch_of(copy, end - 1)
+    other = _epoch_of(original, end - 1)
     return one is None or other is None or one == other
 
 

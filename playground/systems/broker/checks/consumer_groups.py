@@ -94,7 +94,8 @@ def answers_heartbeat(
     turn: Turn, state: State, request: ConsumerGroupHeartbeatRequest, response: ConsumerGroupHeartbeatResponse
 ) -> str | None:
     """A member that joins has nothing to be fenced from. One that stays must find the same at the next coordinator."""
-    where, replica = f"group {request.group}", replica_for(state, GROUP, request.group)
+    where = f"group {request.group}"
+    replica = replica_for(state, GROUP, request.group)
     if response.error is Error.FENCED_MEMBER_EPOCH and request.member_epoch == JOINING:
         return f"to join {where} again with epoch 0, although it has just done so"
     if response.error is not Error.NONE or request.member_epoch < JOINING or replica is None:

@@ -36,7 +36,8 @@ class ServiceInvariants:
     names = BrokerInvariants.names
 
     def __init__(self, world: World, service: str) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
         self._of_brokers = BrokerInvariants(world, service)
         self._coordinators = _Coordinators(world, service, self._of_brokers.broken)
         self._of_clients = ClientInvariants(world, service, self._of_brokers.broken)
@@ -109,7 +110,8 @@ class _Coordinators:
         self.groups = GroupInvariants(world, service, broken)
         self.transactions = TransactionInvariants(world, service, broken)
         self.late_copies = LateCopies()
-        self._on_receiving, self._on_sending = self.transactions.receiving, self.transactions.sending
+        self._on_receiving = self.transactions.receiving
+        self._on_sending = self.transactions.sending
         self._on_answering = self.groups.answering | self.transactions.answering
         self._requests: dict[tuple[str, str, str, int], object] = {}
         """By broker, sender, client id and correlation id. None stands for two different requests with the same ids."""

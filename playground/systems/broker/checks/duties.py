@@ -29,7 +29,8 @@ def roles(state: State) -> Iterator[Derived]:
         replica = state.replicas.get(partition)
         if replica is None or replica.leader_epoch > record.leader_epoch:
             continue
-        leads, leading = record.leader == state.name, replica.leading
+        leads = record.leader == state.name
+        leading = replica.leading
         yield Derived(f"leader epoch of {partition}", replica.leader_epoch, record.leader_epoch)
         in_sync = leading.in_sync_replicas if leading is not None else None
         yield Derived(f"in-sync replicas of {partition}", in_sync, record.in_sync_replicas if leads else None)
@@ -73,7 +74,8 @@ def timers(state: State) -> Iterator[str]:
 
 def producers(replica: Replica) -> Iterator[Derived]:
     """For a log that has all of its batches, and whose producers have not expired."""
-    kept, end = replica.producers, replica.log.end_offset
+    kept = replica.producers
+    end = replica.log.end_offset
     epochs: dict[int, int] = {}
     latest: dict[int, list[RecordBatch]] = {}
     opened: dict[int, int] = {}
@@ -84,7 +86,8 @@ def producers(replica: Replica) -> Iterator[Derived]:
         if producer < 0:
             continue
         if batch.producer_epoch > epochs.get(producer, -1):
-            epochs[producer], latest[producer] = batch.producer_epoch, []
+            epochs[producer] = batch.producer_epoch
+            latest[producer] = []
         if not batch.control:
             latest.setdefault(producer, []).append(batch)
             if batch.is_transactional:

@@ -41,15 +41,19 @@ class LastReader:
     def __init__(
         self, world: World, service: str, clients: tuple[str, ...], collector: Collector, replication: Replication
     ) -> None:
-        self._world, self._service, self._clients = world, service, clients
-        self._collector, self._replication = collector, replication
+        self._world = world
+        self._service = service
+        self._clients = clients
+        self._collector = collector
+        self._replication = replication
         self._unavailable: list[str] = []
         """Partitions whose possible leaders are all down. Whether their records are lost remains to be seen."""
         self._replicas = self._find_replicas()
         """The leader's replica of each partition, internal topics excluded, by the partition's name in the history."""
 
     def _find_replicas(self) -> dict[str, Replica | None]:
-        image, found = newest_image(self._world, self._service), {}
+        image = newest_image(self._world, self._service)
+        found = {}
         if image is not None:
             for topic in topics(self._world, self._service):
                 for record in image.of_topic(topic):
@@ -107,7 +111,8 @@ class LastReader:
 
     def known(self, reached: dict[Log, int], never_written: Container[object] = ()) -> LogFacts:
         """Which records may be missing, and why others are. `reached` says how far real consumers have read."""
-        compacted, policies = [], cleanup_policies(self._world, self._service)
+        compacted = []
+        policies = cleanup_policies(self._world, self._service)
         starts = dict.fromkeys(self._collector.logs, FOREVER)  # Unless its topic is still there.
         for name, replica in self._replicas.items():
             starts[name] = self._replication.start_of(replica) if replica is not None else 0
@@ -117,7 +122,8 @@ class LastReader:
         starts.update(dict.fromkeys(self._unavailable, FOREVER))
         who = self._replication.producers()
         facts = LogFacts(self._all_read(reached), starts, tuple(compacted), self._why_lost, who, self._undecided())
-        losses, logs = self._replication.power_losses, self._collector.logs
+        losses = self._replication.power_losses
+        logs = self._collector.logs
         return facts._replace(
             never_written=never_written,
             first_copy=self._first_copy,
@@ -142,7 +148,8 @@ class LastReader:
                             yield name, offset, record.value
 
     def _excuse_for_loss(self, name: str, offset: int, value: str) -> Excuse | None:
-        losses, replica = self._replication.power_losses, self._replicas.get(name)
+        losses = self._replication.power_losses
+        replica = self._replicas.get(name)
         if excuse := losses.of_record(self._collector.logs.get(name), offset, value):
             return excuse
         for batch in replica.log.batches if replica is not None and losses.batches else ():

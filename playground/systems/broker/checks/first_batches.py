@@ -75,7 +75,8 @@ class FirstBatches:
 
     def acknowledged(self, batch: Sequenced, client: str, now: int) -> None:
         """The producer learns that a batch is written."""
-        accounted, first = self._accounted.get(batch.producer_id), batch._replace(sequence=0)
+        accounted = self._accounted.get(batch.producer_id)
+        first = batch._replace(sequence=0)
         if accounted is not None and accounted[first] <= 0:
             accounted[first] = 1
             self._skipped[first] = Skipped(batch, client, now)

@@ -86,7 +86,8 @@ def served_to_any_reader(state: State, request: FetchRequest) -> str | None:
     if not ahead:
         return None
     spare = copy(state)
-    spare.effects, spare.replicas = [], {each.partition: duties.spare_replica(each) for each in ahead}
+    spare.effects = []
+    spare.replicas = {each.partition: duties.spare_replica(each) for each in ahead}
     asked = tuple(FetchPartition(each.partition, each.high_watermark) for each in ahead)
     fetch(spare, "", replace(request, read_committed=False, max_wait=0, min_bytes=1, partitions=asked))
     answers = (each.message for each in spare.effects if type(each) is Send)
@@ -154,7 +155,8 @@ def derived(state: State) -> Iterator[Derived]:
 
 def _of_producers(state: State, replica: Replica) -> Iterator[Derived]:
     """A partition rightly remembers producers whose batches were cleaned away, and forgets idle ones."""
-    log, kept = replica.log, replica.producers
+    log = replica.log
+    kept = replica.producers
     if log.start_offset or sum(len(each.records) for each in log.batches) != log.end_offset:
         if kept.newest_offset >= log.end_offset:
             yield Derived(f"newest batch of a producer in {replica.partition}", kept.newest_offset, None)

@@ -89,7 +89,9 @@ class GroupInvariants:
     """Checks the group coordinators of one service."""
 
     def __init__(self, world: World, service: str, broken: Broken) -> None:
-        self._world, self._service, self._broken = world, service, broken
+        self._world = world
+        self._service = service
+        self._broken = broken
         self._replayed: dict[TopicPartition, int] = {}
         """The end of each log when it was last replayed."""
         self._aborts = 0
@@ -130,7 +132,8 @@ class GroupInvariants:
         """A partition seldom moves in the moment before a marker arrives, so its next owner's request is tried out."""
         for record in batch.records:
             if isinstance(record.value, OffsetStored):
-                spare, partition = _spare(state), record.value.committed.partition
+                spare = _spare(state)
+                partition = record.value.committed.partition
                 fetch_offsets(spare, group, "", OffsetFetchRequest("", 0, group.name, (partition,), True))
                 answers = (each.message for each in spare.effects if type(each) is Send)
                 if any(isinstance(each, Response) and each.error is Error.NONE for each in answers):
@@ -142,7 +145,8 @@ class GroupInvariants:
         if self._aborts >= ABORTS or replica.high_watermark < batch.base_offset:
             return
         self._aborts += 1
-        spare, who = spare_of(state, [replica.partition]), (batch.producer_id, batch.producer_epoch + 1)
+        spare = spare_of(state, [replica.partition])
+        who = (batch.producer_id, batch.producer_epoch + 1)
         write_markers(spare, "", WriteTxnMarkersRequest("", 0, "", NEVER, *who, False, (replica.partition,)))
         groups = spare.groups.coordinated[replica.partition]
         if groups[group.name].offsets != group.offsets:
@@ -293,7 +297,8 @@ def _has_kept_its_partitions(replica: Replica, request: Commit, batch: RecordBat
     The search ends where compaction may have removed earlier records.
     """
     partitions = [each.value.committed.partition for each in batch.records if isinstance(each.value, OffsetStored)]
-    offset, has_them = batch.base_offset, False
+    offset = batch.base_offset
+    has_them = False
     while True:
         stored, end = last_record(replica, f"group {request.group}", offset)
         members = stored.members if isinstance(stored, ConsumerGroup) else ()
@@ -304,7 +309,8 @@ def _has_kept_its_partitions(replica: Replica, request: Commit, batch: RecordBat
             return False
         if member.epoch <= request.generation:
             return has_them or member.epoch == request.generation
-        offset, has_them = end - 1, True
+        offset = end - 1
+        has_them = True
 
 
 def _is_overtaken(replica: Replica, batch: RecordBatch, record: KeyValue) -> bool:
@@ -318,7 +324,8 @@ def _is_overtaken(replica: Replica, batch: RecordBatch, record: KeyValue) -> boo
             if each.key == record.key:
                 if not isinstance(each.value, OffsetStored) or not isinstance(record.value, OffsetStored):
                     return False
-                last, now = each.value.written_by, record.value.written_by
+                last = each.value.written_by
+                now = record.value.written_by
                 return last[0] == now[0] and last[1] > now[1]
     return False
 
@@ -348,7 +355,8 @@ def _keeps(turn: Turn, state: State, request: HeartbeatRequest, response: Heartb
 
 def _admits(turn: Turn, state: State, request: JoinGroupRequest, response: JoinGroupResponse) -> str | None:
     """A member that joins a stable group without a rebalance must be known to the next coordinator."""
-    group, replica = _group(state, request.group), replica_for(state, GROUP, request.group)
+    group = _group(state, request.group)
+    replica = replica_for(state, GROUP, request.group)
     if response.error is not Error.NONE or group is None or replica is None or group.state != STABLE:
         return None
     if group.consumer is not None:
@@ -379,7 +387,8 @@ def _assigns(turn: Turn, state: State, request: SyncGroupRequest, response: Sync
 
 def _confirms_offsets(turn: Turn, state: State, request: Commit, response: Response) -> str | None:
     """A commit whose topics do not exist is answered at once, and writes nothing."""
-    replica, is_direct = replica_for(state, GROUP, request.group), received(turn) == request
+    replica = replica_for(state, GROUP, request.group)
+    is_direct = received(turn) == request
     if response.error is not Error.NONE:
         may_be_late = state.settings.offsets_commit_timeout and response.error is Error.COORDINATOR_NOT_AVAILABLE
         if not is_direct and response.error not in IN_DOUBT and not may_be_late:

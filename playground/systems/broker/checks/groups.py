@@ -108,7 +108,9 @@ class GroupRules:
     def __init__(
         self, world: World, service: str, clients: tuple[str, ...], replication: Replication, findings: Findings
     ) -> None:
-        self._world, self._service, self._findings = world, service, findings
+        self._world = world
+        self._service = service
+        self._findings = findings
         self._clients = dict.fromkeys(clients)
         self._replication = replication
         self._owners: dict[tuple[str, int, TopicPartition], tuple[str, str]] = {}
@@ -236,7 +238,8 @@ class GroupRules:
         if found is None or image is None or _is_of_a_zombie(found[0], request):
             return
         for each in external:
-            key, log = (request.group, each.partition), (each.partition, image.topic_id(each.partition.topic))
+            key = (request.group, each.partition)
+            log = (each.partition, image.topic_id(each.partition.topic))
             known, _ = self._offsets.get((request.group, log), (0, 0))
             if each.offset < max(known, self._requested.get(key, 0)):
                 self._seeks.sought(key, each.offset, known)
@@ -244,7 +247,8 @@ class GroupRules:
 
     def _forget_unconfirmed(self) -> None:
         """A coordinator that was the only in-sync replica may lose commits that it had neither synced nor confirmed."""
-        self._offsets, self._compared = dict(self._confirmed), {}
+        self._offsets = dict(self._confirmed)
+        self._compared = {}
 
     def _answered(self, client: str, answer: Answer) -> None:
         result = answer.result
@@ -321,7 +325,8 @@ class GroupRules:
 
     def _look_for_orphans(self, groups: dict[str, Group]) -> None:
         """A partition may have no owner until the group's leader has learned of it, or has been replaced."""
-        before, self._orphans = self._orphans, {}
+        before = self._orphans
+        self._orphans = {}
         images = [each.image for each in lookup.brokers(self._world, self._service).values()]
         for name, group in groups.items():
             leader = group.members.get(group.leader)

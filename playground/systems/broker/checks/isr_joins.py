@@ -28,7 +28,9 @@ Ends = list[tuple[int, int]]
 
 class Joiners:
     def __init__(self, world: World, service: str, findings: Findings) -> None:
-        self._world, self._service, self._findings = world, service, findings
+        self._world = world
+        self._service = service
+        self._findings = findings
         self._ends: dict[tuple[Log, int], Ends] = {}
         """By log and leader epoch: the leader's end offsets for as long as a follower may lag, and one older entry."""
 

@@ -39,7 +39,9 @@ TRIED = (
 )
 RECENT = 7
 """How many of the latest requests of each type are kept, besides the first."""
-EARLY_TRIALS, EARLY_MARKERS, LATER_PAUSE = 18, 8, 16
+EARLY_TRIALS = 18
+EARLY_MARKERS = 8
+LATER_PAUSE = 16
 """After this many trials, only one opportunity in `LATER_PAUSE` is used."""
 SHARED = ("connections", "image", "quorum", "raft", "active", "fetchers", "parked", "effects", "replicas", "_complete")
 """The parts of a broker that are not copied: these requests do not change them, or the spare gets others."""
@@ -115,7 +117,8 @@ def spare_of(state: State, partitions: list[TopicPartition]) -> State:
     """A copy of the broker that holds only these partitions."""
     spare = copy(state)
     vars(spare).update({name: _cloned(value) for name, value in vars(state).items() if name not in SHARED})
-    spare.effects, spare.replicas = [], {each: _cloned(state.replicas[each]) for each in partitions}
+    spare.effects = []
+    spare.replicas = {each: _cloned(state.replicas[each]) for each in partitions}
     return spare
 
 

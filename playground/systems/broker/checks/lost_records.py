@@ -53,7 +53,9 @@ class LostRecords:
     """Give `observe` the turns of the service, and call `look` now and then, and at once if it `has_news`."""
 
     def __init__(self, world: World, service: str, harm: Harm) -> None:
-        self._world, self._service, self._harm = world, service, harm
+        self._world = world
+        self._service = service
+        self._harm = harm
         self._asked: dict[tuple[str, int], Record] = {}
         self._partitions: dict[TopicPartition, _Receipts] = {}
         self.has_news = False
@@ -78,13 +80,15 @@ class LostRecords:
         if not place.is_unconfirmed:
             receipts = self._partitions.get(place.partition) or _Receipts()
             receipts.new.append(_Receipt(place.offset, record.value, place.topic_id))
-            self._partitions[place.partition], self.has_news = receipts, True
+            self._partitions[place.partition] = receipts
+            self.has_news = True
         else:  # With acks=0 nobody learns the offset.
             self._harm.misses_losses = True
 
     def look(self) -> None:
         """Ask each leader for the new records, and a new leader for the earlier ones too."""
-        states, self.has_news = brokers(self._world, self._service), False
+        states = brokers(self._world, self._service)
+        self.has_news = False
         image = max((state.image for state in states.values()), key=lambda each: each.offset, default=None)
         for partition, receipts in self._partitions.items():
             record = image.partitions.get(partition) if image is not None else None
@@ -96,7 +100,8 @@ class LostRecords:
         leadership = replica.topic_id, replica.leader_epoch
         if leadership < receipts.leadership:
             return  # All brokers that know better are down.
-        asked, receipts.new = receipts.new, []
+        asked = receipts.new
+        receipts.new = []
         if leadership != receipts.leadership:
             asked = [*receipts.found, *asked]
             receipts.found.clear()
@@ -111,7 +116,8 @@ class LostRecords:
             (receipts.missing if is_lost else receipts.found).append(each)
             lost += is_lost
         if lost:
-            topic, number = replica.partition.topic, replica.partition.partition
+            topic = replica.partition.topic
+            number = replica.partition.partition
             cause = f"{replica.leader} took over {topic}/{number} without {'it' if lost == 1 else 'them'}"
             self._harm.lose(lost, cause, replica.leader)
 

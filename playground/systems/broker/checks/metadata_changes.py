@@ -72,7 +72,8 @@ class _Term:
     __slots__ = ("deciding", "epoch", "heard", "image", "outdated")
 
     def __init__(self, state: State) -> None:
-        self.epoch, self.deciding = state.active.epoch, -1
+        self.epoch = state.active.epoch
+        self.deciding = -1
         self.heard = dict.fromkeys(state.image.brokers, state.now)
         """By broker: when its last request arrived, or else when this controller became active (its local us)."""
         self.image = state.image.copy()
@@ -85,7 +86,8 @@ class Decisions:
     """Follows the active controllers of one service."""
 
     def __init__(self, broken: Broken, changed: Changed) -> None:
-        self._broken, self._changed = broken, changed
+        self._broken = broken
+        self._changed = changed
         self._terms: dict[str, _Term] = {}
         self._may_be_unclean: set[TopicPartition] = set()
         """The partitions for which an administrator has asked for an unclean election."""
@@ -197,7 +199,8 @@ class Decisions:
         if term is None or term.epoch != state.active.epoch:
             return
         term.heard[request.broker] = state.now
-        image, key = term.image, (request.client_id, request.correlation_id)
+        image = term.image
+        key = (request.client_id, request.correlation_id)
         if request.broker in image.brokers and request.broker_epoch < image.brokers[request.broker].broker_epoch:
             term.outdated[key] = ()
         elif type(request) is AlterPartitionRequest:
@@ -255,7 +258,8 @@ def _wrong_change(before: PartitionRecord, after: PartitionRecord) -> Iterator[s
 
 def _wrong_partition(image: Image, record: PartitionRecord) -> str:
     """What holds between two decisions. The last in-sync replica stays in the set while it is down."""
-    in_sync, leader = record.in_sync_replicas, record.leader
+    in_sync = record.in_sync_replicas
+    leader = record.leader
     for name in (*in_sync, *record.eligible_leader_replicas):
         if name not in record.replicas:
             return f"may be led by {name}, which is not one of its replicas"

@@ -33,7 +33,8 @@ class Processing:
     """Follows the groups of one service. `name` gives a partition's name in the history."""
 
     def __init__(self, world: World, name: Callable[[Log], str]) -> None:
-        self._world, self._name = world, name
+        self._world = world
+        self._name = name
         self._has_real_clients = False
         self.undecided: dict[tuple[str, int, int], tuple[str, tuple[Consumed, ...]]] = {}
         """By client, life and request: the group and the input of each transaction that may have committed, or
@@ -59,7 +60,9 @@ class Processing:
         if machine is None:
             self._has_real_clients = True
             return
-        program, group, event = machine.transactions._program, machine.consumer.group, turn.event
+        program = machine.transactions._program
+        group = machine.consumer.group
+        event = turn.event
         life = self._world.nodes[turn.node].life
         if program is not None and program.polled:
             self.undecided[turn.node, life, program.request_id] = program.positions.group, program.polled
@@ -154,7 +157,8 @@ class Processing:
         in_doubt = ((group, each) for group, records in self.undecided.values() for each in records)
         got = self._delivered | {(group, each.partition, each.topic_id, each.offset) for group, each in in_doubt}
         for (group, log), (end, client, at) in () if self._has_real_clients else self._committed.items():
-            name, start = self._name(log), self._begins.get((group, log[0]), 0)
+            name = self._name(log)
+            start = self._begins.get((group, log[0]), 0)
             offsets = (offset for offset, _ in logs.get(name, ()) if start <= offset < end)
             skipped = next((each for each in offsets if (group, *log, each) not in got), None)
             if skipped is None or name in known.compacted or (group, log[0]) in self._sought:

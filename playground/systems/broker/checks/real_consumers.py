@@ -43,7 +43,8 @@ class RealConsumers:
     """Follows the fetches that the gateways among `clients` send to one service."""
 
     def __init__(self, service: str, clients: tuple[str, ...]) -> None:
-        self._service, self._clients = service, clients
+        self._service = service
+        self._clients = clients
         self._fetching: dict[str, Fetching] = {}
         self.reached: dict[Log, int] = {}
         """The offset up to which they have fetched each log, from 0 on and without leaving out any part of it."""

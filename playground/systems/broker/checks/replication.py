@@ -59,7 +59,9 @@ class Replication:
     """Checks the logs of one service."""
 
     def __init__(self, world: World, service: str, findings: Findings) -> None:
-        self._world, self._service, self._findings = world, service, findings
+        self._world = world
+        self._service = service
+        self._findings = findings
         self._held = RetainedLogs(findings)
         self.power_losses = self._held.power_losses
         self._leaders: dict[tuple[Log, int], str] = {}
@@ -126,7 +128,8 @@ class Replication:
     def turn(self, turn: Turn, state: State) -> None:
         """Check a turn of a broker; `state` is its state afterwards."""
         self._held.observe(turn, state)
-        node, epoch = turn.node, state.active.epoch
+        node = turn.node
+        epoch = state.active.epoch
         if epoch and self._controllers.setdefault(epoch, node) != node:
             other = self._controllers[epoch]
             sentence = f"{other} and {node} were both the controller in epoch {epoch}"
@@ -139,12 +142,15 @@ class Replication:
             if seen is None or seen[1] != replica.high_watermark or seen[0] != replica.leader_epoch:
                 last[replica] = now = replica.leader_epoch, replica.high_watermark
                 where = node, log_of(replica)
-                known, self._watermarks[where] = self._watermarks.get(where), now
+                known = self._watermarks.get(where)
+                self._watermarks[where] = now
                 if known != now:
                     self._moved(turn, replica, known)
 
     def _moved(self, turn: Turn, replica: Replica, known: tuple[int, int] | None) -> None:
-        node, log, high_watermark = turn.node, log_of(replica), replica.high_watermark
+        node = turn.node
+        log = log_of(replica)
+        high_watermark = replica.high_watermark
         self.committed[log] = max(self.committed.get(log, 0), high_watermark)
         if high_watermark > replica.log.end_offset:
             end = replica.log.end_offset
@@ -186,8 +192,10 @@ class Replication:
         self._held.forget_deleted(also_in=self._batches)
 
     def _compare(self, node: str, replica: Replica) -> None:
-        where, log = log_of(replica), replica.log
-        first, batches = log.first, log.batches
+        where = log_of(replica)
+        log = replica.log
+        first = log.first
+        batches = log.batches
         looked = self._compared.get((node, where), first)
         place = min(max(looked, first) - first, len(batches))
         reference = self._batches[where]

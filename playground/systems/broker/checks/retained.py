@@ -117,7 +117,8 @@ class RetainedLogs:
 
     def committed(self, replica: Replica, since: int) -> None:
         """Take the batches between the leader's previous high watermark `since` and its present one."""
-        committed, log = self._committed[log_of(replica)], replica.log
+        committed = self._committed[log_of(replica)]
+        log = replica.log
         self._high_watermarks[log_of(replica)][replica.leader_epoch] = replica.high_watermark
         for batch in log.batches[log.place_of(since) :]:
             if batch.next_offset > replica.high_watermark:
@@ -167,7 +168,8 @@ class RetainedLogs:
     def elected(self, node: str, replica: Replica) -> None:
         """Take a new leader. If its disk has lost committed batches, its followers lose them, too."""
         self._note_start(replica)
-        log, end = log_of(replica), replica.log.end_offset
+        log = log_of(replica)
+        end = replica.log.end_offset
         committed = self._committed[log].batches
         if (node, log) in self._lost_committed and committed and committed[-1].base_offset >= end:
             self._excused[log] = replica.leader_epoch
@@ -201,7 +203,8 @@ class RetainedLogs:
         before = {key: each for key, each in self._journals.items() if key[0] == node}
         self._journals = {key: each for key, each in self._journals.items() if key[0] != node}
         for replica in state.replicas.values():
-            log, where = replica.log, log_of(replica)
+            log = replica.log
+            where = log_of(replica)
             self._journals[node, log.journal] = _Journal(where, log.first, log.batches)
             had = before.get((node, log.journal))
             if had is not None and any(self._is_committed(where, each) for each in had.batches[len(log.batches) :]):
@@ -235,7 +238,8 @@ class RetainedLogs:
 
     def _rewrite(self, turn: Turn, state: State, journal: _Journal, effect: Append) -> None:
         """Handle a truncated or compacted log."""
-        place, before = effect.index - journal.first, journal.batches
+        place = effect.index - journal.first
+        before = journal.batches
         journal.batches = [*before[:place], *_batches(effect)]
         if effect.records:
             if "compact" in str(state.topic_setting(journal.log[0].topic, "cleanup_policy")):
@@ -248,7 +252,8 @@ class RetainedLogs:
 
     def _owed(self, state: State, log: Log, dropped: list[RecordBatch]) -> list[RecordBatch]:
         """The batches without those that were committed only in later leader epochs than this follower knows of."""
-        replica, marks = state.replicas.get(log[0]), self._high_watermarks[log]
+        replica = state.replicas.get(log[0])
+        marks = self._high_watermarks[log]
         if replica is None or state.name in self._in_sync.get(log, ()) or replica.leader_epoch >= max(marks, default=0):
             return dropped
         end = max((mark for epoch, mark in marks.items() if epoch <= replica.leader_epoch), default=0)
@@ -279,8 +284,10 @@ class RetainedLogs:
 
     def _retained(self, turn: Turn, state: State, replica: Replica, dropped: list[RecordBatch]) -> None:
         """Retention deletes only committed records, and only while they are too old or the log is too large."""
-        topic, log = replica.partition.topic, replica.log
-        size, time = retained_bytes(state, topic), int(state.topic_setting(topic, "retention_time"))
+        topic = replica.partition.topic
+        log = replica.log
+        size = retained_bytes(state, topic)
+        time = int(state.topic_setting(topic, "retention_time"))
         times = [each.max_timestamp for each in dropped if each.max_timestamp is not None]
         is_due = (size and size <= log.size) or (time and min(times, default=state.clock) < state.clock - time)
         if log.start_offset > replica.high_watermark or not is_due:
@@ -325,7 +332,8 @@ class RetainedLogs:
 
     def _compacted(self, node: str, journal: _Journal, before: list[RecordBatch]) -> None:
         """A record of an open transaction replaces nothing yet, because the transaction may still abort."""
-        committed, undecided = [each for each in before if self._is_committed(journal.log, each)], _undecided(before)
+        committed = [each for each in before if self._is_committed(journal.log, each)]
+        undecided = _undecided(before)
         decided = [each for each in committed if each.base_offset not in undecided]
         there = dict.fromkeys(offset for each in journal.batches for offset in each.offsets())
         if wrong := _lost_in_compaction(before, journal.batches):

@@ -79,7 +79,8 @@ class Setbacks:
 
     def of(self, send: Send, machine: BrokerClient) -> tuple[Received | TimerFired, str] | None:
         """The next bad ending for a request of this type, and words for it; None if all have been tried."""
-        request, kind = send.message, type(send.message)
+        request = send.message
+        kind = type(send.message)
         if type(request) is MetadataRequest and not self._tried[kind]:
             self._tried[kind] = 1
             stale = MetadataResponse(f"{request.client_id} earlier", request.correlation_id)
@@ -115,7 +116,8 @@ def expulsion(machine: BrokerClient) -> Iterator[Received | TimerFired]:
     yield TimerFired("consumer heartbeat")
     pending = tuple(machine.session._pending.values())
     for each in [each for each in pending if each.purpose == "heartbeat"][-1:]:
-        header, (response, _) = (each.request.client_id, each.request.correlation_id), REFUSALS[type(each.request)]
+        header = (each.request.client_id, each.request.correlation_id)
+        (response, _) = REFUSALS[type(each.request)]
         yield Received(each.target, response(*header, Error.UNKNOWN_MEMBER_ID))
     for each in pending:
         if isinstance(request := each.request, ProduceRequest):

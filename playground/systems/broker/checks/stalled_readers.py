@@ -45,14 +45,18 @@ class Readers:
 
     def __init__(self, world: World, service: str, findings: Findings, real: RealConsumers) -> None:
         self._real = real
-        self._world, self._service, self._findings = world, service, findings
+        self._world = world
+        self._service = service
+        self._findings = findings
         self._waiting: dict[tuple[str, TopicPartition], tuple[int, int]] = {}
         """By consumer and partition with unread records: its offset, and the time it got there (true us)."""
 
     def look(self) -> None:
         """Compare the position of every consumer with its previous one."""
-        before, self._waiting = self._waiting, {}
-        now, image = self._world.now, newest_image(self._world, self._service)
+        before = self._waiting
+        self._waiting = {}
+        now = self._world.now
+        image = newest_image(self._world, self._service)
         for place in self._places():
             replica = leading_replica(self._world, self._service, place.partition, image)
             if replica is None or not 0 <= place.offset < _end(place, replica) or self._is_apart(place.node, replica):
@@ -72,7 +76,8 @@ class Readers:
             for each in () if machine.consumer.is_busy else machine.consumer.consumed_view():
                 yield _Place(client, client, each.partition, each.position, committed, patience)
         for node, request, _, _ in self._real.waiting(self._world.now):
-            name, committed = request.client_id, request.read_committed
+            name = request.client_id
+            committed = request.read_committed
             for asked in request.partitions:
                 yield _Place(name, node, asked.partition, asked.fetch_offset, committed, REAL_PATIENCE)
 
@@ -86,7 +91,8 @@ class Readers:
         return is_paused or is_thin or any(way.undelivered > LOST for way in ways)
 
     def _found(self, place: _Place, replica: Replica, waited: int) -> None:
-        partition, leader = replica.partition, replica.leader
+        partition = replica.partition
+        leader = replica.leader
         sentence = f"{place.consumer} has been at offset {place.offset} of {partition} for {waited // SECOND} s"
         cause = f"{leader} leads {partition}, is reachable and has records up to {replica.high_watermark}"
         self._findings.add(STALLED, sentence, (place.node, leader), cause)

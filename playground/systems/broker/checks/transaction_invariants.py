@@ -83,7 +83,9 @@ class TransactionInvariants:
     """Checks the transaction coordinators of one service, and the leaders that write their markers."""
 
     def __init__(self, world: World, service: str, broken: Broken) -> None:
-        self._world, self._service, self._broken = world, service, broken
+        self._world = world
+        self._service = service
+        self._broken = broken
         self._markers: dict[tuple[str, int], _Markers] = {}
         """By coordinator and producer id."""
         self.receiving: Receiving = {WriteTxnMarkersResponse: self._markers_confirmed}
@@ -120,7 +122,8 @@ class TransactionInvariants:
             self._broken(state.name, what, "KIP-98")
 
     def _requests_markers(self, turn: Turn, state: State, request: WriteTxnMarkersRequest) -> None:
-        key, decision = (turn.node, request.producer_id), (request.producer_epoch, request.sequence)
+        key = (turn.node, request.producer_id)
+        decision = (request.producer_epoch, request.sequence)
         if key not in self._markers or self._markers[key].decision != decision:
             self._markers[key] = _Markers(decision, set(), set())
         self._markers[key].asked.add(request.correlation_id)
@@ -171,7 +174,8 @@ class TransactionInvariants:
 
 def _wrong_step(last: TransactionState, now: TransactionState, version: int) -> str:
     """What is wrong with one record following the other, as the end of a sentence; empty if nothing is."""
-    had, has = (last.producer_id, last.producer_epoch), (now.producer_id, now.producer_epoch)
+    had = (last.producer_id, last.producer_epoch)
+    has = (now.producer_id, now.producer_epoch)
     if now.state not in NEXT_STATES[last.state]:
         return ", which is not a valid transition"
     if now.state == EMPTY:

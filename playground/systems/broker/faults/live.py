@@ -31,7 +31,8 @@ class LiveBrokerFaults:
     kinds = ("kill-partition-leader", "kill-coordinator", "shut-down", "reassign", "elect")
 
     def __init__(self, service: str, operator: str) -> None:
-        self._service, self._operator = service, operator
+        self._service = service
+        self._operator = operator
 
     def begin(self, draws: FaultDraws, /) -> None:
         """Brokers need no preparation."""
@@ -40,7 +41,8 @@ class LiveBrokerFaults:
         session: Session | None = getattr(draws, "session", None)
         if session is None:
             return ()
-        world, service = session.world, self._service
+        world = session.world
+        service = self._service
         brokers = brokers_in(session.spec, service, draws)
         if kind == "shut-down":
             node = Named(draws.any(brokers))

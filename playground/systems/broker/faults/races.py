@@ -59,7 +59,9 @@ def _one_after_another(stage: Stage, service: ServiceSpec) -> Lines:
 
     A run of brokers is expensive and has few turns for races, so one race at a time would leave most of them untried.
     """
-    injector, picker, left = stage.injector, stage.picker, permitted_races(stage, service)
+    injector = stage.injector
+    picker = stage.picker
+    left = permitted_races(stage, service)
     if not left and (general := general_races(stage)):
         yield from picker.any(general)()
     while left and (yield from injector.wait_until_recovered(PATIENCE)):
@@ -70,8 +72,10 @@ def _one_after_another(stage: Stage, service: ServiceSpec) -> Lines:
 
 def permitted_races(stage: Stage, service: ServiceSpec) -> list[Race]:
     """Only a workload with `drills` permits extra records. The injector does not check the brokers' own faults."""
-    spec, found = stage.picker.session.spec, list[Race]()
-    work, settings = spec.work(service.name), service.settings
+    spec = stage.picker.session.spec
+    found = list[Race]()
+    work = spec.work(service.name)
+    settings = service.settings
     assert isinstance(settings, BrokerSettings), f"Brokers have BrokerSettings, not {settings}."
     if not isinstance(work, BrokerWorkload) or spec.gateways:
         return []
@@ -89,17 +93,22 @@ class BrokerRaces:
     """The races of one service. They concern the topic of its workload."""
 
     def __init__(self, stage: Stage, service: str, work: BrokerWorkload) -> None:
-        self._injector, self._picker, self._steps = stage.injector, stage.picker, stage.steps
-        self._service, self._work = service, work
+        self._injector = stage.injector
+        self._picker = stage.picker
+        self._steps = stage.steps
+        self._service = service
+        self._work = work
 
     # ------------------------------------------------------------ replication
 
     def move_the_leadership(self) -> Lines:
         """The leadership moves several times while no follower can fetch, so each log gets a tail of its own."""
-        injector, picker = self._injector, self._picker
+        injector = self._injector
+        picker = self._picker
         if (record := (yield from self._healthy_partition())) is None:
             return
-        partition, first = record.partition, record.leader
+        partition = record.partition
+        first = record.leader
         second, *others = picker.shuffled(tuple(each for each in record.in_sync_replicas if each != first))
         third = picker.any(others or [first])
         yield from self._prefer(partition, second)
@@ -118,10 +127,12 @@ class BrokerRaces:
         The controller agrees, but the leader gets neither the answer nor the metadata. It asks again, and that copy is
         refused. All the while it takes records. Then the follower is elected.
         """
-        injector, picker = self._injector, self._picker
+        injector = self._injector
+        picker = self._picker
         if (record := (yield from self._healthy_partition())) is None:
             return
-        partition, controllers = record.partition, lookup.controllers(self._world, self._service)
+        partition = record.partition
+        controllers = lookup.controllers(self._world, self._service)
         # What the controller sends to itself crosses no link, so it gets neither part.
         order = sorted(picker.shuffled(record.replicas), key=lambda each: (each in controllers, each != record.leader))
         leader, joiner = order[:2]
@@ -150,7 +161,9 @@ class BrokerRaces:
 
     def _outlive_a_restart(self, partition: TopicPartition, leader: str, follower: str) -> Outcome:
         """Messages from or to the follower's last life arrive after it has registered again. Then it is unfenced."""
-        injector, servers, life = self._injector, self._picker.present(), self._broker_epoch(leader, follower)
+        injector = self._injector
+        servers = self._picker.present()
+        life = self._broker_epoch(leader, follower)
         message = self._picker.any(("FetchRequest",) * 4 + ("FetchResponse", "BrokerHeartbeatRequest"))
         sources, targets = ((leader,), (follower,)) if message == "FetchResponse" else ((follower,), servers)
         yield from injector.hold("last life", sources, targets, message)
@@ -170,12 +183,15 @@ class BrokerRaces:
 
         It does harm only if the two end differently. Where aborts are rare, the race mostly waits for one.
         """
-        injector, picker, servers = self._injector, self._picker, self._picker.present()
+        injector = self._injector
+        picker = self._picker
+        servers = self._picker.present()
         ends = (False,) if 0 < self._work.aborted < 50 and picker.sometimes(0.7) else (False, True)
         turn = yield from self._sends(lambda it: isinstance(it, EndTxnRequest) and it.committed in ends)
         if turn is None:
             return
-        brokers, message = tuple(map(Named, servers)), WriteTxnMarkersRequest.__name__
+        brokers = tuple(map(Named, servers))
+        message = WriteTxnMarkersRequest.__name__
         late = picker.between(4 * RETRY, 6 * RETRY)
         yield from injector.do(OnLinks("slow", brokers, brokers, False, (late,), message))
         yield from self._sends(lambda it: isinstance(it, WriteTxnMarkersRequest), 3 * ROUND_TRIP)
@@ -187,12 +203,14 @@ class BrokerRaces:
 
     def deliver_a_commit_late(self) -> Lines:
         """A member leaves, and its last commit arrives after its successor has read further and committed."""
-        injector, picker = self._injector, self._picker
+        injector = self._injector
+        picker = self._picker
         if len(self._members()) < 2 or not (yield from self._until(lambda: bool(self._uncommitted()))):
             return
         member, partition, offset = picker.any(self._uncommitted())
         machine = self._members()[member]
-        group, topics = machine.consumer.group, machine.consumer.topics
+        group = machine.consumer.group
+        topics = machine.consumer.topics
 
         def successors() -> list[str]:
             return [it for it, where, at in self._uncommitted(group) if where == partition and at > offset]

@@ -47,8 +47,11 @@ class FaultSequence:
     """Writes the commands of one sequence. It concerns the partition `record`, or a topic of its own."""
 
     def __init__(self, session: Session, service: str, draws: FaultDraws, record: PartitionRecord, clients: Names):
-        self._world, self._service, self._draws = session.world, service, draws
-        self._record, self._clients = record, clients
+        self._world = session.world
+        self._service = service
+        self._draws = draws
+        self._record = record
+        self._clients = clients
         self._brokers = brokers_in(session.spec, service, draws)
         self._name = f"drill{self._world.now}.{draws.between(0, 999_999)}"
         self._delay = 0
@@ -56,7 +59,9 @@ class FaultSequence:
 
     def lose_a_batch(self) -> None:
         """A producer's batch is lost, and its next ones arrive. Often it is the producer's first in the partition."""
-        draws, partition, running = self._draws, self._record.partition, lookup.clients(self._world, self._service)
+        draws = self._draws
+        partition = self._record.partition
+        running = lookup.clients(self._world, self._service)
         client = min(self._clients, key=lambda each: running[each].producer.produced)
         self._produce(TopicPartition(partition.topic, 0 if partition.partition else 1), 1, client)
         self._wait(60, 120)
@@ -68,7 +73,8 @@ class FaultSequence:
 
     def change_a_move(self) -> None:
         """A slow move of the partition is cancelled, or replaced by another."""
-        draws, record = self._draws, self._record
+        draws = self._draws
+        record = self._record
         first, second = (tuple(map(Named, draws.shuffled(self._brokers)[: _factor(record)])) for _ in range(2))
         self._ask(Reassign(record.partition, first, 2_000))
         self._produce(record.partition, 2)
@@ -77,7 +83,8 @@ class FaultSequence:
 
     def move_to_a_laggard(self) -> None:
         """A move takes a replica away while one of those that stay is out of sync."""
-        servers, laggard = self._draws.servers, self._leave(MOVED, SAFE)
+        servers = self._draws.servers
+        laggard = self._leave(MOVED, SAFE)
         self._links("hold", servers, servers, "AlterPartitionRequest")
         self._do(OnNodes("restart", (Named(laggard),)))
         self._wait(300, 500)
@@ -183,7 +190,8 @@ class FaultsWithSequences:
     """The brokers' own `faults`, with sequences as often as the workload asks for them."""
 
     def __init__(self, faults: BrokerFaults) -> None:
-        self.faults, self.kinds = faults, faults.kinds
+        self.faults = faults
+        self.kinds = faults.kinds
         self._schedule: FaultDraws | None = None
         self._busy_until = 0
         """Before this true time (us), another sequence would end the faults of the one under way."""
@@ -191,12 +199,14 @@ class FaultsWithSequences:
         """When the time for faults is over (us). A schedule's own `end` is later that of each of its bursts."""
 
     def begin(self, draws: FaultDraws, /) -> None:
-        self._schedule, self._end = draws, getattr(draws, "end", 0)
+        self._schedule = draws
+        self._end = getattr(draws, "end", 0)
         self.faults.begin(draws)
 
     def actions(self, kind: str, lasts: int, draws: FaultDraws, /) -> StepActions:
         """A sequence replaces a fault that names its victim `it`, and runs alongside any other."""
-        usual, sequence = self.faults.actions(kind, lasts, draws), self._sequence()
+        usual = self.faults.actions(kind, lasts, draws)
+        sequence = self._sequence()
         if not sequence:
             return usual
         return sequence if kind.startswith("kill-") else together(sequence, usual)
@@ -206,7 +216,8 @@ class FaultsWithSequences:
 
         Only a schedule that watches the cluster has a session. Real programs would not expect a sequence's records.
         """
-        draws, service = self._schedule, self.faults.service
+        draws = self._schedule
+        service = self.faults.service
         session: Session | None = getattr(draws, "session", None)
         if draws is None or session is None or session.spec.gateways or len(self.faults.brokers(draws)) < 3:
             return ()
@@ -216,7 +227,8 @@ class FaultsWithSequences:
         if session.world.now < self._busy_until or not lookup.controllers(session.world, service):
             return ()
         partition = TopicPartition(self.faults.topic, draws.between(0, self.faults.partitions - 1))
-        record, clients = lookup.record_of(session.world, service, partition), plain_producers(session.world, service)
+        record = lookup.record_of(session.world, service, partition)
+        clients = plain_producers(session.world, service)
         if record is None or not record.leader or not clients:
             return ()
         sequence = FaultSequence(session, service, draws, record, draws.shuffled(clients))

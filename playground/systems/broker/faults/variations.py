@@ -20,7 +20,8 @@ PROCESSORS = "polling-transactors"
 
 def of_workload(service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
     """Consumers that take time for each record, and transactions that stay open or consume the topic."""
-    table, rate = f"workload.{service}", workload.rate * len(workload.clients or clients)
+    table = f"workload.{service}"
+    rate = workload.rate * len(workload.clients or clients)
     # One consumer must keep up even when other variations double the rate and send six records at once.
     if workload.kind == "open" and rate <= 30 and max(workload.batch, workload.records) <= 6:
         yield f"{service}.client.process_time=2ms"

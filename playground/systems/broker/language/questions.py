@@ -134,7 +134,8 @@ def _of_record(read: Callable[[PartitionRecord], Value], inquiry: Inquiry, parti
 
 def _of_replica(read: Callable[[Replica], int], inquiry: Inquiry, name: str, node: str = "") -> int | None:
     """Read the leader's replica, or the one on `node`."""
-    service, partition = _service(inquiry), partition_named(name)
+    service = _service(inquiry)
+    partition = partition_named(name)
     if node:
         state = lookup.brokers(inquiry.world, service).get(inquiry.node(node))
         replica = state.replicas.get(partition) if state is not None else None

@@ -96,7 +96,8 @@ class Verbs(Words):
     def create_topic(self, topic: str, flags: Flags) -> Record:
         known = ("partitions", "replicas", *CONFIG)
         only_flags(flags, "topic create", known)
-        partitions, replicas = _count(flags, "partitions", PARTITIONS), _count(flags, "replicas", NODES)
+        partitions = _count(flags, "partitions", PARTITIONS)
+        replicas = _count(flags, "replicas", NODES)
         return commands.CreateTopic(topic, partitions, replicas, _config(flags))
 
     def delete_topic(self, topic: str) -> Record:

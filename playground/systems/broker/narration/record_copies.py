@@ -29,9 +29,13 @@ class Copies:
     def __init__(
         self, trail: Trail, partition: TopicPartition, record: KeyValue, acks: int, in_transaction: bool
     ) -> None:
-        self._trail, self._record, self._acks = trail, record, acks
-        self.partition, self.in_transaction = partition, in_transaction
-        self._topic_id, self.is_deleted = NO_TOPIC_ID, False
+        self._trail = trail
+        self._record = record
+        self._acks = acks
+        self.partition = partition
+        self.in_transaction = in_transaction
+        self._topic_id = NO_TOPIC_ID
+        self.is_deleted = False
         """Whether it was removed on purpose, which is no loss."""
         self._unwritten: dict[str, None] = {}
         """The brokers whose disks have not taken the record."""
@@ -78,7 +82,8 @@ class Copies:
 
     def take(self, turn: Turn) -> None:
         """Look at the broker that has taken this turn."""
-        node, replica = turn.node, self.replica(turn.node)
+        node = turn.node
+        replica = self.replica(turn.node)
         if self._trail.machine(node).state.image.is_deleted(self.partition.topic, self._topic_id):
             self._delete(node, "with its topic")
         if replica is None:
@@ -86,7 +91,8 @@ class Copies:
         if node == self.leader and node in self.offsets and replica.log.start_offset > self.offsets[node][-1]:
             self._delete(node, f"as the log now starts at offset {replica.log.start_offset}")
         if replica.leading is not None and replica.leader_epoch > self._epoch:
-            self._epoch, self.newest = replica.leader_epoch, node
+            self._epoch = replica.leader_epoch
+            self.newest = node
             self._takes_over(node, replica.leading.in_sync_replicas)
         written = [each for each in turn.effects if type(each) is Append and each.journal == replica.log.journal]
         if type(turn.event) is Started or written:
@@ -126,15 +132,19 @@ class Copies:
             return
         text = f"The controller makes {node} the leader of {named(self.partition)}."
         if node in self.offsets:
-            self.leader, self.in_sync, self.offset = node, in_sync, self.offsets[node][0]
+            self.leader = node
+            self.in_sync = in_sync
+            self.offset = self.offsets[node][0]
             text += " It has the record."
         elif self.offsets:
-            self.leader, self.is_committed = "", False
+            self.leader = ""
+            self.is_committed = False
             text += " It does not have the record."
         self._trail.tell(text, node)
 
     def _look_at_log(self, node: str, replica: Replica, has_started: bool) -> None:
-        before, now = self.offsets.get(node, ()), self._places_in(replica)
+        before = self.offsets.get(node, ())
+        now = self._places_in(replica)
         if now != before and not has_started and not self._trail.can_write(node):
             self._unwritten[node] = None
             if not before:
@@ -164,9 +174,14 @@ class Copies:
             self._trail.tell(text, node, tone="bad")
         else:
             if self.is_deleted:  # A retry has reached a new topic of the same name.
-                self._epoch, self.newest, self.is_committed = replica.leader_epoch, node, False
-            self._topic_id, self.is_deleted = replica.topic_id, False
-            self.leader, self.offset, self.in_sync = node, offsets[0], replica.leading.in_sync_replicas
+                self._epoch = replica.leader_epoch
+                self.newest = node
+                self.is_committed = False
+            self._topic_id = replica.topic_id
+            self.is_deleted = False
+            self.leader = node
+            self.offset = offsets[0]
+            self.in_sync = replica.leading.in_sync_replicas
             self._trail.tell(f"{node} appends the record at offset {self.offset}. {self._promise(node)}", node)
 
     def _how_confirmed(self, follower: str) -> str:

@@ -99,7 +99,8 @@ class BrokerLedger:
     """The ledger of one service. Its `observe` must be an observer of the world."""
 
     def __init__(self, world: World, service: str, clients: tuple[str, ...]) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
         self._clients = dict.fromkeys(clients)
         self._asked: dict[tuple[str, int], Record] = {}
         self._sent: PackedList[tuple[str, str, int]] = PackedList()
@@ -185,9 +186,11 @@ class BrokerLedger:
         machine = client_of(self._world, turn.node, self._service)
         if machine is None or not (turn.node in self._had or machine.consumer.group):
             return
-        consumer, client = machine.consumer, turn.node
+        consumer = machine.consumer
+        client = turn.node
         self._unread.look(client, consumer, turn.at)
-        group, has_partitions = consumer.group, consumer.partition_count > 0
+        group = consumer.group
+        has_partitions = consumer.partition_count > 0
         if self._had.get(client, group) != group:
             self._leave(client, turn.at)
         if group and has_partitions:
@@ -238,7 +241,8 @@ class BrokerLedger:
 
     def lost(self, topic: str) -> tuple[AcknowledgedRecord, ...] | None:
         """Acknowledged records that the topic's leaders lack and that were not deleted on purpose."""
-        held, lost = self._held(topic), []
+        held = self._held(topic)
+        lost = []
         if held is None:
             return None
         for each in self._due(topic):
@@ -376,14 +380,16 @@ def section_of(world: World, service: str, ledger: BrokerLedger) -> Section | No
 
 
 def _group(state: BrokerState, group: Group, ledger: BrokerLedger) -> GroupFacts:
-    lag, stopped = sum((state.committed_lags(group.name) or {}).values()), ledger.stopped(group.name) or 0
+    lag = sum((state.committed_lags(group.name) or {}).values())
+    stopped = ledger.stopped(group.name) or 0
     protocol = "classic" if group.consumer is None else "consumer"
     unread = tuple((write_partition(key), time) for key, time in ledger.unread(group.name).items())
     return GroupFacts(group.name, group.state, group.generation, len(group.members), lag, stopped, protocol, unread)
 
 
 def _topic(state: BrokerState, topic: str, ledger: BrokerLedger) -> TopicFacts:
-    world, service = state.world, state.service
+    world = state.world
+    service = state.service
     image = lookup.newest_image(world, service)
     assert image is not None, "the topic comes from an image"
     records = image.of_topic(topic)

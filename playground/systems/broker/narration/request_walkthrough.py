@@ -44,7 +44,8 @@ class Readers:
     """Tells which consumers get the record, and when their groups commit an offset after it."""
 
     def __init__(self, trail: Trail, command: ProduceRecord) -> None:
-        self._trail, self._command = trail, command
+        self._trail = trail
+        self._command = command
         self.groups: dict[str, str] = {}
         """By consumer that has got the record: its group."""
         self.committed: dict[str, str] = {}
@@ -56,7 +57,9 @@ class Readers:
 
     def take(self, turn: Turn, partition: TopicPartition, offset: int, last: int) -> None:
         """Take a turn of any client. `last` is the offset of the record's last duplicate, or else its own."""
-        node, event, wanted = turn.node, turn.event, (partition, offset, self._command.key, self._command.value)
+        node = turn.node
+        event = turn.event
+        wanted = (partition, offset, self._command.key, self._command.value)
         polls = [each.result for each in turn.effects if type(each) is Answer and isinstance(each.result, Polled)]
         if any(
             (each.partition, each.offset, each.key, each.value) == wanted for poll in polls for each in poll.records
@@ -70,7 +73,8 @@ class Readers:
             commit = self._commits.pop((node, event.message.correlation_id), None)
             if commit is not None and event.message.error is Error.NONE and commit[0] not in self.committed:
                 self.committed[commit[0]] = node
-                group, position = shown(commit[0]), commit[1]
+                group = shown(commit[0])
+                position = commit[1]
                 was_read = commit[0] in self.groups.values()
                 effect = "is done with this record" if was_read else "skips this record"
                 effect = "has yet to pass the duplicate" if position <= last else effect
@@ -104,8 +108,10 @@ class Readers:
 
     def hindrance(self, reader: str, partition: TopicPartition, offset: int) -> str:
         """A sentence on what keeps one of the `expected` from the record; empty if nothing seems to."""
-        trail, where = self._trail, named(partition)
-        nodes, replica = Brokers(trail.world, trail.service, ()), leading_replica(trail.world, trail.service, partition)
+        trail = self._trail
+        where = named(partition)
+        nodes = Brokers(trail.world, trail.service, ())
+        replica = leading_replica(trail.world, trail.service, partition)
         if replica is None or not nodes.runs(leader := replica.leader):
             return f"{where} has no working leader."
         for name in filter(nodes.runs, trail.running(BrokerClient)):
@@ -136,8 +142,10 @@ class ProduceTracer(Tracer):
 
     def __init__(self, trail: Trail, command: ProduceRecord) -> None:
         super().__init__(trail)
-        self._command, self._readers = command, Readers(trail, command)
-        self.topic, self.key = command.topic, command.key or ""
+        self._command = command
+        self._readers = Readers(trail, command)
+        self.topic = command.topic
+        self.key = command.key or ""
         self.label = f"{shown(command.key)}={shown(command.value)}" if command.key else shown(command.value)
         self._copies: Copies | None = None
         self._tries: set[int] = set()
@@ -146,7 +154,8 @@ class ProduceTracer(Tracer):
         self._acks: str = command.acks or trail.machine(trail.client).session.settings.acks
 
     def take(self, turn: Turn) -> None:
-        machine, copies = self.trail.machine(turn.node), self._copies
+        machine = self.trail.machine(turn.node)
+        copies = self._copies
         if turn.node == self.trail.client:
             self._at_producer(turn)
         if copies is None:
@@ -154,7 +163,8 @@ class ProduceTracer(Tracer):
         copies.look_at_disks()
         if isinstance(machine, BrokerMachine):
             copies.take(turn)
-            self.index, self.places = copies.offset, copies.offsets
+            self.index = copies.offset
+            self.places = copies.offsets
             known = machine.state.image.partitions.get(copies.partition)
             if known is not None and turn.node == copies.leader:
                 self.replicas = tuple(sorted(known.replicas, key=lambda name: name != known.leader))
@@ -162,7 +172,8 @@ class ProduceTracer(Tracer):
             self._readers.take(turn, copies.partition, copies.offset, copies.offsets.get(copies.leader, (0,))[-1])
 
     def _at_producer(self, turn: Turn) -> None:
-        client, event = turn.node, turn.event
+        client = turn.node
+        event = turn.event
         if type(event) is Received and self._is_response(client, event.message):
             self._look_for_refusal(event.source, event.message)
         for target, request in sends(turn, ProduceRequest):
@@ -172,7 +183,8 @@ class ProduceTracer(Tracer):
             self.trail.tell_once("holds", text, client)
 
     def _look_for_record(self, target: str, request: ProduceRequest) -> None:
-        client, command = self.trail.client, self._command
+        client = self.trail.client
+        command = self._command
         if self._copies is not None:
             if self._copies.is_in([each.batch for each in request.batches]):
                 self._tries.add(request.correlation_id)
@@ -191,8 +203,10 @@ class ProduceTracer(Tracer):
                     return
 
     def _first_try(self, target: str, request: ProduceRequest, partition: TopicPartition) -> None:
-        client, command = self.trail.client, self._command
-        self.partition, self._target = partition.partition, target
+        client = self.trail.client
+        command = self._command
+        self.partition = partition.partition
+        self._target = target
         self._tries.add(request.correlation_id)
         session = self.trail.machine(client).session
         known = session.known(partition)
@@ -271,7 +285,8 @@ class ProduceTracer(Tracer):
         return tuple(self._copies.offsets) if self._copies is not None else ()
 
     def remarks(self) -> Sequence[Remark]:
-        copies, readers = self._copies, self._readers
+        copies = self._copies
+        readers = self._readers
         if copies is None or copies.offset is None or copies.is_deleted:
             return ()
         found = []
@@ -285,7 +300,8 @@ class ProduceTracer(Tracer):
         return found
 
     def ahead(self) -> Sequence[str]:
-        copies, is_read = self._copies, bool(self._readers.expected())
+        copies = self._copies
+        is_read = bool(self._readers.expected())
         if self._acks == "0" and not (self.holders() or self.trail.machine(self._target)):
             return []  # Nobody sends it again.
         answer = self.trail.outcome is None and self._acks != "0", "The client gets its acknowledgement."
@@ -329,11 +345,13 @@ class ReadTracer(Tracer):
     def __init__(self, trail: Trail, command: ReadPartition) -> None:
         super().__init__(trail)
         self._command = command
-        self.topic, self.partition = command.partition.topic, command.partition.partition
+        self.topic = command.partition.topic
+        self.partition = command.partition.partition
         self._fetches: set[int] = set()
 
     def take(self, turn: Turn) -> None:
-        client, partition = self.trail.client, self._command.partition
+        client = self.trail.client
+        partition = self._command.partition
         if self.trail.outcome is not None:
             return
         for target, request in sends(turn, FetchRequest):

@@ -33,16 +33,19 @@ from playground.systems.broker.state.service import BrokerState
 if TYPE_CHECKING:
     from playground.systems.broker.state.lag_causes import LagCause
 
-SAMPLE, LOOK = 50_000, 100_000
+SAMPLE = 50_000
+LOOK = 100_000
 """The longest time between two readings of logs and positions, and the least between two searches for a cause."""
-MOST_MARKS, MOST_WAITS = 2_000, 1_000
+MOST_MARKS = 2_000
+MOST_WAITS = 1_000
 
 
 class _Reader:
     """One group in one partition."""
 
     def __init__(self, topic_id: int, position: int) -> None:
-        self.topic_id, self.position = topic_id, position
+        self.topic_id = topic_id
+        self.position = position
         self.marks: deque[tuple[int, int]] = deque()
         """Each end of the log that lies beyond the position, and when the log reached it."""
         self.causes: Counter[Cause | LagCause] = Counter()
@@ -66,7 +69,8 @@ class GroupBacklog:
     """Implements `status.backlog.Backlog`. A group counts from when one of its members first subscribes."""
 
     def __init__(self, timeline: Past) -> None:
-        self._timeline, self._servers = timeline, timeline.servers
+        self._timeline = timeline
+        self._servers = timeline.servers
         self._topics: dict[tuple[str, str], bool] = {}
         """By group and topic: whether it begins with the oldest record."""
         self._members: dict[str, dict[str, None]] = {}

@@ -34,7 +34,8 @@ class Brokers(Servers):
 
     def wait(self, role: str, name: str, awaited: str, deadline: int, timeout: int) -> tuple[str, int]:
         """The reading of a session's timer at this broker, and the true time of its `deadline`; 0 if that is past."""
-        clock, now = self.world.node(name).clock, self.world.now
+        clock = self.world.node(name).clock
+        now = self.world.now
         left = deadline - clock.read(now)
         who = f"By its clock, {name}" if clock.wrong else f"{role} {name}"
         part = f"{max(0, timeout - left) // 1_000:,} of" if left >= 0 else "over"

@@ -17,7 +17,8 @@ from playground.systems.broker.language.consumers import subscribed_topics
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.brokers import Brokers
 
-LAG, CAUGHT_UP = 1_500_000, 500_000
+LAG = 1_500_000
+CAUGHT_UP = 500_000
 """A group falls behind if it has not read what was written this long ago, and stays so until it has read what was
 written that long ago (us). With one limit, the health would flicker."""
 FEW = 5
@@ -35,9 +36,14 @@ class GroupState:
         self, timeline: Past, servers: Brokers, group: Group, coordinator: State, home: TopicPartition,
         ends: Mapping[TopicPartition, tuple[int, int]],
     ) -> None:  # fmt: skip
-        self._timeline, self._servers, self._coordinator, self._ends = timeline, servers, coordinator, ends
+        self._timeline = timeline
+        self._servers = servers
+        self._coordinator = coordinator
+        self._ends = ends
         self.home = coordinator.replicas[home]
-        self.group, self.name, self.coordinator = group, group.name, coordinator.name
+        self.group = group
+        self.name = group.name
+        self.coordinator = coordinator.name
         self.members = sorted(each.client for each in group.members.values())
         """The clients that the coordinator counts on, whether they run or not."""
 
@@ -66,7 +72,8 @@ class GroupState:
     @property
     def is_telling(self) -> bool:
         """Whether a member is about to hear of partitions that it was just given."""
-        servers, group = self._servers, self.group
+        servers = self._servers
+        group = self.group
         for member in group.members.values():
             client = client_of(servers.world, member.client, servers.service)
             if client is None or client.consumer.member_id != member.member_id or member.client in self.absent:
@@ -88,7 +95,8 @@ class GroupState:
     @cached_property
     def positions(self) -> dict[TopicPartition, int]:
         """Where the group reads on: at the position of the owner, or else at the committed offset or the start."""
-        group, servers = self.group, self._servers
+        group = self.group
+        servers = self._servers
         topics = {each.topic for each in (*group.assigned(), *group.offsets)}
         offers = (offer for each in group.members.values() for offer in each.protocols)
         wanted = (topic for offer in offers for topic in offer.subscription.topics)
@@ -149,7 +157,8 @@ class GroupState:
 
     def _next_step(self) -> int:
         """With the consumer protocol, a rebalance goes on when a member sends its next heartbeat (true us)."""
-        world, service = self._servers.world, self._servers.service
+        world = self._servers.world
+        service = self._servers.service
         members = self.group.consumer.members if self.group.consumer is not None else ()
         behind = (each for each in members if not each.has_reached(self.group.generation))
         timers = (world.timer(each.client, service, "consumer heartbeat") for each in behind)
@@ -159,11 +168,13 @@ class GroupState:
         """A sentence on a member that cannot fetch unread records from their leader; empty if all can."""
         servers = self._servers
         for member in self.group.members.values():
-            name, client = member.client, client_of(servers.world, member.client, servers.service)
+            name = member.client
+            client = client_of(servers.world, member.client, servers.service)
             if client is None or not servers.runs(name):
                 continue
             for key in sorted(filter(self._lag_in, member.assignment), key=self._lag_in, reverse=True):
-                leader, asked = leaders.get(key, ""), client.session.leader(key)
+                leader = leaders.get(key, "")
+                asked = client.session.leader(key)
                 redirects = self._coordinator.image.is_active(asked) and servers.talk(asked, leader)
                 if leader and asked not in ("", leader) and not redirects:
                     return f"{name} still takes {asked} for the leader of {names([key])}."
@@ -185,7 +196,8 @@ def _phase(group: Group, called: Callable[[ConsumerMember | Member], str]) -> st
     if group.state == ASSIGNING:
         return f'The group "{group.name}" needs a heartbeat to get a new target.'
     if group.consumer is not None:
-        members, epoch = group.consumer.members, group.consumer.assignment_epoch
+        members = group.consumer.members
+        epoch = group.consumer.assignment_epoch
         if revoking := sorted({called(each): None for each in members if each.revoking}):
             return f'The group "{group.name}" waits for {listed(revoking, 3)} to give up partitions.'
         behind = sorted({called(each): None for each in members if not each.has_reached(epoch)})

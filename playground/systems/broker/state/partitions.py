@@ -42,10 +42,12 @@ class PartitionState(ServiceState):
     The metadata lag behind a fault, so the state also says which brokers are really `gone`.
     """
 
-    title, term_noun = "the broker", "epoch"
+    title = "the broker"
+    term_noun = "epoch"
     has_leaders = has_shards = True
     shard_noun = "partition"
-    blocking, background = ("poll",), ("poll", "commit")
+    blocking = ("poll",)
+    background = ("poll", "commit")
     refusals = (ABORTED,)
     servers: Brokers
 
@@ -103,7 +105,8 @@ class PartitionState(ServiceState):
         """The brokers that have committed metadata which the controller lacks, as after a majority's disks are lost."""
         if not self.leader:
             return []
-        own, epoch = self.states[self.leader].image, self.states[self.leader].active.epoch
+        own = self.states[self.leader].image
+        epoch = self.states[self.leader].active.epoch
         images = ((name, each.image) for name, each in self.states.items() if each.raft.current_term <= epoch)
         return [name for name, it in images if it.offset >= own.offset and it.brokers != own.brokers]
 
@@ -122,7 +125,8 @@ class PartitionState(ServiceState):
 
         If no controller can be elected, no side is the cluster.
         """
-        servers, names = self.servers, [name for name in self.world.nodes if name in self.image.brokers]
+        servers = self.servers
+        names = [name for name in self.world.nodes if name in self.image.brokers]
         if self.leader and not self.is_controller_unheard:
             served = self._served_by(self.leader, names)
             return [name for name in names if name not in served or servers.is_shut_down(name)]
@@ -172,7 +176,8 @@ class PartitionState(ServiceState):
         last = self.timeline.progress_before(0)  # Records stay unread although the brokers that knew of them are down.
         found = {}
         for each in self.partitions:
-            key, is_led = each.partition, self.acts_as_leader(each)
+            key = each.partition
+            is_led = self.acts_as_leader(each)
             up = {name: state.replicas[key] for name, state in self.states.items() if key in state.replicas}
             up = {name: it for name, it in up.items() if not self.image.is_deleted(key.topic, it.topic_id)}
             start = max(self.start_of(key, name) for name in ([each.leader] if is_led else up or each.replicas[:1]))
@@ -230,7 +235,8 @@ class PartitionState(ServiceState):
             replica = self.states[record.leader].replicas[key]
             return replica.log.start_offset, replica.last_stable_offset
         keeper = self.keeper_of(record)
-        batches, start = self.batches(key, keeper), self.start_of(key, keeper)
+        batches = self.batches(key, keeper)
+        start = self.start_of(key, keeper)
         return start, batches[-1].next_offset if batches else start
 
     def keeper_of(self, record: PartitionRecord) -> str:
@@ -375,7 +381,8 @@ class PartitionState(ServiceState):
 
     def records_of(self, partition: TopicPartition, broker: str) -> int:
         """How many records deletion and compaction have left in this broker's log."""
-        start, batches = self.start_of(partition, broker), self.batches(partition, broker)
+        start = self.start_of(partition, broker)
+        batches = self.batches(partition, broker)
         return sum(len(each.records) - bisect_left(each.offsets(), start) for each in batches)
 
     def batches(self, partition: TopicPartition, broker: str) -> Sequence[RecordBatch]:

@@ -135,7 +135,8 @@ class BrokerState(PartitionState):
             silent = [name for name in self.unfenced if not (self.servers.runs(name) and hears(self.leader, name))]
             if not silent:
                 return Status(health, headline, f"The controller {self.servers.gap(self.leader, *self.unfenced)}.")
-            own, timeout = self.states[self.leader], self.settings.broker_session_timeout
+            own = self.states[self.leader]
+            timeout = self.settings.broker_session_timeout
             heard, name = min((own.active.contact.get(name, own.now), name) for name in silent)
             sentence, due = self.servers.wait("Controller", self.leader, name, heard + timeout, timeout)
             return Status(health, headline, sentence, "fail-over", due=due)
@@ -147,15 +148,18 @@ class BrokerState(PartitionState):
 
     def _unavailable(self) -> Status | None:
         if lost := self.leaderless():
-            sentence, episode = f"No in-sync replica can lead {self.listed(lost)} now.", ""
+            sentence = f"No in-sync replica can lead {self.listed(lost)} now."
+            episode = ""
             if self.restarting:
                 who = they(self.restarting, "has", "have", 2)
-                sentence, episode = f"{who} restarted, and must register before leading.", "fail-over"
+                sentence = f"{who} restarted, and must register before leading."
+                episode = "fail-over"
             elif back := sorted({name for each in lost for name in each.in_sync_replicas} - {*self.gone}):
                 sentence = f"The controller has not taken {listed(back, 3)} back yet."
             return Status(self._health, self._stuck_headline, sentence, episode)
         if blocked := self.blocked():
-            leader, awaited = blocked[0].leader, self.awaited(blocked[0])
+            leader = blocked[0].leader
+            awaited = self.awaited(blocked[0])
             alike = [each for each in blocked if (each.leader, self.awaited(each)) == (leader, awaited)]
             sentence = f"{self.servers.gap(leader, *awaited)}, which holds up {self.listed(alike)}."
             return Status(self._health, self._stuck_headline, sentence, "repair")
@@ -215,7 +219,8 @@ class BrokerState(PartitionState):
         if (absent := [name for name in self.gone if name in keepers]) or cut:
             sentence = f"The reassignment waits, as {self.servers.absence(absent) if absent else cut[0]}."
             return Status(Health.DEGRADED, "reassignment is stuck", sentence)
-        sentence, progress = f"Moving {self.listed(moving)} needs more in-sync replicas.", None
+        sentence = f"Moving {self.listed(moving)} needs more in-sync replicas."
+        progress = None
         if taker := min((name for each, name in pairs if name not in each.in_sync_replicas), default=""):
             own = {each.partition: each.leader for each, name in pairs if name == taker}
             copied = sum(max(0, self.end_of(key, taker) - self.start_of(key, own[key])) for key in own)

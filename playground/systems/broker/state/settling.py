@@ -41,7 +41,8 @@ def repair_time(world: World, service: str) -> int:
 
 def _throttled_time(world: World, service: str) -> int:
     """A throttled replica still has to wait for the bytes that it has fetched, even if its move was replaced since."""
-    states, image = lookup.brokers(world, service).values(), lookup.newest_image(world, service)
+    states = lookup.brokers(world, service).values()
+    image = lookup.newest_image(world, service)
     waits = [
         until - state.now
         for state in states
@@ -64,10 +65,12 @@ def _reading_time(world: World, service: str) -> int:
     The time to process records counts only for deployed consumers. A consumer polls at most once in a turn, and while
     its buffer is full, its heartbeats may be its only turns.
     """
-    is_deployed, times = _has_deployed_consumers(world, service), [0]
+    is_deployed = _has_deployed_consumers(world, service)
+    times = [0]
     for each in lookup.clients(world, service).values():
         if each.consumer.group:
-            settings, backlog = each.session.settings, _backlog(world, service, each.consumer.group)
+            settings = each.session.settings
+            backlog = _backlog(world, service, each.consumer.group)
             polling = backlog // settings.max_poll_records * settings.heartbeat_interval
             times.append(polling + (settings.process_time if is_deployed else 0) * backlog)
     return max(times)
@@ -105,7 +108,8 @@ def _client_wait(client: BrokerClientSettings, settings: BrokerSettings) -> int:
 
 def replica_lags(world: World, service: str) -> dict[Hashable, int]:
     """By partition and broker: how many records a replica outside the ISR is behind its leader."""
-    states, image = lookup.brokers(world, service), lookup.newest_image(world, service)
+    states = lookup.brokers(world, service)
+    image = lookup.newest_image(world, service)
     lags: dict[Hashable, int] = {}
     for partition, record in image.partitions.items() if image is not None else ():
         logs = {name: state.replicas[partition].log for name, state in states.items() if partition in state.replicas}
@@ -177,7 +181,8 @@ def _apart(world: World, service: str, image: Image) -> str:
 
 class BrokerSettling:
     def __init__(self, session: Running, service: str) -> None:
-        self._session, self._service = session, service
+        self._session = session
+        self._service = service
         self._looked_at = -LOOK
         self._unrest = ""
         self._is_in_overtime = False
@@ -198,7 +203,8 @@ class BrokerSettling:
         """The brokers recover first, and then their clients. A coordinator that moves back to its preferred broker
         begins the timeouts of sessions and transactions anew, so the clients' time counts twice."""
         self._is_in_overtime = True
-        world, service = self._session.world, self._service
+        world = self._session.world
+        service = self._service
         settings: Any = spec.settings
         clients = (each.session.settings for each in lookup.clients(world, service).values())
         slowest = max((_client_wait(client, settings) for client in clients), default=0)
@@ -217,7 +223,8 @@ class BrokerSettling:
 
     def _work(self) -> str:
         """What clients are still waiting for; empty if nothing."""
-        world, service = self._session.world, self._service
+        world = self._session.world
+        service = self._service
         for name, machine in lookup.clients(world, service).items():
             view = machine.view()
             if view.buffered or view.in_flight:
@@ -244,7 +251,9 @@ class BrokerSettling:
         The program may have died, or may still be at work. Neither is a fault of the cluster, and its timeout can be
         far longer than the time to settle.
         """
-        world, service, now = self._session.world, self._service, transaction.now
+        world = self._session.world
+        service = self._service
+        now = transaction.now
         simulated = (each.view().producer_id for each in lookup.clients(world, service).values())
         if not self._session.spec.gateways or now.state != ONGOING or now.producer_id in simulated:
             return False
@@ -252,7 +261,8 @@ class BrokerSettling:
 
     def _unowned(self) -> str:
         """A partition that nobody owns is never read. One that the group's leader has not heard of yet may wait."""
-        world, service = self._session.world, self._service
+        world = self._session.world
+        service = self._service
         for name, group in lookup.groups(world, service).items():
             if group.consumer is not None and (unaware := self._unaware(group)):
                 return unaware
@@ -267,7 +277,8 @@ class BrokerSettling:
 
     def _unaware(self, group: Group) -> str:
         """The coordinator of the consumer protocol calls a group stable before the members have heard of it."""
-        world, service = self._session.world, self._service
+        world = self._session.world
+        service = self._service
         for member in group.members.values():
             client = lookup.client_of(world, member.client, service)
             if client is None or (client.consumer.group, client.consumer.member_id) != (group.name, member.member_id):
@@ -277,7 +288,8 @@ class BrokerSettling:
         return ""
 
     def _unread(self) -> str:
-        world, service = self._session.world, self._service
+        world = self._session.world
+        service = self._service
         for name, machine in lookup.clients(world, service).items():
             for each in machine.view().consumed if machine.consumer.group else ():
                 replica = lookup.leading_replica(world, service, each.partition)

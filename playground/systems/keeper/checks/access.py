@@ -38,7 +38,8 @@ class AccessRules:
     """Checks what the clients of one service learn, given the credentials sent on their present connections."""
 
     def __init__(self, sequence: Sequence, findings: Findings) -> None:
-        self._sequence, self._findings = sequence, findings
+        self._sequence = sequence
+        self._findings = findings
         self._sent: dict[str, Credentials] = {}
         self._known: dict[str, Credentials] = {}
         self._logins: dict[str, dict[tuple[str, str], None]] = {}
@@ -71,7 +72,8 @@ class AccessRules:
 
         A multi may create, change and delete a znode several times. Each step counts with the ACL of that moment.
         """
-        txn, found = self._sequence.txn(zxid), []
+        txn = self._sequence.txn(zxid)
+        found = []
         if txn is not None and type(txn.body) is MultiTxn:
             acl = self._acl(path, zxid - 1)
             for part in txn.body.txns:
@@ -87,7 +89,8 @@ class AccessRules:
 
     def was_hidden(self, client: str, path: str, since: int, until: int) -> bool:
         """Whether a transaction after `since`, up to `until`, has left the znode with an ACL that hides it."""
-        history, known_as = self._sequence.histories[path], self._known.get(client, ())
+        history = self._sequence.histories[path]
+        known_as = self._known.get(client, ())
         states = history.states[bisect_right(history.zxids, since) : bisect_right(history.zxids, until)]
         return any(each is not None and not permits(each.acl, "r", known_as) for each in states)
 

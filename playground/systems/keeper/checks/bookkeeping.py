@@ -38,7 +38,8 @@ def _of_leader(state: State, leadership: Leadership) -> Iterator[str]:
 
 
 def _of_connections(state: State) -> Iterator[str]:
-    serves, forwarded = state.zab.serves, 0
+    serves = state.zab.serves
+    forwarded = 0
     for each in state.connections.values():
         if each.waiting:
             forwarded += sum(request.forwarded for request in each.waiting)
@@ -64,12 +65,14 @@ def unanswered(state: State, leader: State) -> Iterator[str]:
 
 
 def _is_quiet(state: State, leader: State) -> bool:
-    ours, theirs = state.zab.state, leader.zab.state
+    ours = state.zab.state
+    theirs = leader.zab.state
     if theirs.last_logged != theirs.last_committed:
         return False
     if ours.following is None:
         return state is leader
-    here, there = (leader.name, ours.following.connection), (state.name, -ours.following.connection)
+    here = (leader.name, ours.following.connection)
+    there = (state.name, -ours.following.connection)
     counts = ours.channels.counts(*here)
     is_busy = ours.channels.is_busy(*here) or theirs.channels.is_busy(*there)
     learner = theirs.leading.learners.get(state.name) if theirs.leading is not None else None

@@ -56,7 +56,9 @@ class KeeperChecker:
     names = NAMES
 
     def __init__(self, world: World, service: str, clients: tuple[str, ...], broken: Broken = lambda *_: None) -> None:
-        self._world, self._service, self._broken = world, service, broken
+        self._world = world
+        self._service = service
+        self._broken = broken
         self.findings = Findings(world)
         self.servers = ServerRules(world, service, self.findings)
         self.sessions = SessionRules(self.servers.sequence, self.findings)
@@ -109,12 +111,14 @@ class KeeperChecker:
             self.access.forget(observation.node)
 
     def _server_turn(self, turn: Turn) -> None:
-        sequence, event = self.servers.sequence, turn.event
+        sequence = self.servers.sequence
+        event = turn.event
         request = event.message if type(event) is Received else None
         if type(request) is WriteResource or type(event) is Started:
             self.locks.observe(turn)
         while self._committed < len(sequence.order):
-            zxid, txn = sequence.order[self._committed], sequence.txns[self._committed]
+            zxid = sequence.order[self._committed]
+            txn = sequence.txns[self._committed]
             self._committed += 1
             self.writes.committed(zxid, txn)
             self.commands.committed(zxid, txn)

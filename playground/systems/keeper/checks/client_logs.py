@@ -29,7 +29,9 @@ class _Line:
     __slots__ = ("connection", "early", "expected", "sent", "server", "session_id")
 
     def __init__(self, server: str, connection: int, session_id: int) -> None:
-        self.server, self.connection, self.session_id = server, connection, session_id
+        self.server = server
+        self.connection = connection
+        self.session_id = session_id
         self.expected = 1
         self.sent = 0
         self.early: dict[int, Record] = {}
@@ -52,9 +54,12 @@ class Tapes:
     def __init__(
         self, world: World, service: str, clients: tuple[str, ...], heard: Heard, sent: Sent, begun: Heard
     ) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
         self._clients = frozenset(clients)
-        self._heard, self._sent, self._begun = heard, sent, begun
+        self._heard = heard
+        self._sent = sent
+        self._begun = begun
         self._lines: dict[str, _Line] = {}
 
     def observe(self, observation: Observation) -> None:
@@ -69,7 +74,9 @@ class Tapes:
             self._lines.pop(observation.node, None)
 
     def _turn(self, turn: Turn, machine: KeeperClient) -> None:
-        line, event, client = self._lines.get(turn.node), turn.event, machine.state
+        line = self._lines.get(turn.node)
+        event = turn.event
+        client = machine.state
         if line is not None and type(event) is Received:
             self._receive(turn.node, line, event.source, event.message)
         if line is None or line.connection != client.connection or line.server != client.server:

@@ -60,7 +60,9 @@ class CommandRules:
     """Checks the commands of one service's simulated clients."""
 
     def __init__(self, sequence: Sequence, findings: Findings, broken: Broken) -> None:
-        self._sequence, self._findings, self._broken = sequence, findings, broken
+        self._sequence = sequence
+        self._findings = findings
+        self._broken = broken
         self._commands: dict[str, dict[int, Command]] = {}
         """By client and request id: the open commands, and the writes that have failed without being sent."""
         self._count = 0
@@ -103,7 +105,9 @@ class CommandRules:
         asker = pending.asker if pending is not None and not pending.over else None
         if pending is None or not isinstance(asker, AtMostOnce):
             return
-        name, operation, command = client.name, pending.operation, self.begun(client.name, asker.request_id)
+        name = client.name
+        operation = pending.operation
+        command = self.begun(client.name, asker.request_id)
         if type(asker) is Operation:
             if command.write is not None:
                 what = f"sends {value_words(operation)} again, though the first copy may have taken effect"
@@ -112,7 +116,9 @@ class CommandRules:
                 self._findings.add(FIFO, f"{name} sent {value_words(operation)} after a later command", (name,))
             self._last_sent[name] = command.number
         if isinstance(operation, Write):
-            command.write, command.xid, self._writes[session_id, xid] = operation, xid, command
+            command.write = operation
+            command.xid = xid
+            self._writes[session_id, xid] = command
 
     def replied(self, client: str, xid: int) -> None:
         """Take a reply that the client has received."""
@@ -206,7 +212,8 @@ class FailureRules:
     """
 
     def __init__(self, sequence: Sequence, findings: Findings) -> None:
-        self._sequence, self._findings = sequence, findings
+        self._sequence = sequence
+        self._findings = findings
         self._places: defaultdict[tuple[str, str, str], Place] = defaultdict(Place)
         """By client, recipe and path."""
         self._by_hand: dict[str, None] = {}
@@ -240,7 +247,8 @@ class FailureRules:
                 what = f"{client} was refused {command.path} at once, though its only other request there was to leave"
                 self._findings.add(FAILURES, what, (client,), outcome.reason)
         elif isinstance(outcome, Ok) and isinstance(command, Entering) and not place.open:
-            place.znode, place.since = self._znode(client, command, outcome), self._sequence.last
+            place.znode = self._znode(client, command, outcome)
+            place.since = self._sequence.last
             place.failure = ""  # A command that was refused while this one waited had no znode to leave alone.
         else:
             place.znode = ""
@@ -271,14 +279,17 @@ class FailureRules:
 
     def _check(self, key: tuple[str, str, str]) -> None:
         """Only the end of the session may remove the znode around a command that has failed."""
-        (client, recipe, path), place = key, self._places[key]
-        failure, place.failure = place.failure, ""
+        (client, recipe, path) = key
+        place = self._places[key]
+        failure = place.failure
+        place.failure = ""
         if not failure or not place.znode or path in self._by_hand:
             return
         history = self._sequence.histories[place.znode]
         later = (zxid for zxid in history.zxids[bisect_right(history.zxids, place.since) :] if not history.at(zxid))
         deleted = next(later, 0)
-        txn, held = self._sequence.txn(deleted), history.at(place.since)
+        txn = self._sequence.txn(deleted)
+        held = history.at(place.since)
         if txn is None or held is None:
             return
         if txn.session_id == held.stat.ephemeral_owner and not isinstance(txn.body, CloseSessionTxn):

@@ -34,7 +34,10 @@ class Contacts:
     """A client was in contact between two looks if all that was under way at the first has arrived by the second."""
 
     def __init__(self, world: World, service: str, clients: tuple[str, ...], sequence: Sequence) -> None:
-        self._world, self._service, self._clients, self._sequence = world, service, clients, sequence
+        self._world = world
+        self._service = service
+        self._clients = clients
+        self._sequence = sequence
         self._marks: dict[str, Mark] = {}
 
     def look(self) -> list[str]:
@@ -52,8 +55,11 @@ class Contacts:
         theirs = self._world.machine(client.server, self._service)
         if not isinstance(theirs, KeeperMachine) or not theirs.state.zab.serves:
             return None
-        server, here, there = theirs.state, (client.server, client.connection), (name, -client.connection)
-        at_client, at_server = client.channels.counts(*here), server.channels.counts(*there)
+        server = theirs.state
+        here = (client.server, client.connection)
+        there = (name, -client.connection)
+        at_client = client.channels.counts(*here)
+        at_server = server.channels.counts(*there)
         if at_client is None or at_server is None or client.channels.is_busy(*here) or server.channels.is_busy(*there):
             return None
         begun = ConnectionProgress(

@@ -30,7 +30,8 @@ from playground.checks.invariants import Derived, Held
 
 
 def _acknowledges(turn: Turn, state: State, disk: Held, message: PeerSegment) -> str | None:
-    carried, zab = message.segment.carried, state.zab.state
+    carried = message.segment.carried
+    zab = state.zab.state
     kind = type(carried)
     if kind is not Ack and kind is not AckEpoch and kind is not AckNewLeader:
         return None
@@ -101,7 +102,9 @@ def persistent(state: State) -> Mapping[str, object]:
 
 def derived(state: State) -> Iterator[Derived]:
     """The tree follows from the history, and its indexes follow from its znodes."""
-    zab, tree, spare = state.zab.state, state.tree, DataTree(state.settings.system_znodes)
+    zab = state.zab.state
+    tree = state.tree
+    spare = DataTree(state.settings.system_znodes)
     if zab.snapshot is not None and isinstance(zab.snapshot.contents, Contents):
         spare.restore(zab.snapshot.contents)
     for each in zab.log.transactions:
@@ -118,7 +121,8 @@ def derived(state: State) -> Iterator[Derived]:
 
 def outstanding(state: State, leadership: Leadership) -> Iterator[Derived]:
     """The leader decides by the tree as it will be once all its proposals are applied."""
-    zab, spare = state.zab.state, DataTree(state.settings.system_znodes)
+    zab = state.zab.state
+    spare = DataTree(state.settings.system_znodes)
     spare.restore(state.tree.contents())
     for each in zab.log.between(zab.last_committed, zab.last_logged):
         if isinstance(each.txn, Txn):
@@ -145,7 +149,8 @@ def _children(tree: DataTree) -> Mapping[str, object]:
 
 def timers(state: State) -> Iterator[str]:
     """The timers that a server needs in this state."""
-    zab, leadership = state.zab.state, state.leadership
+    zab = state.zab.state
+    leadership = state.leadership
     if zab.role == "looking":
         yield "zab notification"
         if zab.electing.finalizing:

@@ -45,7 +45,8 @@ class Life:
 
     def __init__(self, state: State) -> None:
         zab = state.zab.state
-        self.logged, self.end = len(zab.log.transactions), zab.last_logged
+        self.logged = len(zab.log.transactions)
+        self.end = zab.last_logged
         """The length and the end of its log before the turn that is being checked."""
         self.phase = zab.phase
         self.leases = Leases(state)
@@ -99,7 +100,8 @@ class KeeperInvariants(ProtocolInvariants[State]):
         return () if state.has_stopped else general.timers(state)
 
     def promise_changed(self, turn: Turn, state: State, before: tuple[int, int]) -> None:
-        zab, (accepted, current) = state.zab.state, before
+        zab = state.zab.state
+        (accepted, current) = before
         if not zab.votes:
             return
         if zab.accepted_epoch > accepted:
@@ -120,7 +122,8 @@ class KeeperInvariants(ProtocolInvariants[State]):
         self._lives[name] = Life(state)
 
     def turn(self, turn: Turn, state: State) -> None:
-        zab, life = state.zab.state, self._lives[turn.node]
+        zab = state.zab.state
+        life = self._lives[turn.node]
         if len(zab.log.transactions) != life.logged:
             self._logs(turn, state, life)
         if zab.phase != life.phase:
@@ -155,7 +158,8 @@ class KeeperInvariants(ProtocolInvariants[State]):
                 if type(each.txn) is Txn and each.zxid > life.end:
                     self._report(turn.node, life.leases.proposed(state.leadership, each.txn), SESSIONS)
                     self._expects(state, state.leadership, each.txn)
-        life.logged, life.end = len(log.transactions), log.last_zxid
+        life.logged = len(log.transactions)
+        life.end = log.last_zxid
 
     def _expects(self, state: State, leadership: Leadership, txn: Txn) -> None:
         """Copying the tree is costly. So only the first, second, fourth and so on of a kind of proposal is examined."""
@@ -183,7 +187,8 @@ class KeeperInvariants(ProtocolInvariants[State]):
                 self.broken(turn.node, f"{what}, although its own tree is only at {state.tree.last_zxid}", SESSIONS)
 
     def _from_peer(self, turn: Turn, state: State, message: PeerSegment) -> None:
-        segment, leading = message.segment, state.zab.state.leading
+        segment = message.segment
+        leading = state.zab.state.leading
         if segment.fresh:
             self._accepts(turn, state.zab.state.channels, segment)
         carried = segment.carried
@@ -199,7 +204,8 @@ class KeeperInvariants(ProtocolInvariants[State]):
 
     def _accepts(self, turn: Turn, channels: Channels, segment: Segment) -> None:
         """A late copy of a connection's first segment must not bring that connection back."""
-        source, newest = source_of(turn), self._lives[turn.node].connections
+        source = source_of(turn)
+        newest = self._lives[turn.node].connections
         peer = f"{source}:{segment.port}" if segment.port else source
         if channels.counts(peer, -segment.connection) is not None:
             if segment.connection < newest.get((channels, peer), 0):
@@ -208,7 +214,8 @@ class KeeperInvariants(ProtocolInvariants[State]):
 
     def _believes(self, turn: Turn, leading: Leading, acknowledged: Zxid) -> None:
         """The leader counts on no more than a follower has acknowledged, by ACK or as its initial history."""
-        source, acks = source_of(turn), self._lives[turn.node].acks
+        source = source_of(turn)
+        acks = self._lives[turn.node].acks
         if acknowledged > (newest := acks.get(source, ZERO)):
             acks[source] = newest = acknowledged
         learner = leading.learners.get(source)
@@ -229,7 +236,8 @@ class KeeperInvariants(ProtocolInvariants[State]):
     def _fences(self, turn: Turn, state: State, request: WriteResource) -> None:
         if state.has_stopped:
             return
-        fences, held = self._lives[turn.node].fences, state.resources.held.get(request.name)
+        fences = self._lives[turn.node].fences
+        held = state.resources.held.get(request.name)
         newest = fences[request.name] = max(request.token, fences.get(request.name, 0))
         if held is None or held.token < newest:
             what = f"forgets that the resource {request.name} has seen the token {zxid_of(newest)}"
@@ -264,7 +272,9 @@ class KeeperInvariants(ProtocolInvariants[State]):
 
     def _serves(self, state: State, life: Life) -> None:
         """The initial history of an epoch is committed, and delivered, before anybody is served in that epoch."""
-        name, epoch, leadership = state.name, state.zab.state.current_epoch, state.leadership
+        name = state.name
+        epoch = state.zab.state.current_epoch
+        leadership = state.leadership
         if state.tree.last_zxid < self._initial.get(epoch, ZERO):
             self.broken(name, f"serves clients before it has delivered {self._initial[epoch]}", "Zab, phase 2")
         if leadership is not None:
@@ -327,7 +337,8 @@ class Leases:
 
     def told(self, source: str, segment: Segment, message: Touched | Revalidate) -> Iterator[str]:
         """Take a turn in which another server's word of sessions has arrived."""
-        state, leadership = self._state, self._state.leadership
+        state = self._state
+        leadership = self._state.leadership
         if not self._is_news(state.zab.state.channels, source, segment) or leadership is None:
             return
         owners = leadership.tracker.owner
@@ -352,7 +363,8 @@ class Leases:
     def must_be_renewed(self, leadership: Leadership, session_ids: Iterable[int]) -> Iterator[str]:
         """Each of these sessions that is alive must have its whole timeout left."""
         for each in session_ids:
-            session, expiry = self._state.tree.sessions.get(each), leadership.tracker.expires_at.get(each)
+            session = self._state.tree.sessions.get(each)
+            expiry = leadership.tracker.expires_at.get(each)
             if session is not None and expiry is not None and expiry != self._state.now + session.timeout:
                 yield f"does not restart the timeout of {session.client}'s session"
 

@@ -72,8 +72,11 @@ class LockRules:
     def __init__(
         self, world: World, service: str, clients: tuple[str, ...], sequence: Sequence, findings: Findings
     ) -> None:
-        self._world, self._service, self._clients = world, service, clients
-        self._sequence, self._findings = sequence, findings
+        self._world = world
+        self._service = service
+        self._clients = clients
+        self._sequence = sequence
+        self._findings = findings
         self.granted = self.elected = self.two_believers = self.guarded = 0
         self._newest: dict[str, Accepted] = {}
         """By resource: the last write with the newest token."""
@@ -132,7 +135,8 @@ class LockRules:
         grant = Grant(token, command.shared, command.permits) if isinstance(command, Lock) else Grant(token, False, 1)
         earlier = self._granted_with(client, recipe, command.path, token)
         self._grants[client, recipe, command.path] = earlier if grant in earlier else [*earlier, grant]
-        holders, permits = 1, grant.permits
+        holders = 1
+        permits = grant.permits
         for other in self._clients:
             theirs = self._believer(other, recipe, command.path) if other != client else None
             if mine is None or theirs is None:
@@ -220,7 +224,8 @@ class LockRules:
 
     def _accepted(self, server: str, request: WriteResource) -> None:
         self.guarded += 1
-        newest, words = self._newest.get(request.name), f"{value_words(request.value)} from {_client(request)}"
+        newest = self._newest.get(request.name)
+        words = f"{value_words(request.value)} from {_client(request)}"
         if newest is not None and request.token < newest.token:
             sentence = (
                 f"the resource {value_words(request.name)} accepted {words} with the fencing "
@@ -270,7 +275,9 @@ class ResourceRules:
 
     def asked(self, turn: Turn, request: WriteResource | ReadResource) -> None:
         """Take a turn in which a server has received a request."""
-        name, values, recent = request.name, self._values[turn.node], self._recent[turn.node]
+        name = request.name
+        values = self._values[turn.node]
+        recent = self._recent[turn.node]
         answer = next(sent(turn, ResourceResponse), None)
         saved = [each.value for each in turn.effects if type(each) is Save and type(each.value) is Held]
         if type(request) is WriteResource and answer is not None and saved:

@@ -37,7 +37,8 @@ class LogRules:
     """Checks the logs of one service's servers; `sequence` has the committed transactions."""
 
     def __init__(self, sequence: Sequence, findings: Findings) -> None:
-        self._sequence, self._findings = sequence, findings
+        self._sequence = sequence
+        self._findings = findings
         self._logs: dict[str, list[HeldEntry]] = {}
         self._snapshots: dict[str, int] = {}
         """By node: the last zxid that its snapshot contains."""
@@ -64,7 +65,8 @@ class LogRules:
 
     def turn(self, turn: Turn, state: State) -> None:
         """Take a turn of a server. The first one after a boot shows what was on its disk."""
-        node, event = turn.node, turn.event
+        node = turn.node
+        event = turn.event
         if node not in self._logs:
             self._booted(node, state)
             return

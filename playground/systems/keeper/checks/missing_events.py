@@ -34,7 +34,8 @@ class EventOrigins:
 
     def leads(self, client: str, zxid: int) -> tuple[Lead, ...]:
         """For a client that has just had a reply, and lacks the event of the change at `zxid`."""
-        server, change = self.server, zxid_of(zxid)
+        server = self.server
+        change = zxid_of(zxid)
         applied = next((at for number, at in self._deliveries.get(server, ()) if number >= zxid), None)
         connected = self._connected.get(client)
         if applied is None or connected is None:

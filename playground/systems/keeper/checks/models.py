@@ -43,8 +43,11 @@ from playground.search.model_checking.fingerprint import fingerprint
 from playground.search.model_checking.model import Directions, Model, Situation
 from playground.session.spec import Spec, service_of
 
-SERVER, LOCK, LEDGER = "n1", "/lock", "ledger"
-EXPIRE, DISCONNECT = "expire", "disconnect"
+SERVER = "n1"
+LOCK = "/lock"
+LEDGER = "ledger"
+EXPIRE = "expire"
+DISCONNECT = "disconnect"
 """The server's timers for each client: its session ends, or the reply to its next change is lost."""
 SETTINGS = KeeperClientSettings(checks_before_guarded_write=False)
 IGNORED = "client", "channels", "notifications", "done", "failed", "has_lost_change"
@@ -86,7 +89,8 @@ class Server:
         result = self._do(client, operation)
         answer: Record = Reply(xid, ZERO, Error.NONODE) if result is None else Reply(xid, ZERO, result=result)
         if isinstance(operation, Create | Delete) and not self.alive[client]:
-            self.alive[client], answer = True, Gone("moved")
+            self.alive[client] = True
+            answer = Gone("moved")
         self.effects.append(Send(client, answer))
 
     def _do(self, client: str, operation: Record) -> Result | None:
@@ -94,7 +98,8 @@ class Server:
         match operation:
             case Create(prefix):
                 path = f"{prefix}{self.created:010}"
-                self.owners[path], self.created = client, self.created + 1
+                self.owners[path] = client
+                self.created = self.created + 1
                 return Created(path, self._stat(path))
             case GetChildren():
                 return ChildrenAre(tuple(sorted(map(name_of, self.owners))), self._stat(LOCK))
@@ -146,7 +151,8 @@ class Contender:
         effects = client.effects = []
         match event:
             case Started():
-                client.session_id, client.life = session_of(client.name), 1
+                client.session_id = session_of(client.name)
+                client.life = 1
             case Received(_, Gone("expired")):
                 session.close(client)
                 self.program = []

@@ -20,8 +20,10 @@ class Endings:
     """Follows all clients of one service."""
 
     def __init__(self, service: str, clients: tuple[str, ...], begun: Begun, ended: Ended) -> None:
-        self._service, self._clients = service, frozenset(clients)
-        self._begun, self._ended = begun, ended
+        self._service = service
+        self._clients = frozenset(clients)
+        self._begun = begun
+        self._ended = ended
         self._asked: dict[tuple[str, int], Record] = {}
         self.request_id = 0
         """The request id of the command for which `begun` or `ended` is being called."""

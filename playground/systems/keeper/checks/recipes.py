@@ -47,8 +47,11 @@ class RecipeRules:
     def __init__(
         self, world: World, service: str, clients: tuple[str, ...], sequence: Sequence, findings: Findings
     ) -> None:
-        self._world, self._service, self._clients = world, service, clients
-        self._sequence, self._findings = sequence, findings
+        self._world = world
+        self._service = service
+        self._clients = clients
+        self._sequence = sequence
+        self._findings = findings
         self._locks: dict[str, None] = {}
         self._barriers: dict[str, int] = {}
         """By path: the size of the barrier in the latest request."""
@@ -149,7 +152,8 @@ class RecipeRules:
 
     def _must_be_first(self, path: str, created: int, zxid: int, txn: Txn) -> None:
         """Check that a dequeue has left no older item behind. Only a dequeue's transaction is a single deletion."""
-        client, queue = self._client.get(txn.session_id, ""), parent_of(path)
+        client = self._client.get(txn.session_id, "")
+        queue = parent_of(path)
         directory = self._sequence.tree.get(queue)
         if (client, queue) not in self._dequeuing or not isinstance(txn.body, DeleteTxn) or directory is None:
             return
@@ -187,7 +191,9 @@ class RecipeRules:
 
     def look(self) -> None:
         """Update the present complaints. Time counts for one while all clients that could end it are in contact."""
-        now, before, in_contact = self._world.now, self._complaints, self._contacts.look()
+        now = self._world.now
+        before = self._complaints
+        in_contact = self._contacts.look()
         found = {each: each[2] for each in self._blocked_locks()} | self._stuck()
         self._complaints = {}
         for complaint, clients in found.items():
@@ -224,7 +230,8 @@ class RecipeRules:
         if machine is None:
             return None
         recipe = next((each for each in machine.state.recipes.values() if each.znode == znode), None)
-        name, what = machine.state.name, ""
+        name = machine.state.name
+        what = ""
         if recipe is None:
             what = f"{name} owns {znode} but neither holds the lock nor waits for it, so it blocks all others"
         elif is_first and recipe.state == "waiting":

@@ -33,7 +33,9 @@ class ServerRules:
     """Checks the servers of one service. `sequence` has what they deliver; `histories` is passed on to it."""
 
     def __init__(self, world: World, service: str, findings: Findings, histories: bool = True) -> None:
-        self._world, self._service, self._findings = world, service, findings
+        self._world = world
+        self._service = service
+        self._findings = findings
         system_znodes = any(each.settings.system_znodes for each in servers(world, service).values())
         self.sequence = Sequence(findings, histories, system_znodes)
         self.logs = LogRules(self.sequence, findings)
@@ -73,7 +75,8 @@ class ServerRules:
             self._acknowledged.pop(observation.fault.node, None)
 
     def _turn(self, turn: Turn, state: State) -> None:
-        node, zab = turn.node, state.zab.state
+        node = turn.node
+        zab = state.zab.state
         self.logs.turn(turn, state)
         for effect in turn.effects:
             if type(effect) is Append and effect.journal == LOG:
@@ -125,7 +128,8 @@ class ServerRules:
 
     def _moved(self, turn: Turn, state: State) -> None:
         """Take what the server has just delivered: the leader's snapshot, transactions, or one after the other."""
-        node, before = turn.node, self._delivered[turn.node]
+        node = turn.node
+        before = self._delivered[turn.node]
         now = self._delivered[node] = state.zab.state.last_committed.number
         self.origins.delivered(node, now)
         if now < before:
@@ -154,7 +158,9 @@ class ServerRules:
             )
 
     def _deliver(self, node: str, before: int, each: Transaction) -> None:
-        sequence, zxid, txn = self.sequence, each.zxid.number, each.txn
+        sequence = self.sequence
+        zxid = each.zxid.number
+        txn = each.txn
         assert isinstance(txn, Txn), f"a keeper's log holds {txn}"
         place = sequence.place.get(zxid)
         if place is None:

@@ -94,7 +94,8 @@ class SessionRules:
     """Checks the sessions of one service's clients."""
 
     def __init__(self, sequence: Sequence, findings: Findings) -> None:
-        self._sequence, self._findings = sequence, findings
+        self._sequence = sequence
+        self._findings = findings
         self._clients: dict[str, ClientSession] = {}
         self._newest = 0
         """The newest write that was acknowledged to any client."""
@@ -116,7 +117,8 @@ class SessionRules:
     def resumed(self, client: str, request: ConnectRequest) -> None:
         """Take a real client's word for what its session has seen on earlier connections."""
         known = self.of(client)
-        known.session_id, known.seen = request.session_id, request.last_zxid_seen.number
+        known.session_id = request.session_id
+        known.seen = request.last_zxid_seen.number
 
     def sent(self, client: str, session_id: int, request: ClientRequest) -> None:
         """Take a request of the client."""
@@ -130,7 +132,9 @@ class SessionRules:
     def _session(self, known: ClientSession, session_id: int) -> None:
         """A new session starts without a history."""
         if session_id and session_id != known.session_id:
-            known.session_id, known.seen, known.xid = session_id, 0, 0
+            known.session_id = session_id
+            known.seen = 0
+            known.xid = 0
 
     def heard(self, client: str, session_id: int, payload: Record) -> None:
         """Take a payload that the client received, except for replies, which `answered` takes."""
@@ -294,7 +298,10 @@ class ReadOnlyRules:
     """
 
     def __init__(self, world: World, service: str, sessions: SessionRules, findings: Findings) -> None:
-        self._world, self._service, self._sessions, self._findings = world, service, sessions, findings
+        self._world = world
+        self._service = service
+        self._sessions = sessions
+        self._findings = findings
         self._pings: dict[str, int] = {}
         """By client: its ping timers at a read-only server since it last turned to another one."""
         self._tokens: dict[tuple[str, type, str], object] = {}
@@ -309,7 +316,8 @@ class ReadOnlyRules:
         if machine is None:
             self._pings.pop(name, None)
             return
-        client, sends = machine.state, [each for each in turn.effects if type(each) is Send]
+        client = machine.state
+        sends = [each for each in turn.effects if type(each) is Send]
         if client.settings.checks_before_guarded_write and _begins_guarded_write(turn, sends):
             what = f"{name} wrote under its lock while its server {client.server} was read-only"
             self._findings.add(READ_ONLY, what, (name, client.server))

@@ -58,8 +58,12 @@ class Draft:
     """The tree before the transaction `zxid`, with the changes that this transaction should make."""
 
     def __init__(self, sequence: Sequence, zxid: int, time: int, session_id: int, credentials: Credentials) -> None:
-        self._sequence, self._before, self._zxid, self._time = sequence, zxid - 1, zxid_of(zxid), time
-        self._session_id, self._credentials = session_id, credentials
+        self._sequence = sequence
+        self._before = zxid - 1
+        self._zxid = zxid_of(zxid)
+        self._time = time
+        self._session_id = session_id
+        self._credentials = credentials
         self.changed: dict[str, ZnodeVersion | None] = {}
         self.events: list[tuple[EventType, str]] = []
 
@@ -120,8 +124,11 @@ class Draft:
                 assert_never(part)
 
     def _create(self, part: Create) -> None:
-        path, kind = _name_given(part, self._existing(_parent(part.path))), KINDS[part.mode]
-        zxid, time, owner = self._zxid, self._time, self._session_id if kind == "ephemeral" else 0
+        path = _name_given(part, self._existing(_parent(part.path)))
+        kind = KINDS[part.mode]
+        zxid = self._zxid
+        time = self._time
+        owner = self._session_id if kind == "ephemeral" else 0
         stat = Stat(zxid, zxid, zxid, time, time, 0, 0, 0, owner, size_in_bytes(part.data), 0)
         self.changed[path] = ZnodeVersion(part.data, stat, self._stored(part.acl), 0, kind, part.ttl)
         self._count_child(EventType.NODE_CREATED, path, 1)

@@ -43,8 +43,11 @@ class TenancyRules:
     def __init__(
         self, world: World, service: str, clients: tuple[str, ...], sequence: Sequence, findings: Findings
     ) -> None:
-        self._world, self._service, self._clients = world, service, clients
-        self._sequence, self._findings = sequence, findings
+        self._world = world
+        self._service = service
+        self._clients = clients
+        self._sequence = sequence
+        self._findings = findings
         self._directories: dict[str, str] = {}
         """By path: the recipe that was asked for there."""
         self._by_hand: dict[str, None] = {}
@@ -107,8 +110,10 @@ class TenancyRules:
 
     def _must_be_used(self, client: Client, path: str) -> None:
         """A lock without a guid is known to leave znodes behind, and an ACL may forbid the client to remove one."""
-        above, name = parent_of(path), name_of(path)
-        recipe, directory = self._directories.get(above), self._sequence.tree.get(above)
+        above = parent_of(path)
+        name = name_of(path)
+        recipe = self._directories.get(above)
+        directory = self._sequence.tree.get(above)
         if recipe is None or above in self._by_hand or directory is None or directory.acl != OPEN_ACL:
             return
         if name == client.name:
@@ -121,7 +126,8 @@ class TenancyRules:
 
     def _listed(self, client: Client, path: str, names: list[str], since: int) -> None:
         """The list has everybody who was a member all the time, and nobody who never was one in that time."""
-        sequence, until = self._sequence, client.last_zxid.number
+        sequence = self._sequence
+        until = client.last_zxid.number
         history = sequence.histories.get(path)
         moments = [since, *(each for each in (history.zxids if history else ()) if since < each <= until)]
         groups = [self._members(path, each) for each in moments]

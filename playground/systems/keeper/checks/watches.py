@@ -60,7 +60,10 @@ class WatchRules:
         access: AccessRules,
         leads: Callable[[str, int], tuple[Lead, ...]] = lambda client, zxid: (),
     ) -> None:
-        self._sequence, self._findings, self._access, self._leads = sequence, findings, access, leads
+        self._sequence = sequence
+        self._findings = findings
+        self._access = access
+        self._leads = leads
         self._watches: dict[str, dict[tuple[str, str], int]] = {}
         """By client: the kind and path of each watch, with the zxid since which it is active."""
         self._silenced: dict[str, dict[tuple[str, str], None]] = {}
@@ -94,7 +97,8 @@ class WatchRules:
     def event(self, client: str, event: WatchEvent) -> None:
         """Take a watch event that the client received."""
         self.events += 1
-        watches, zxid = self._watches.get(client, {}), event.zxid.number
+        watches = self._watches.get(client, {})
+        zxid = event.zxid.number
         if any(kind in STAYS.values() for kind, _ in watches):
             # One event serves all watches of the client that wait for it.
             self._received.setdefault(client, {})[event.event, event.path, zxid] = None
@@ -103,7 +107,8 @@ class WatchRules:
                 self._unfounded(client, event, "that transaction made no such change")
             return
         silenced = self._silenced.get(client, {})
-        fired, revived = _fired_by(event, watches), _fired_by(event, silenced)
+        fired = _fired_by(event, watches)
+        revived = _fired_by(event, silenced)
         is_old = revived and client in self._away
         if fired and not is_old and not any(self._first(key, watches[key]) <= zxid for key in fired):
             self._unfounded(client, event, "there was no change since it set the watch")
@@ -184,15 +189,19 @@ class WatchRules:
 
     def _is_hidden(self, client: str, key: tuple[str, str], since: int, zxid: int) -> bool:
         """Whether an ACL may have kept the client from learning of the change that has fired this watch."""
-        path, place = key[1], self._place(key, since)
+        path = key[1]
+        place = self._place(key, since)
         changes = self._sequence.changes[path]
-        event, at = changes.events[place], changes.zxids[place]
+        event = changes.events[place]
+        at = changes.zxids[place]
         if client in self._away and self._access.was_hidden(client, path, at, zxid):
             return True  # The next server goes by the ACL that the znode has when the watch is set again.
         return not self._access.must_be_notified(client, event, path, at)
 
     def _missing(self, client: str, kind: str, zxid: int, changes: Changes, place: int) -> None:
-        event, path, at = changes.events[place], changes.paths[place], changes.zxids[place]
+        event = changes.events[place]
+        path = changes.paths[place]
+        at = changes.zxids[place]
         what = f"{client} got a reply at {zxid_of(zxid)} before {event_words(event, path)}"
         sentence = f"{what}, which its {kind.replace('_', ' ')} watch should have fired at {zxid_of(at)}"
         self._findings.add(WATCHES, sentence, (client,), leads=self._leads(client, at))
@@ -216,7 +225,9 @@ class WatchRules:
         changes = self._sequence.all_changes if recursive else self._sequence.changes.get(path, NOTHING)
         received = self._received.get(client, {})
         for place in range(bisect_right(changes.zxids, since), bisect_right(changes.zxids, zxid)):
-            event, where, at = changes.events[place], changes.paths[place], changes.zxids[place]
+            event = changes.events[place]
+            where = changes.paths[place]
+            at = changes.zxids[place]
             matches = event in FIRES[kind] and (is_below(where, path) if recursive else where == path)
             if (
                 matches

@@ -26,7 +26,8 @@ class WriteRules:
     """Compares the transactions of one service with `specification`."""
 
     def __init__(self, sequence: Sequence, findings: Findings) -> None:
-        self._sequence, self._findings = sequence, findings
+        self._sequence = sequence
+        self._findings = findings
         self._requests: dict[tuple[int, int], tuple[str, Write, Credentials]] = {}
         """By session and xid: the writes that are not committed, each with its client and that one's credentials."""
         self._sessions: dict[int, None] = {}

@@ -18,7 +18,8 @@ class KeeperFaults:
 
     def __init__(self, service: str, gateways: tuple[str, ...] = ()) -> None:
         """With `gateways`, the faults hit the real clients behind them. No simulated client opens a session."""
-        self.service, self._gateways = service, gateways
+        self.service = service
+        self._gateways = gateways
         if gateways:
             self.kinds = ("pause-client", "kill-client")
 

@@ -46,7 +46,8 @@ class Sides(NamedTuple):
 
 def races(stage: Stage, service: ServiceSpec) -> list[Race]:
     """The races that the scenario permits. One that is listed twice is worth twice the time."""
-    own, permits = KeeperRaces(stage, service.name), stage.injector.permits
+    own = KeeperRaces(stage, service.name)
+    permits = stage.injector.permits
     if len(stage.picker.servers) < 3 or not (permits("cut") and permits("restart")):
         return []
     if not (permits("power-loss") and permits("disk slow")):
@@ -60,11 +61,15 @@ class KeeperRaces:
     """The races of one service. Each gives up unless there is a leader and all of at least three voters are up."""
 
     def __init__(self, stage: Stage, service: str) -> None:
-        self._injector, self._picker, self._steps, self._service = stage.injector, stage.picker, stage.steps, service
+        self._injector = stage.injector
+        self._picker = stage.picker
+        self._steps = stage.steps
+        self._service = service
 
     def in_a_row(self, series: list[Race]) -> Lines:
         """These races are short, and each reaches its aim only if a power loss drops the right writes."""
-        injector, first = self._injector, self._picker.between(0, len(series) - 1)
+        injector = self._injector
+        first = self._picker.between(0, len(series) - 1)
         for race in (*series[first:], *series[:first]):
             yield from race()
             yield from injector.end_all_but([ECHO])
@@ -98,7 +103,8 @@ class KeeperRaces:
     def lose_power_after_newleader(self) -> Lines:
         """Lose power after NEWLEADER, with a write that only the leader has. If the epoch begins, a client reads
         that."""
-        injector, client = self._injector, self._client()
+        injector = self._injector
+        client = self._client()
         if not (sides := (yield from self._depose())):
             return
         stale, leader, others = sides
@@ -115,10 +121,13 @@ class KeeperRaces:
 
     def elect_a_server_that_forgets(self) -> Lines:
         """A follower wins votes with writes that it has not synced. It loses power, and gets the votes afterwards."""
-        injector, voters = self._injector, self._voters()
+        injector = self._injector
+        voters = self._voters()
         if not voters or (zab := self._zab(voters[0])) is None:
             return
-        leader, followers, client = voters[0], voters[1:], self._client()
+        leader = voters[0]
+        followers = voters[1:]
+        client = self._client()
         winner = max(followers, key=zab.voters.index)  # Of equal histories, the last in the ensemble wins.
         others = tuple(each for each in followers if each != winner)
 
@@ -140,10 +149,13 @@ class KeeperRaces:
 
     def _depose(self) -> Generator[Line, None, Sides | None]:
         """Cut off the leader's minority, and send a client there from the new epoch. The cut remains."""
-        injector, voters, client = self._injector, self._voters(), self._client()
+        injector = self._injector
+        voters = self._voters()
+        client = self._client()
         if not voters:
             return None
-        stale, current = voters[: minority_of(voters)], voters[minority_of(voters) :]
+        stale = voters[: minority_of(voters)]
+        current = voters[minority_of(voters) :]
         yield from injector.cut(LINKS, stale, current, both=True)
         yield from injector.begin("pause", stale)
         yield from injector.restart(current)
@@ -157,7 +169,8 @@ class KeeperRaces:
 
     def _synchronise_until(self, message: type[Record], leader: str, stale: Names) -> Lines:
         """Begin an epoch with the stale servers. Their disks stall, and the first of them gets this message."""
-        injector, steps = self._injector, self._steps
+        injector = self._injector
+        steps = self._steps
 
         def sends_its_history(turn: Turn) -> bool:
             zab = self._zab(leader) if turn.node == leader else None
@@ -194,7 +207,8 @@ class KeeperRaces:
         return machine.state.zab.state if isinstance(machine, KeeperMachine) else None
 
     def _lacks_epoch_and_log(self, server: str, leader: str) -> bool:
-        its, wanted = self._zab(server), self._zab(leader)
+        its = self._zab(server)
+        wanted = self._zab(leader)
         if its is None or wanted is None:
             return False
         return its.current_epoch < wanted.current_epoch and its.last_logged != wanted.last_logged

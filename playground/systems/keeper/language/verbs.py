@@ -54,7 +54,8 @@ class Verbs(Words):
 
     def create(self, path: Token, data: str | None, flags: Flags) -> commands.Create:
         only_flags(flags, "create", ("ephemeral", "sequential", "container", "ttl", "acl"))
-        mode, ttl = _mode(flags), _duration(flags, "ttl")
+        mode = _mode(flags)
+        ttl = _duration(flags, "ttl")
         _path(path, mode.sequential)
         if path == "/" and not mode.sequential:
             raise GrammarError(path, "the root always exists")

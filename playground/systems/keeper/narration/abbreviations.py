@@ -33,7 +33,8 @@ def short_name(name: str) -> str:
     """Shorten a name: `lock-0000000007` becomes `lock-0007`, and a recipe's prefix is removed."""
     if not is_sequential(name):
         return name
-    stem, number = name[:-DIGITS], name[-DIGITS:].lstrip("0")
+    stem = name[:-DIGITS]
+    number = name[-DIGITS:].lstrip("0")
     return f"{GUID.sub('', stem)}{number:0>{MIN_DIGITS}}"
 
 

@@ -30,7 +30,8 @@ class KeeperLedger:
     sees_only_servers = True
 
     def __init__(self, world: World, service: str) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
         self.opened = self.expired = 0
         """Counts of sessions."""
         self.last_expired: deque[int] = deque(maxlen=MOST_EXPIRED)
@@ -147,8 +148,10 @@ def section_of(world: World, service: str, ledger: KeeperLedger) -> Section | No
 
 def _lines(facts: KeeperFacts, zxid: str) -> tuple[str, ...]:
     who = f"{facts.leader} leads" if facts.leader else "no server leads"
-    leaders, transactions = counted(facts.reigns, "leader"), counted(facts.transactions, "transaction")
-    sessions, watches = counted(facts.sessions, "session"), counted(facts.watches, "watch", "watches")
+    leaders = counted(facts.reigns, "leader")
+    transactions = counted(facts.transactions, "transaction")
+    sessions = counted(facts.sessions, "session")
+    watches = counted(facts.watches, "watch", "watches")
     lines = (
         f"{who} at the end, in epoch {facts.epoch}; the run had {leaders}, "
         f"{write_duration(facts.without_leader // MS * MS)} without a leader, and {transactions}",

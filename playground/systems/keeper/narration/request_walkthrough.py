@@ -62,7 +62,8 @@ class ZabLogs(Logs):
 
     def look_at_client(self, noun: str) -> None:
         """Tell when the client sends the request, or why it cannot."""
-        trail, client = self.trail, self.trail.client
+        trail = self.trail
+        client = self.trail.client
         state = trail.machine(client).state
         pending = state.commands.get(trail.request_id)
         if not isinstance(pending, Pending):
@@ -71,7 +72,8 @@ class ZabLogs(Logs):
             text = f"{client} has no connection, so the {noun} waits until a server has accepted its session."
             trail.tell_once("unconnected", text, client, tone="waiting")
         elif pending.xid != self.identity[1]:
-            self.identity, self.server = (state.session_id, pending.xid), state.server
+            self.identity = (state.session_id, pending.xid)
+            self.server = state.server
             trail.tell(f"{client} sends the {noun} to {self.server}, the server of its session.", client, self.server)
 
     def places(self, node: str) -> tuple[int, ...]:
@@ -115,7 +117,8 @@ class WriteTracer(Tracer):
 
     def __init__(self, trail: Trail, command: Write) -> None:
         super().__init__(trail)
-        self.key, self.label = getattr(command, "path", ""), _label(command)
+        self.key = getattr(command, "path", "")
+        self.label = _label(command)
         self._logs = ZabLogs(trail)
         self._write = QuorumWrite(self._logs, self.label, "applies it")
         self._watchers: dict[str, bool] = {}
@@ -136,14 +139,16 @@ class WriteTracer(Tracer):
                 self._sends(turn.node, target, payload)
 
     def _sends(self, node: str, target: str, payload: Record | None) -> None:
-        logs, trail = self._logs, self.trail
+        logs = self._logs
+        trail = self.trail
         if isinstance(payload, ForwardedRequest) and logs.is_ours(payload):
             text = f"Only the leader orders writes, so {node} forwards it to {target}."
             trail.tell_once("forwarded", text, node, target)
         elif isinstance(payload, Propose) and logs.is_ours(payload.transaction):
             txn = payload.transaction.txn
             if isinstance(txn, Txn) and isinstance(txn.body, ErrorTxn):
-                self._is_invalid, self._write = True, QuorumWrite(logs, self.label, "")
+                self._is_invalid = True
+                self._write = QuorumWrite(logs, self.label, "")
                 text = f"{node} has found the request invalid: that transaction only carries the error to the client."
                 trail.tell_once("invalid", text, node, tone="waiting")
         elif self._is_event(payload):
@@ -166,7 +171,9 @@ class WriteTracer(Tracer):
             self.trail.tell_once(("watch", client), f"{text} The event carries no data.", client, event.source)
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
-        logs, write, payload = self._logs, self._write, carried(message)
+        logs = self._logs
+        write = self._write
+        payload = carried(message)
         if logs.is_of_connection(source, target, payload):
             return "reply" if isinstance(payload, Reply) else self.label
         match payload:
@@ -214,7 +221,9 @@ class ReadTracer(Tracer):
 
     def __init__(self, trail: Trail, command: Read) -> None:
         super().__init__(trail)
-        self.key, self.label, self._command = command.path, f"{shown(command.path)}?", command
+        self.key = command.path
+        self.label = f"{shown(command.path)}?"
+        self._command = command
         self._logs = ZabLogs(trail)
         newest = max(trail.running(KeeperMachine), key=self._logs.committed, default="")
         self._newest = (newest, self._logs.committed(newest), self._found(newest)) if newest else ("", 0, None)
@@ -225,7 +234,8 @@ class ReadTracer(Tracer):
         return znode and (znode.mzxid, znode.pzxid)
 
     def take(self, turn: Turn) -> None:
-        node, logs = turn.node, self._logs
+        node = turn.node
+        logs = self._logs
         if node == self.trail.client:
             logs.look_at_client("read")
         elif replies := [payload for target, payload in _sent(turn) if logs.is_of_connection(node, target, payload)]:

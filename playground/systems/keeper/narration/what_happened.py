@@ -43,7 +43,8 @@ class KeeperNarrator(ElectionNarrator):
         machine = self.world.machine(state.leader, self.service) if state.leader else None
         if not isinstance(machine, KeeperMachine) or machine.state.leadership is None:
             return
-        tracked, sessions = machine.state.leadership.tracker.expires_at, machine.state.tree.sessions
+        tracked = machine.state.leadership.tracker.expires_at
+        sessions = machine.state.tree.sessions
         for client in (client for number, client in self._expiring.items() if number not in sessions):
             which = "An old" if any(each.client == client for each in sessions.values()) else "The"
             text = f"{which} session of {client} expires, and with it its locks and ephemeral znodes."

@@ -19,7 +19,8 @@ class Disks:
     """The disks of one service. It remembers how far each journal goes, to search none for a slot beyond its end."""
 
     def __init__(self, world: World, service: str) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
         self._read: dict[str, tuple[StoredJournal, int, object, int]] = {}
         """By acceptor: its journal, the number of the last record read, that record, and the highest slot so far."""
 
@@ -44,7 +45,8 @@ class Disks:
     def _highest_slot(self, name: str, journal: StoredJournal) -> int:
         """No record has a higher slot than this. Only new records are read, unless old ones were replaced."""
         known, number, last, highest = self._read.get(name, (None, 0, None, 0))
-        records, place = journal.records, number - journal.first
+        records = journal.records
+        place = number - journal.first
         is_continued = known is journal and 0 <= place < len(records) and records[place] is last
         for last in records[place + 1 :] if is_continued else records:
             if type(last) is Proposal and last.slot > highest:

@@ -15,7 +15,8 @@ def _promises(turn: Turn, state: State, disk: Held, promise: Promise) -> str | N
     saved = disk.cell("acceptor")
     if type(saved) is not AcceptorState or saved.promised < promise.ballot:
         return f"that it has promised {promise.ballot}, but has not synced that promise"
-    reported, last = {each.slot for each in promise.accepted}, (promise.next_slot or state.acceptor.last_slot + 1) - 1
+    reported = {each.slot for each in promise.accepted}
+    last = (promise.next_slot or state.acceptor.last_slot + 1) - 1
     for slot in range(max(promise.first_slot, promise.commit_index + 1), last + 1):
         if slot in state.accepted and slot not in reported and state.preparation is None:
             return f"that it has accepted nothing in slot {slot}, but has a proposal there"

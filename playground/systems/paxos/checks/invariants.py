@@ -98,7 +98,8 @@ class PaxosInvariants(ReadInvariants[State]):
             self.must_be_free(turn, state, source_of(turn))
 
     def _follows(self, turn: Turn, state: State, message: Heartbeat | Accept) -> None:
-        promised, ballot = state.acceptor.promised, message.ballot
+        promised = state.acceptor.promised
+        ballot = message.ballot
         if ballot is not promised and ballot < promised:
             if any(sent(turn, HeartbeatReply)) or any(sent(turn, Accepted)):
                 self.broken(turn.node, f"follows {ballot}, having promised {promised}", f"{PAPER}, P1a")
@@ -110,7 +111,9 @@ class PaxosInvariants(ReadInvariants[State]):
                 self.broken(turn.node, what, f"{PAPER} 2.3")
 
     def _hears(self, turn: Turn, state: State, answer: HeartbeatReply | Accepted) -> None:
-        tenure, leading, source = self.tenures.get(turn.node), state.leading, source_of(turn)
+        tenure = self.tenures.get(turn.node)
+        leading = state.leading
+        source = source_of(turn)
         if tenure is None:
             return
         if answer.ballot == state.ballot:
@@ -126,7 +129,8 @@ class PaxosInvariants(ReadInvariants[State]):
 
     def _adopts(self, turn: Turn, state: State, promise: Promise) -> None:
         """Check the promises that phase 1 counts. Those that come after it, or again, change nothing."""
-        preparation, pair = state.preparation, (turn.node, source_of(turn))
+        preparation = state.preparation
+        pair = (turn.node, source_of(turn))
         if preparation is not None and promise.ballot == state.ballot and turn.node not in self.tenures:
             self._reported.get(turn.node, {}).setdefault((pair[1], promise.first_slot), promise.accepted)
         if preparation is None or pair[1] not in preparation.promised or self._counted.get(pair) == state.ballot:

@@ -21,9 +21,15 @@ from nodes.world import World
 from playground.checks.findings import Findings
 from playground.systems.paxos.checks.disks import Disks, promised_on
 
-AGREEMENT, VALIDITY, DURABLE = "one-value-a-slot", "validity", "chosen-is-durable"
-UNIQUE, KEPT, MONOTONE = "ballots-unique", "promises-kept", "commit-index-monotone"
-CHOSEN_KEPT, QUORUM, LEASES = "chosen-is-kept", "led-by-a-quorum", "leases-exclusive"
+AGREEMENT = "one-value-a-slot"
+VALIDITY = "validity"
+DURABLE = "chosen-is-durable"
+UNIQUE = "ballots-unique"
+KEPT = "promises-kept"
+MONOTONE = "commit-index-monotone"
+CHOSEN_KEPT = "chosen-is-kept"
+QUORUM = "led-by-a-quorum"
+LEASES = "leases-exclusive"
 
 GUARANTEES = {
     AGREEMENT: "at most one value is ever chosen in each slot [Paxos Made Simple 2.1, 3]",
@@ -57,14 +63,17 @@ class ServerState:
     __slots__ = ("commit_index", "leases", "name", "promised", "role", "state")
 
     def __init__(self, name: str, state: State) -> None:
-        self.name, self.state = name, state
+        self.name = name
+        self.state = state
         self.leases = state.settings.reads == "lease"
         self.remember()
 
     def remember(self) -> None:
         """Keep the current state as the basis for the next turn."""
         state = self.state
-        self.commit_index, self.promised, self.role = state.commit_index, state.acceptor.promised, state.role
+        self.commit_index = state.commit_index
+        self.promised = state.acceptor.promised
+        self.role = state.role
 
 
 class PaxosRules:
@@ -74,7 +83,8 @@ class PaxosRules:
     """
 
     def __init__(self, world: World, service: str) -> None:
-        self.world, self.service = world, service
+        self.world = world
+        self.service = service
         self.findings = Findings(world)
         self._disks = Disks(world, service)
         self._watched: dict[str, ServerState] = {}
@@ -179,7 +189,8 @@ class PaxosRules:
 
     def _check_promise(self, name: str) -> None:
         """Rule P1a: a promise that another node has received is never withdrawn."""
-        told, now = self._told.get(name, NO_BALLOT), self._watched[name].state.promised
+        told = self._told.get(name, NO_BALLOT)
+        now = self._watched[name].state.promised
         if now < told:
             sentence = f"{name} had promised {told}, but now has {_promise(now)}"
             self.findings.add(KEPT, sentence, (name, told.proposer), "its disk has lost the promise")
@@ -232,10 +243,12 @@ class PaxosRules:
     def _leads(self, watched: ServerState, state: State) -> None:
         """Count the promises of a new leader on the disks of the acceptors, independently of the proposer's own
         count."""
-        name, ballot = watched.name, state.ballot
+        name = watched.name
+        ballot = state.ballot
         self._newest_leader = max(self._newest_leader, (ballot, self.world.now))
         for configuration in state.configurations.since(state.commit_index + 1):
-            acceptors, needed = configuration.acceptors, state.quorums_among(configuration).phase_1
+            acceptors = configuration.acceptors
+            needed = state.quorums_among(configuration).phase_1
             disks = {each: self.world.node(each).disk for each in acceptors if each in self.world.nodes}
             promised = [each for each, disk in disks.items() if promised_on(disk, self.service) >= ballot]
             if len(promised) < needed:
@@ -244,7 +257,8 @@ class PaxosRules:
 
     def _check_read(self, turn: Turn, watched: ServerState, message: ClientRequest) -> None:
         """Check a read that is answered immediately, which depends on the lease alone."""
-        (ballot, since), command = self._newest_leader, message.request.command
+        (ballot, since) = self._newest_leader
+        command = message.request.command
         if not isinstance(command, kv.Get) or ballot <= watched.state.ballot:
             return
         told = [each.message for each in turn.effects if isinstance(each, Send)]
@@ -299,7 +313,8 @@ class PaxosRules:
         if not self._is_valid(value):
             sentence = f"{describe(value)} is chosen in slot {slot} by {ballot}, and no client has asked for it"
             self.findings.add(VALIDITY, sentence, (name,))
-        acceptors, needed = state.configuration_for(slot).acceptors, state.quorums_for(slot).phase_2
+        acceptors = state.configuration_for(slot).acceptors
+        needed = state.quorums_for(slot).phase_2
         having = self._disks.holders(acceptors, slot, value)
         for each, accepted_in in having.items():
             if accepted_in >= ballot:  # One that has it from an older ballot may still accept another value.
@@ -312,7 +327,9 @@ class PaxosRules:
     def _replaces(self, watched: ServerState, record: Proposal, choice: Choice) -> None:
         """Rule P2: ballots above the one that chose a value propose no other value. (An acceptor that missed the choice
         may still accept another value in an older ballot.)"""
-        slot, ballot, name = record.slot, record.ballot, watched.name
+        slot = record.slot
+        ballot = record.ballot
+        name = watched.name
         if ballot >= choice.ballot or slot <= watched.commit_index:
             chosen = f"where {describe(choice.value)} was chosen by {choice.ballot}"
             sentence = f"{name} accepts {describe(record.value)} in slot {slot} by {ballot}, {chosen}"
@@ -321,9 +338,11 @@ class PaxosRules:
 
     def _check_disk(self, watched: ServerState) -> None:
         """Check that a restarted acceptor still has the chosen values, or a snapshot that covers them."""
-        state, name = watched.state, watched.name
+        state = watched.state
+        name = watched.name
         for slot in self._durable.pop(name, {}):
-            proposal, choice = state.accepted.get(slot), self._chosen[slot]
+            proposal = state.accepted.get(slot)
+            choice = self._chosen[slot]
             if slot > state.snapshot_index and (proposal is None or proposal.value != choice.value):
                 has = f"with {describe(proposal.value)}" if proposal is not None else "without it"
                 what = f"{describe(choice.value)}, chosen in slot {slot} by {choice.ballot}"

@@ -30,7 +30,9 @@ Found = Generator[Line, None, str]
 
 
 def races(stage: Stage, service: ServiceSpec) -> list[Race]:
-    injector, picker, chosen = stage.injector, stage.picker, list[Callable[[Cluster], Lines]]()
+    injector = stage.injector
+    picker = stage.picker
+    chosen = list[Callable[[Cluster], Lines]]()
     if len(picker.cut_clients) < 2 or not injector.permits("partition"):
         return []
     if injector.permits("power-loss") and injector.permits("disk slow"):
@@ -49,8 +51,11 @@ class Cluster:
 
     def __init__(self, stage: Stage, service: ServiceSpec) -> None:
         assert isinstance(service.settings, PaxosSettings), f"{service.name} is not a Multi-Paxos service."
-        self.stage, self.injector, self.picker = stage, stage.injector, stage.picker
-        self.settings, self._service = service.settings, service.name
+        self.stage = stage
+        self.injector = stage.injector
+        self.picker = stage.picker
+        self.settings = service.settings
+        self._service = service.name
 
     def state(self, server: str) -> State | None:
         state = log_state(self.picker.session.world, self._service, server)
@@ -64,7 +69,8 @@ class Cluster:
         acceptors = state.configurations.newest.configuration.acceptors if state else ()
         if len(acceptors) < 3 or leader not in acceptors or not all(map(self.state, acceptors)):
             return None
-        servers, size = (leader, *self.picker.shuffled(_without(acceptors, leader))), minority_of(acceptors)
+        servers = (leader, *self.picker.shuffled(_without(acceptors, leader)))
+        size = minority_of(acceptors)
         return Sides(servers[:size], servers[size:-size], servers[-size:])
 
     def wait_until(self, among: Names, holds: Callable[[State], bool], within: int = PATIENCE) -> Found:
@@ -111,10 +117,13 @@ def _leads(state: State) -> bool:
 
 def _cut_the_power_after_a_choice(cluster: Cluster) -> Lines:
     """An acceptor with a slow disk loses power just after a choice. It is the only one in both quorums."""
-    injector, picker, sides = cluster.injector, cluster.picker, cluster.sides()
+    injector = cluster.injector
+    picker = cluster.picker
+    sides = cluster.sides()
     if sides is None:
         return
-    quorum, client = (*sides.one, *sides.middle), picker.any(picker.cut_clients)
+    quorum = (*sides.one, *sides.middle)
+    client = picker.any(picker.cut_clients)
     slow = quorum[-1] if picker.sometimes(0.2) else quorum[0]
     yield from injector.partition(quorum, sides.other)
     yield from injector.begin("disk slow", (slow,), picker.between(100 * MS, 200 * MS))
@@ -132,10 +141,14 @@ def _report_two_values(cluster: Cluster) -> Lines:
 
     Then the old leader runs phase 1 again, and only the ballots tell it which values to keep (P2c).
     """
-    injector, picker, sides = cluster.injector, cluster.picker, cluster.sides()
+    injector = cluster.injector
+    picker = cluster.picker
+    sides = cluster.sides()
     if sides is None:
         return
-    old, rest, clients = sides.one, (*sides.middle, *sides.other), picker.cut_clients
+    old = sides.one
+    rest = (*sides.middle, *sides.other)
+    clients = picker.cut_clients
     yield from cluster.stage.split(old, rest)
     for each in rest:
         yield from injector.hold("acceptances", (each,), _without(rest, each), "Accepted")
@@ -161,11 +174,16 @@ def _report_two_values(cluster: Cluster) -> Lines:
 
 def _prepare_the_same_round(cluster: Cluster) -> Lines:
     """Two proposers time out together, and both complete phase 1. Only their names order their ballots."""
-    injector, picker, settings, sides = cluster.injector, cluster.picker, cluster.settings, cluster.sides()
+    injector = cluster.injector
+    picker = cluster.picker
+    settings = cluster.settings
+    sides = cluster.sides()
     if sides is None:
         return
-    middle, one = (sides.one[0], *sides.middle[1:]), (sides.middle[0], *sides.one[1:])
-    rivals, clients = tuple(sorted((one[0], sides.other[0]))), picker.cut_clients
+    middle = (sides.one[0], *sides.middle[1:])
+    one = (sides.middle[0], *sides.one[1:])
+    rivals = tuple(sorted((one[0], sides.other[0])))
+    clients = picker.cut_clients
     voters = _without((*one, *middle, *sides.other), *rivals)
     yield from injector.crash(voters)  # After their restart they follow no leader, and their timers begin anew.
     yield from injector.partition((*one, *middle, clients[0]), (*sides.other, *middle, *clients[1:]))
@@ -199,10 +217,14 @@ def _overtake_a_change(cluster: Cluster) -> Lines:
 
     Those hear that the change is chosen, but cannot catch up. They must not go on alone.
     """
-    injector, picker, sides = cluster.injector, cluster.picker, cluster.sides()
+    injector = cluster.injector
+    picker = cluster.picker
+    sides = cluster.sides()
     if sides is None or injector.until - injector.now < 2 * PATIENCE:  # There must be time to undo the change.
         return
-    leader, future, client = sides.one[:1], sides.other, picker.any(picker.cut_clients)
+    leader = sides.one[:1]
+    future = sides.other
+    client = picker.any(picker.cut_clients)
     leaving = (*sides.one[1:], *sides.middle)
     for each in picker.cut_clients:
         yield from injector.hold(f"requests of {each}", (each,), leader, "ClientRequest")

@@ -45,7 +45,8 @@ class PaxosReaction(QuorumReaction):
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
-        self._ballot, self._won_at = NO_BALLOT, 0
+        self._ballot = NO_BALLOT
+        self._won_at = 0
         """The ballot of the last leader that was told, until its first slot is chosen."""
         self._slot = 0
         """That slot; 0 until it is proposed."""
@@ -57,7 +58,9 @@ class PaxosReaction(QuorumReaction):
 
     def notice_action(self) -> None:
         super().notice_action()
-        self._goal, self._hopeless, self._refusals = (NO_BALLOT, 0), [], {}
+        self._goal = (NO_BALLOT, 0)
+        self._hopeless = []
+        self._refusals = {}
 
     def _working(self) -> dict[str, State]:
         return {name: self.trail.machine(name).state for name in self.trail.working(PaxosMachine)}
@@ -76,7 +79,8 @@ class PaxosReaction(QuorumReaction):
 
     def _take_note(self, turn: Turn, state: State, note: Note) -> None:
         assert note.words is not None, "Only notes with a rule are told."
-        rule, node = note.words.rule, turn.node
+        rule = note.words.rule
+        node = turn.node
         if rule == rules.PRE_PREPARE:
             self._tell_timeout(turn, state, note)
         elif rule == rules.PHASE_1A:
@@ -121,7 +125,9 @@ class PaxosReaction(QuorumReaction):
         self.merge(turn, PrePrepare, sentence, rule=note.rule)
 
     def _tell_prepare(self, turn: Turn, state: State, note: Note) -> None:
-        name, ballot, slot = turn.node, values(note)["ballot"], values(note)["slot"]
+        name = turn.node
+        ballot = values(note)["ballot"]
+        slot = values(note)["slot"]
         if not self._reaches_quorum(state):  # It would go on for ever.
             if self.within_reach(name, self._hopeless):
                 return
@@ -164,11 +170,14 @@ class PaxosReaction(QuorumReaction):
         promises = f"{turn.node} has promises from {listed(sorted(state.preparation.promised), 5)}, a quorum"
         text = f"{promises}, so it leads in ballot {state.ballot}, and needs only phase 2 from now on."
         self.merge(turn, (rules.LEAD, state.ballot), lambda _: text, tone="good", rule=note.rule)
-        self._ballot, self._won_at, self._slot = state.ballot, turn.at, 0
+        self._ballot = state.ballot
+        self._won_at = turn.at
+        self._slot = 0
 
     def _tell_following(self, turn: Turn, note: Note) -> None:
         """The first message of a leader whose victory was just told is no news."""
-        leader, ballot = values(note)["leader"], values(note)["ballot"]
+        leader = values(note)["leader"]
+        ballot = values(note)["ballot"]
         if self.actors((rules.LEAD, ballot)):
             return
 
@@ -183,7 +192,8 @@ class PaxosReaction(QuorumReaction):
     # ------------------------------------------------------------ phase 2
 
     def _take_phase_2(self, turn: Turn, state: State) -> None:
-        ballot, leading = self._ballot, state.leading
+        ballot = self._ballot
+        leading = state.leading
         is_leader = leading is not None and state.ballot == ballot
         if leading is not None and is_leader and not self._slot and leading.accepts:
             self._slot = min(leading.accepts)
@@ -203,10 +213,12 @@ class PaxosReaction(QuorumReaction):
             quorum = listed(sorted(leading.accepts.get(slot, ())), 5) or "a quorum"
             text = f"{turn.node} has Accepted from {quorum}, so slot {slot} is chosen, and {turn.node} applies it."
             self.merge(turn, (Chosen, ballot), lambda _: text, tone="good", rule=rules.CHOSEN.id)
-            self._ballot, self._slot = NO_BALLOT, 0
+            self._ballot = NO_BALLOT
+            self._slot = 0
 
     def _tell_accept(self, turn: Turn) -> None:
-        name, found = turn.node, next(notes(turn, rules.P2C), None)
+        name = turn.node
+        found = next(notes(turn, rules.P2C), None)
         if found is None:
             text = f"Phase 2a: no promise reported a value for slot {self._slot}, so {name} sends a new one (Accept)."
         else:
@@ -254,7 +266,8 @@ class PaxosReaction(QuorumReaction):
         return has_tried and not any(map(self._reaches_quorum, self._working().values()))
 
     def unfinished(self) -> str:
-        servers, leader = self._working(), self._leader()
+        servers = self._working()
+        leader = self._leader()
         if leader is None or leader.leading is None:
             return self._why_no_leader(list(servers.values()))
         name = leader.name
@@ -292,7 +305,8 @@ class PaxosReaction(QuorumReaction):
         leader = self._leader()
         if leader is None:
             return ""
-        reached, acceptors = self._reach(leader), self._acceptors(leader)
+        reached = self._reach(leader)
+        acceptors = self._acceptors(leader)
         leads = f"{leader.name} leads in ballot {leader.ballot}"
         if missing := [each for each in acceptors if each not in reached]:
             count = f"{len(reached)} of the {len(acceptors)} acceptors"

@@ -25,7 +25,8 @@ class PaxosLedger:
     sees_only_servers = True
 
     def __init__(self, world: World, service: str) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
         self.prepared: dict[Ballot, None] = {}
         """The ballots that were sent to others. A cluster of one sends none."""
         self.no_ops: dict[int, None] = {}

@@ -24,7 +24,8 @@ from playground.checks.search import never
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.systems.replicated.checks import checker as log_checks
 
-ONE_PRIMARY, LOST_WRITE = "one-primary", "lost-write"
+ONE_PRIMARY = "one-primary"
+LOST_WRITE = "lost-write"
 
 NAMES = (ONE_PRIMARY, LOST_WRITE)
 GUARANTEES = {
@@ -69,8 +70,10 @@ class PrimaryBackupChecker:
 
     def __init__(self, world: World, service: str, live: bool = False) -> None:
         self._live = live
-        self.findings, self.harm = Findings(world), Harm()
-        self._world, self._service = world, service
+        self.findings = Findings(world)
+        self.harm = Harm()
+        self._world = world
+        self._service = service
         self._leaderships: dict[str, Leadership] = {}
         """By server, while it is the primary."""
         self._held: dict[str, Place] = {name: state.order for name, state in self._states()}
@@ -106,7 +109,8 @@ class PrimaryBackupChecker:
     # ------------------------------------------------------------ servers
 
     def _server(self, turn: Turn, machine: PrimaryBackupMachine) -> None:
-        before, now = self._held.get(turn.node, StateUpdate().order), machine.state.order
+        before = self._held.get(turn.node, StateUpdate().order)
+        now = machine.state.order
         self._held[turn.node] = now
         if turn.event == TimerFired("takeover"):
             self._leaderships[turn.node] = Leadership(turn.at)

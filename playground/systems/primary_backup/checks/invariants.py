@@ -83,7 +83,8 @@ class PrimaryBackupInvariants(ProtocolInvariants[PrimaryBackupMachine]):
 
     def promise_changed(self, turn: Turn, state: PrimaryBackupMachine, before: Place) -> None:
         now = state.state
-        had, self._before[turn.node] = self._before[turn.node], now
+        had = self._before[turn.node]
+        self._before[turn.node] = now
         if type(turn.event) is TimerFired:
             self._takes_over(turn.node, state, had)
         if turn.event == TimerFired("takeover") and now.epoch <= before[0]:
@@ -107,7 +108,8 @@ class PrimaryBackupInvariants(ProtocolInvariants[PrimaryBackupMachine]):
     def _is_updated(self, turn: Turn, state: PrimaryBackupMachine, update: StateUpdate) -> None:
         if state.state is update:
             return
-        kept, offered = state.state.order, update.order
+        kept = state.state.order
+        offered = update.order
         if kept < offered:
             self.broken(turn.node, f"ignores version {update.version} of epoch {update.epoch}", SOURCE)
         elif kept[:2] != offered[:2] and any(sent(turn, Acknowledgement)):
@@ -135,7 +137,8 @@ class PrimaryBackupInvariants(ProtocolInvariants[PrimaryBackupMachine]):
 
     def _responds(self, name: str, state: PrimaryBackupMachine, term: Term, response: ClientResponse) -> None:
         """Reads wait too. A backup that was given up counts again as soon as it is heard."""
-        request, settings = (response.client_id, response.sequence), state.settings
+        request = (response.client_id, response.sequence)
+        settings = state.settings
         if request not in term.asked:
             return
         version = term.asked[request].pop(0)

@@ -39,7 +39,8 @@ def _matches(turn: Turn, state: State, disk: Held, answer: AppendEntriesResponse
     saved = disk.cell("hard_state")
     if type(saved) is not HardState or saved.current_term < answer.term:
         return f"that it follows in term {answer.term}, but has not synced that term"
-    index, last = answer.match_index, request.prev_log_index + len(request.entries)
+    index = answer.match_index
+    last = request.prev_log_index + len(request.entries)
     if index > last:
         return f"that their logs agree up to entry {index}, but has compared them only up to {last}"
     term = request.entries[-1].term if request.entries else request.prev_log_term
@@ -80,7 +81,8 @@ CLAIMS = {
 
 def persistent(state: State) -> Mapping[str, object]:
     """Term, vote, snapshot and log."""
-    log, snapshot = state.log, state.snapshot
+    log = state.log
+    snapshot = state.snapshot
     found: dict[str, object] = {"term": state.current_term, "vote": state.voted_for, "snapshot": snapshot}
     # A boot rightly discards a log that contradicts the snapshot, as one may after a forced recovery.
     if snapshot is None or log.term_at(snapshot.last_included_index) == snapshot.last_included_term:
@@ -91,7 +93,8 @@ def persistent(state: State) -> Mapping[str, object]:
 
 def derived(state: State, has_all_applied: bool) -> Iterator[Derived]:
     """`has_all_applied`: whether the entries that the server has applied are still those in its log."""
-    log, entries = state.log, _entries(state)
+    log = state.log
+    entries = _entries(state)
     yield Derived("last index", log.last_index, log.base_index + len(entries))
     yield Derived("last term", log.last_term, entries[-1][1].term if entries else log.base_term)
     changes = [(index, entry.payload) for index, entry in entries if type(entry.payload) is Configuration]

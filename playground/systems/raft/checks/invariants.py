@@ -101,7 +101,8 @@ class RaftProtocolInvariants(ReadInvariants[State]):
 
     def _asked_to_vote(self, turn: Turn, state: State, request: RequestVote) -> None:
         answer = next(sent(turn, RequestVoteResponse), None)
-        term, is_granted = self.promised_before(turn.node)[0], answer is not None and answer.vote_granted
+        term = self.promised_before(turn.node)[0]
+        is_granted = answer is not None and answer.vote_granted
         if answer is None and request.term <= state.current_term:
             self.broken(turn.node, f"does not tell {request.candidate_id} of term {state.current_term}", "Raft 5.1")
         if request.pre_vote and self.promised(state) != self.promised_before(turn.node):
@@ -176,12 +177,15 @@ class RaftProtocolInvariants(ReadInvariants[State]):
             if any(each.round or each.next_offset or each.installed for each in sent(turn, InstallSnapshotResponse)):
                 self.broken(turn.node, f"takes a snapshot from the leader of the old term {request.term}", "Raft 5.1")
         elif state.commit_index > self.commit_indexes[turn.node]:
-            index, term = request.last_included_index, request.last_included_term
+            index = request.last_included_index
+            term = request.last_included_term
             if (state.commit_index, state.log.term_at(index)) != (index, term):
                 self.broken(turn.node, f"installs a snapshot up to {index} that its log does not continue", "Raft 7")
 
     def _hears(self, turn: Turn, state: State, response: AppendEntriesResponse | InstallSnapshotResponse) -> None:
-        tenure, leading, follower = self.tenures.get(turn.node), state.leading, source_of(turn)
+        tenure = self.tenures.get(turn.node)
+        leading = state.leading
+        follower = source_of(turn)
         if response.term != state.current_term:
             self._compares_terms(turn, state, response)
         elif tenure is not None:
@@ -205,7 +209,8 @@ class RaftProtocolInvariants(ReadInvariants[State]):
     def committed(self, turn: Turn, state: State, before: int) -> None:
         if state.leading is not None and self._configurations[turn.node].old_voters:
             self._commits_jointly(turn.node, state.commit_index, state.leading.match_indexes())
-        snapshot, log = state.snapshot, state.log
+        snapshot = state.snapshot
+        log = state.log
         is_new = snapshot is not None and snapshot.last_included_index > before
         if snapshot and is_new and snapshot.configuration != log.configuration_at(snapshot.last_included_index):
             self.broken(turn.node, "has other voters in its log than in its snapshot", "Raft 7")
@@ -227,13 +232,15 @@ class RaftProtocolInvariants(ReadInvariants[State]):
             self.broken(turn.node, f"is {state.role} of term {state.current_term} without its own vote", "Raft 5.2")
         new = state.log.configuration
         if new is not self._configurations[turn.node]:
-            old, self._configurations[turn.node] = self._configurations[turn.node], new
+            old = self._configurations[turn.node]
+            self._configurations[turn.node] = new
             if state.leading is not None:
                 self._must_be_settled(turn.node, state, old)
                 self._reconfigures(turn.node, new, state.log.configuration_at(state.commit_index))
 
     def _leads(self, turn: Turn, state: State) -> None:
-        leading, tenure = state.leading, self.tenures.get(turn.node)
+        leading = state.leading
+        tenure = self.tenures.get(turn.node)
         if leading is None or tenure is None:
             return
         if leading.transfer is not None and any(sent(turn, TimeoutNow)):

@@ -142,7 +142,8 @@ def is_news(envelope: Envelope) -> bool:
 
 def two_changes(title: str, settings: RaftSettings, fails: str = "") -> Model:
     """Of four servers, the leader n1 is asked to remove n4, and n2 to remove n1 (Ongaro on raft-dev, July 2015)."""
-    servers, wanted = (*SERVERS, "n4"), {"c1": SERVERS, "c2": ("n2", "n3", "n4")}
+    servers = (*SERVERS, "n4")
+    wanted = {"c1": SERVERS, "c2": ("n2", "n3", "n4")}
     clients = tuple(ClientSpec(client, LogClientSettings(stick_to=voters[0])) for client, voters in wanted.items())
     raft = msgspec.structs.replace(service_of("raft"), settings=settings, special=clients)
     votes = (f"n1 RequestVoteResponse {each}" for each in SERVERS)

@@ -65,8 +65,10 @@ class ServerState:
     def remember(self) -> None:
         """Keep the current state as the basis for the next turn."""
         state = self.state
-        self.role, self.current_term = state.role, state.current_term
-        self.commit_index, self.last_index = state.commit_index, state.log.last_index
+        self.role = state.role
+        self.current_term = state.current_term
+        self.commit_index = state.commit_index
+        self.last_index = state.log.last_index
 
 
 class RaftInvariants:
@@ -207,7 +209,8 @@ class RaftInvariants:
     def _count_votes(self, name: str, state: State) -> None:
         """Elected By Majority: counts the votes on the disks of the voters, independently of the candidate's own
         count."""
-        term, configuration = state.current_term, state.configuration
+        term = state.current_term
+        configuration = state.configuration
         for voters in filter(None, (configuration.voters, configuration.old_voters)):
             votes = votes_for(self.world, self.service, name, term, voters)
             if 2 * len(votes) <= len(voters):
@@ -228,12 +231,14 @@ class RaftInvariants:
 
     def _appends_only(self, turn: Turn, watched: ServerState, state: State) -> None:
         """Leader Append-Only, for a server that was already the leader before this turn."""
-        last, first = watched.last_index, state.log.last_index + 1
+        last = watched.last_index
+        first = state.log.last_index + 1
         for effect in turn.effects:
             if type(effect) is Append and effect.index < first:
                 first = effect.index
         if first <= last:
-            name, term = watched.name, state.current_term
+            name = watched.name
+            term = state.current_term
             sentence = f"{name} leads term {term}, its log ended at {last}, and it writes or drops the entry {first}."
             self._tell(Rule.LEADER_APPEND_ONLY, [name], sentence)
 
@@ -241,7 +246,8 @@ class RaftInvariants:
 
     def _match(self, name: str, state: State, index: int, records: tuple[object, ...]) -> None:
         """Log Matching, for newly added entries."""
-        log, seen = state.log, self._seen
+        log = state.log
+        seen = self._seen
         before = log.term_at(index - 1) if index > log.base_index else -1
         for entry in records:
             assert isinstance(entry, Entry), f"{entry} stands in the log of {name}."
@@ -272,7 +278,8 @@ class RaftInvariants:
         A commit binds only its own term and later ones. A server outside its majority may still follow a deposed
         leader, and give up an entry that it had from a still older one.
         """
-        log, term = state.log, state.current_term
+        log = state.log
+        term = state.current_term
         binding = max((index for each, (index, _) in self._committed_in.items() if each <= term), default=0)
         for index in range(max(first, log.first_index), min(watched.last_index, binding) + 1):
             entry = self._committed.get(index)
@@ -284,7 +291,8 @@ class RaftInvariants:
     def _came_back(self, name: str) -> None:
         """Committed Is Kept, for a log read from disk. A removed server may return without it, since no quorum depends
         on it any more and it is often wiped before it is added again."""
-        index, watched = self._durable.pop(name, 0), self._watched.get(name)
+        index = self._durable.pop(name, 0)
+        watched = self._watched.get(name)
         if self._configuration is not None and name not in members(self._configuration):
             return
         entry = self._committed.get(index)
@@ -325,11 +333,14 @@ class RaftInvariants:
 
     def _commit(self, watched: ServerState, state: State) -> None:
         """All checks of a commit index that has advanced."""
-        name, old, new = watched.name, watched.commit_index, state.commit_index
+        name = watched.name
+        old = watched.commit_index
+        new = state.commit_index
         if new < old:
             self._tell(Rule.COMMIT_INDEX_MONOTONE, [name], f"The commit index of {name} went from {old} back to {new}.")
             return
-        log, committed = state.log, self._committed
+        log = state.log
+        committed = self._committed
         self._check_base(name, state)
         last = new if new < log.last_index else log.last_index
         for index in range(max(old, log.base_index, self._floor - 1) + 1, last + 1):
@@ -342,7 +353,8 @@ class RaftInvariants:
         # `committed` cannot tell what is new: it lacks entries that were compacted in the turn of their commit.
         if last > self._frontier:
             self._frontier = last
-            before, self._configuration = self._configuration, log.configuration_at(new)
+            before = self._configuration
+            self._configuration = log.configuration_at(new)
             self._committed_in[state.current_term] = (new, log.term_at(new))
             self._check_durability(watched, state)
             if self._configuration is not before:
@@ -385,7 +397,8 @@ class RaftInvariants:
     def _check_durability(self, watched: ServerState, state: State) -> None:
         """Check that a committed entry is durable on a majority, either of the configuration before this turn or of the
         one after it."""
-        log, index = state.log, state.commit_index
+        log = state.log
+        index = state.commit_index
         term = log.term_at(index)
         before = log.configuration_at(max(watched.last_index, log.base_index))
         names = members(before)

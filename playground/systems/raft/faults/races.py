@@ -21,7 +21,8 @@ from playground.session.spec import ServiceSpec
 from playground.systems.raft.faults.staging import RIVALS, RaftStage
 from playground.systems.replicated.language.verbs import Transfer
 
-LOST, LATE = "lost messages", "late messages of a race"
+LOST = "lost messages"
+LATE = "late messages of a race"
 """Names under which the injector knows faults of links."""
 LONG_TAIL = 8
 """More entries than a new leader usually appends before it has served two requests."""
@@ -36,7 +37,9 @@ Story = Callable[[RaftStage, Names], Lines]
 
 def races(stage: Stage, service: ServiceSpec) -> list[Race]:
     """The races that the scenario permits, and that can happen under the service's settings."""
-    settings, clients, verbs = service.settings, stage.picker.cut_clients, ("kill", "cut", "partition", "hold")
+    settings = service.settings
+    clients = stage.picker.cut_clients
+    verbs = ("kill", "cut", "partition", "hold")
     if not isinstance(settings, RaftSettings) or len(clients) < 2 or stage.injector.permits(*verbs) != verbs:
         return []
     owns = (service.client_settings(each) for each in clients[:2])
@@ -71,7 +74,8 @@ def _figure_8(raft: RaftStage, voters: Names) -> Lines:
 
     The old entries fill a batch, or the no-op of the new term would travel with them.
     """
-    injector, (one, _, _) = raft.injector, raft.sides(voters)
+    injector = raft.injector
+    (one, _, _) = raft.sides(voters)
     if not (yield from _strand_writes(raft, one, voters, raft.settings.max_batch)):
         return
     _, middle, other = _sides_without(raft, one, voters)
@@ -94,7 +98,8 @@ def _figure_8(raft: RaftStage, voters: Names) -> Lines:
 
 def _return_with_a_long_log(raft: RaftStage, voters: Names) -> Lines:
     """A deposed leader has the longest log. It hears one heartbeat of its successor, and campaigns before a repair."""
-    injector, (one, _, _) = raft.injector, raft.sides(voters)
+    injector = raft.injector
+    (one, _, _) = raft.sides(voters)
     if not (yield from _strand_writes(raft, one, voters, LONG_TAIL)):
         return
     _, middle, other = _sides_without(raft, one, voters)
@@ -115,7 +120,8 @@ def _return_with_a_long_log(raft: RaftStage, voters: Names) -> Lines:
 
 def _strand_writes(raft: RaftStage, one: Names, voters: Names, count: int) -> Outcome:
     """The leader's minority alone gets these writes, and goes down. Their client cannot retry them elsewhere."""
-    injector, others = raft.injector, tuple(each for each in voters if each not in one)
+    injector = raft.injector
+    others = tuple(each for each in voters if each not in one)
     yield from raft.send(raft.old_client, kv.Append(raft.key, "old "))
     if not (yield from raft.wait_until(one[0], partial(_has_appended, raft.key), raft.timeout)):
         return False
@@ -156,7 +162,8 @@ def _let_it_lead(raft: RaftStage, server: str, voters: Names) -> Lines:
 
 def _campaign_in_a_decided_term(raft: RaftStage, voters: Names) -> Lines:
     """A voter times out, hears from the winner after all, and restarts. A latecomer asks it about the same term."""
-    injector, (one, middle, other) = raft.injector, raft.sides(voters)
+    injector = raft.injector
+    (one, middle, other) = raft.sides(voters)
     yield from injector.partition((*one, *middle), other)
     if not (yield from raft.elect(one[0], (*one, *middle))):
         return
@@ -180,7 +187,9 @@ def _campaign_in_a_decided_term(raft: RaftStage, voters: Names) -> Lines:
 
 def _deliver_old_votes(raft: RaftStage, voters: Names) -> Lines:
     """A candidate gets its votes only in its next campaign, after the others have elected a leader and moved on."""
-    injector, late, others = raft.injector, voters[0], voters[1:]
+    injector = raft.injector
+    late = voters[0]
+    others = voters[1:]
     yield from raft.nominate(late, voters)
     if not (yield from raft.wait_until(late, lambda it: it.role == "candidate", raft.timeout)):
         return
@@ -204,7 +213,9 @@ def _deliver_old_votes(raft: RaftStage, voters: Names) -> Lines:
 
 def _deliver_old_heartbeats(raft: RaftStage, voters: Names) -> Lines:
     """A leader is elected again, and its heartbeats of the earlier term arrive. Then it is deposed unawares."""
-    injector, leader, interval = raft.injector, voters[0], raft.settings.heartbeat_interval
+    injector = raft.injector
+    leader = voters[0]
+    interval = raft.settings.heartbeat_interval
     yield from raft.wait_until(leader, lambda it: it.leading and it.leading.round > MANY_ROUNDS, MANY_ROUNDS * interval)
     yield from injector.hold(LATE, voters[:1], voters[1:], "AppendEntries")
     yield from raft.wait_for_a_timeout(leader)
@@ -231,7 +242,9 @@ def _go_on_without(raft: RaftStage, leader: str, others: Names) -> Lines:
 
 def _cut_off_the_joint_entry(raft: RaftStage, voters: Names) -> Lines:
     """The leader wants to go on alone. It commits an earlier entry while nobody else has the joint configuration."""
-    injector, leader, others = raft.injector, voters[0], voters[1:]
+    injector = raft.injector
+    leader = voters[0]
+    others = voters[1:]
     yield from injector.hold(LATE, others, (leader,))
     yield from raft.fill_the_log(1)
     yield from injector.wait(2 * ROUND_TRIP)
@@ -249,10 +262,13 @@ def _cut_off_the_joint_entry(raft: RaftStage, voters: Names) -> Lines:
 
 def _rejoin_by_snapshot(raft: RaftStage, voters: Names) -> Lines:
     """A server learns only from a snapshot that it was removed. Then it is left with the other former voters."""
-    injector, settings, (leader, *others) = raft.injector, raft.settings, voters
+    injector = raft.injector
+    settings = raft.settings
+    (leader, *others) = voters
     yield from raft.ask_for_voters((leader,))
     yield from raft.wait_until(leader, lambda it: it.configuration.voters == (leader,), raft.timeout)
-    away, end = others[0], raft.log_end(leader)[1]
+    away = others[0]
+    end = raft.log_end(leader)[1]
     yield from injector.begin("kill", (away,))
     if (yield from raft.wait_for_voters(leader, (leader,), raft.timeout)):
         yield from injector.begin("kill", others[1:])

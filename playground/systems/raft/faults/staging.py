@@ -25,8 +25,11 @@ class RaftStage:
     """One service with at least two clients. The first stays with the old leader, and the second with the new one."""
 
     def __init__(self, stage: Stage, service: str, settings: RaftSettings) -> None:
-        self.stage, self.injector, self.picker = stage, stage.injector, stage.picker
-        self.service, self.settings = service, settings
+        self.stage = stage
+        self.injector = stage.injector
+        self.picker = stage.picker
+        self.service = service
+        self.settings = settings
         self.old_client, self.new_client = stage.picker.cut_clients[:2]
         self.timeout = settings.election_timeout_longest + ROUND_TRIP
         """Enough for a server's timer to run out, and for the answers to what it sends then (us)."""
@@ -85,7 +88,8 @@ class RaftStage:
 
         The others are down until then, so that they neither raise their terms nor remember a leader.
         """
-        injector, rivals = self.injector, tuple(each for each in among if each != candidate)
+        injector = self.injector
+        rivals = tuple(each for each in among if each != candidate)
         yield from injector.end((RIVALS, candidate))
         yield from injector.begin("kill", rivals)
         yield from injector.begin("restart", (candidate,) * self.leads(candidate))

@@ -31,7 +31,8 @@ class Agreement:
     def look(self, world: World) -> None:
         """Compare every running server with the one first seen at the same entry."""
         for name, state in log_states(world, self.service).items():
-            applied, life = state.last_applied, world.node(name).life
+            applied = state.last_applied
+            life = world.node(name).life
             if self._looked.get(name) == (life, applied):
                 self._compared += self._first[applied][0] != name
                 continue

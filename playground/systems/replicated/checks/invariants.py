@@ -18,7 +18,8 @@ from playground.systems.replicated.checks.tenure import Electorates, Tenure
 
 S = TypeVar("S", bound=Server)
 
-TIMED_OUT, HEARTBEAT = TimerFired("election"), TimerFired("heartbeat")
+TIMED_OUT = TimerFired("election")
+HEARTBEAT = TimerFired("heartbeat")
 
 
 class ReadInvariants(ProtocolInvariants[S]):
@@ -63,7 +64,8 @@ class ReadInvariants(ProtocolInvariants[S]):
             self.broken(turn.node, what, "Ongaro's dissertation 4.2.3")
 
     def booted(self, name: str, state: S) -> None:
-        self.commit_indexes[name], self._reads[name] = state.commit_index, {}
+        self.commit_indexes[name] = state.commit_index
+        self._reads[name] = {}
         self._ended[name] = {}
         self._changing.pop(name, None)
         self.tenures.pop(name, None)
@@ -105,7 +107,8 @@ class ReadInvariants(ProtocolInvariants[S]):
 
     def _answers(self, node: str, state: S, response: ClientResponse, is_passed_back: bool) -> None:
         """An answer that a follower passes back is not from its own store. It was checked on the leader."""
-        identity, is_ok = (response.client_id, response.sequence), response.status == "ok"
+        identity = (response.client_id, response.sequence)
+        is_ok = response.status == "ok"
         if copies := self._reads[node].get(identity):
             least = copies.pop(0 if is_ok else -1)
             if not copies:
@@ -124,7 +127,8 @@ class ReadInvariants(ProtocolInvariants[S]):
             self.broken(node, what, "Ongaro's dissertation 6.4")
 
     def _asked_to_change(self, turn: Turn, state: S, message: ChangeConfiguration) -> None:
-        identity, change = (message.client_id, message.sequence), getattr(state.leading, "change", None)
+        identity = (message.client_id, message.sequence)
+        change = getattr(state.leading, "change", None)
         if change is None or (change.caller.client_id, change.caller.sequence) != identity:
             return
         self._changing[turn.node] = identity
@@ -144,7 +148,8 @@ class ReadInvariants(ProtocolInvariants[S]):
             self.tenures[turn.node].take_read((request.client_id, request.sequence))
         if state.settings.reads != "lease":
             # Those that are down do not count: an operator may have forced the others to go on without them.
-            known, nodes = 0, self.world.nodes
+            known = 0
+            nodes = self.world.nodes
             for name, index in self.commit_indexes.items():
                 if index > known and nodes[name].up:
                     known = index

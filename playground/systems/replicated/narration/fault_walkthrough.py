@@ -60,7 +60,8 @@ class QuorumReaction(Reaction):
 
         The step is told once it `awaits` no further node and its messages have left, so that the picture has them.
         """
-        actor, actors = actor or turn.node, self._actors.setdefault(subject, [])
+        actor = actor or turn.node
+        actors = self._actors.setdefault(subject, [])
         if actor in actors:
             return
         actors.append(actor)
@@ -86,7 +87,8 @@ class QuorumReaction(Reaction):
 
     def _blocked(self, turn: Turn) -> str:
         """The name of a message of this turn that waits for a full or broken disk; empty if there is none."""
-        trail, node = self.trail, turn.node
+        trail = self.trail
+        node = turn.node
         writes = any(isinstance(each, WRITES) for each in turn.effects)
         if trail.can_write(node) or not (writes or trail.world.node(node).waiting.get(trail.service)):
             return ""

@@ -84,8 +84,11 @@ class QuorumWrite:
     """
 
     def __init__(self, logs: Logs, label: str, effect: str, noun: str = "write") -> None:
-        self._logs, self._trail = logs, logs.trail
-        self._label, self._effect, self._noun = label, effect, noun
+        self._logs = logs
+        self._trail = logs.trail
+        self._label = label
+        self._effect = effect
+        self._noun = noun
         self.places: dict[str, tuple[int, ...]] = {}
         """By server that has the write. One that is down keeps its entry, as its disk does."""
         self._leaders = {name: logs.leadership(name) for name in self._trail.running(logs.machine)}
@@ -124,13 +127,16 @@ class QuorumWrite:
         return self._passed.get(node, 0) < place <= self._logs.committed(node)
 
     def _look_at_leadership(self, node: str) -> None:
-        before, now = self._leaders.get(node, ""), self._logs.leadership(node)
+        before = self._leaders.get(node, "")
+        now = self._logs.leadership(node)
         self._leaders[node] = now
         if not now or now == before or (self.is_committed and self._trail.outcome is not None):
             return
         text = f"{node} wins the election, and leads in {now}."
         if node in self.places:
-            self.leader, self.place, self.confirmed = node, self.places[node][0], ()
+            self.leader = node
+            self.place = self.places[node][0]
+            self.confirmed = ()
             fate = f"so the {self._noun} survives" if self.is_committed else "and can still commit it"
             if not self.is_committed and self._logs.deciding(node, self.place) != self.place:
                 fate = "but may commit it only along with an entry of its own term"
@@ -143,7 +149,8 @@ class QuorumWrite:
 
     def _look_at_log(self, turn: Turn) -> None:
         node = turn.node
-        before, now = self.places.get(node, ()), self._logs.places(node)
+        before = self.places.get(node, ())
+        now = self._logs.places(node)
         if now == before:
             return
         if now:
@@ -157,13 +164,17 @@ class QuorumWrite:
             self._dropped(turn, before[0])
 
     def _gained(self, turn: Turn, place: int, is_second: bool) -> None:
-        node, logs, name = turn.node, self._logs, self._logs.name(place)
+        node = turn.node
+        logs = self._logs
+        name = self._logs.name(place)
         if is_second:
             if self._leaders[node]:
                 text = f"{node} logs the retry too, as {name}. With client sessions, only one copy takes effect."
                 self._trail.tell_once(("second", place), text, node)
         elif self._leaders[node] and not self.is_committed:
-            self.leader, self.place, self.confirmed = node, place, ()
+            self.leader = node
+            self.place = place
+            self.confirmed = ()
             sent = [each.target for each in turn.effects if type(each) is Send and logs.carries(each.message)]
             others = [each for each in logs.voters(node) if each != node and each in sent]  # None to one far behind.
             crashes = self._trail.world.node(node).disk.fails_next
@@ -177,7 +188,8 @@ class QuorumWrite:
             self._trail.tell_once(("copy", self.leader, place), text, node)
 
     def _dropped(self, turn: Turn, place: int) -> None:
-        node, name = turn.node, self._logs.name(place)
+        node = turn.node
+        name = self._logs.name(place)
         if type(turn.event) is Started:
             text = f"{node} is back without {name}: its disk has not kept it."
         elif self.is_committed and place == self.place:
@@ -191,7 +203,8 @@ class QuorumWrite:
     # ------------------------------------------------------------ quorum and commit
 
     def _look_at_quorum(self, node: str) -> None:
-        logs, place = self._logs, self.places[node][0]
+        logs = self._logs
+        place = self.places[node][0]
         is_leader = bool(self._leaders[node])
         deciding = logs.deciding(node, place) if is_leader else place
         confirmed = logs.confirmed(node, deciding) if is_leader else ()
@@ -199,7 +212,9 @@ class QuorumWrite:
             self._commit(node, place, deciding, confirmed)
         elif is_leader and node == self.leader:
             new = [each for each in confirmed if each not in self.confirmed and each != node]
-            self.confirmed, self._voters, self._quorums = confirmed, logs.voters(node), logs.quorums(node)
+            self.confirmed = confirmed
+            self._voters = logs.voters(node)
+            self._quorums = logs.quorums(node)
             if new and not self._is_enough():
                 that = f"With {node} itself, that" if node in confirmed else "That"
                 needed = "a majority of each is" if self._quorums[1:] else f"{self._quorums[0][1]} are"
@@ -215,11 +230,18 @@ class QuorumWrite:
         return f"{old} old members and {new[0]} new ones" if new else old
 
     def _commit(self, node: str, place: int, deciding: int, confirmed: Sequence[str]) -> None:
-        logs, name = self._logs, self._logs.name(place)
+        logs = self._logs
+        name = self._logs.name(place)
         last = [each for each in confirmed if each not in self.confirmed]
-        self.is_committed, self.leader, self.place, self.confirmed = True, node, place, confirmed
-        self._applied[node], self._committed_at, counted = None, self._trail.world.now, self._quorums
-        self._voters, self._quorums = logs.voters(node), logs.quorums(node)
+        self.is_committed = True
+        self.leader = node
+        self.place = place
+        self.confirmed = confirmed
+        self._applied[node] = None
+        self._committed_at = self._trail.world.now
+        counted = self._quorums
+        self._voters = logs.voters(node)
+        self._quorums = logs.quorums(node)
         is_safe = self._noun == "write" and not self._trail.liars(self.holders())
         tone: Tone = "good" if is_safe else "plain"
         if not self._is_enough():

@@ -54,7 +54,8 @@ class Tries:
     """The client's part: which server it asks, and why it asks again. `role` is what it calls the one in charge."""
 
     def __init__(self, trail: Trail, role: str) -> None:
-        self._trail, self._role = trail, role
+        self._trail = trail
+        self._role = role
         self._noun = noun_of(trail.command)
         self._identities: set[Identity] = set()
         self._server = ""
@@ -70,8 +71,11 @@ class Tries:
         return (inner.client_id, inner.sequence) in self._identities
 
     def take(self, turn: Turn, leaders: list[str]) -> None:
-        trail, event, target = self._trail, turn.event, self._new_try(turn)
-        client, told = trail.client, len(trail.steps)
+        trail = self._trail
+        event = turn.event
+        target = self._new_try(turn)
+        client = trail.client
+        told = len(trail.steps)
         if type(event) is Received and isinstance(event.message, ClientResponse) and self.is_ours(event.message):
             gives_up = any(type(each) is Answer and each.request_id == trail.request_id for each in turn.effects)
             if event.message.status == "not_leader" and trail.outcome is None and not gives_up:
@@ -92,7 +96,9 @@ class Tries:
             else:
                 trail.tell_once("gap", f"{text} From here on, steps that repeat are left out.", client, target)
         if target:
-            self._server, self._sent_at, self._was_refused = target, turn.at, False
+            self._server = target
+            self._sent_at = turn.at
+            self._was_refused = False
 
     def _new_try(self, turn: Turn) -> str:
         """The server that this turn asks, if any. A try's message is followed by the timer that names its request."""
@@ -118,7 +124,8 @@ class Tries:
 
     def take_detour(self, turn: Turn) -> None:
         """Tell if a server that does not lead forwards the request, or holds it."""
-        node, trail = turn.node, self._trail
+        node = turn.node
+        trail = self._trail
         if targets := [target for target, each in sends(turn, ClientRequest) if self.is_ours(each)]:
             text = f"{node} is not the {self._role}, so it forwards the {self._noun} to {targets[0]}."
             trail.tell_once(("forwards", node, targets[0]), text, node, targets[0])
@@ -172,8 +179,11 @@ class WriteTracer(Tracer):
 
     def __init__(self, logs: StoreLogs, command: kv.Command) -> None:
         super().__init__(logs.trail)
-        self._logs, self._command = logs, command
-        self.key, self.label, self.is_write = command.key, label_of(command), not isinstance(command, kv.Get)
+        self._logs = logs
+        self._command = command
+        self.key = command.key
+        self.label = label_of(command)
+        self.is_write = not isinstance(command, kv.Get)
         self._write = QuorumWrite(logs, self.label, effect_of(command), noun_of(command))
 
     def take(self, turn: Turn) -> None:
@@ -182,10 +192,12 @@ class WriteTracer(Tracer):
         elif isinstance(self.trail.machine(turn.node), self._logs.machine):
             self._logs.tries.take_detour(turn)
             self._write.take(turn)
-            self.index, self.places = self._write.place, self._write.places
+            self.index = self._write.place
+            self.places = self._write.places
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
-        logs, write = self._logs, self._write
+        logs = self._logs
+        write = self._write
         if logs.carries(message):
             return self.label
         is_awaited = target == write.leader != source and not write.is_committed and source not in write.confirmed
@@ -227,8 +239,10 @@ class ReadTracer(Tracer):
 
     def __init__(self, logs: StoreLogs, command: kv.Get) -> None:
         super().__init__(logs.trail)
-        self._logs, self._command = logs, command
-        self.key, self.label = command.key, label_of(command)
+        self._logs = logs
+        self._command = command
+        self.key = command.key
+        self.label = label_of(command)
         states = [self.trail.machine(name).state for name in self.trail.running(logs.machine)]
         newest = max(states, key=lambda state: state.commit_index, default=None)
         self._newest: tuple[int, kv.Value] = (newest.commit_index, newest.store.apply(command)) if newest else (0, None)
@@ -238,7 +252,8 @@ class ReadTracer(Tracer):
         self._round = 0
 
     def take(self, turn: Turn) -> None:
-        node, tries = turn.node, self._logs.tries
+        node = turn.node
+        tries = self._logs.tries
         if node == self.trail.client:
             tries.take(turn, self._logs.leaders())
             return
@@ -271,7 +286,8 @@ class ReadTracer(Tracer):
         self.trail.tell_once(("holds", node), text, node)
 
     def _answers(self, node: str, value: kv.Value, cited: set[str]) -> None:
-        found, (index, newest) = holds(self.key, value), self._newest
+        found = holds(self.key, value)
+        (index, newest) = self._newest
         if rules.LOCAL_READ.id in cited:
             text = f"{node} answers from its own store, without asking anybody: {found}."
         elif rules.LEASE_READ.id in cited:

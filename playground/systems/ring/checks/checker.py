@@ -124,7 +124,8 @@ class RingChecker:
             self._damage.append((observation.node, f"{observation.node} crashed ({observation.reason})"))
 
     def _client(self, turn: Turn) -> None:
-        event, ledger = turn.event, self.evidence.ledger
+        event = turn.event
+        ledger = self.evidence.ledger
         if type(event) is Received and type(event.message) is RingResponse:
             self._answered(turn.at, event.source, event.message)
         elif type(event) is Asked:
@@ -188,7 +189,8 @@ class RingChecker:
         key = key_of(cell)
         if key is None:
             return
-        evidence, node = self.evidence, turn.node
+        evidence = self.evidence
+        node = turn.node
         if held is not None and cell == f"key/{key}":
             self.moved.stores(node, key, held)
         before = evidence.holdings.put(node, cell, key, held)
@@ -240,7 +242,8 @@ class RingChecker:
             self.convergence.something_is_wrong()
         if not isinstance(fault, Kill | PowerLoss | Restart | StopService | WipeDisk) or fault.node in evidence.clients:
             return
-        node, disk = fault.node, evidence.world.node(fault.node).disk
+        node = fault.node
+        disk = evidence.world.node(fault.node).disk
         if evidence.world.node(node).up:
             self.moved.ends(node)
         if isinstance(fault, WipeDisk) or (isinstance(fault, PowerLoss) and disk.lying):
@@ -253,7 +256,8 @@ class RingChecker:
 
     def _look_at_damage(self) -> None:
         """Examine the disks after the fault."""
-        damage, self._damage = self._damage, []
+        damage = self._damage
+        self._damage = []
         for node, what in damage:
             keys = self.evidence.holdings.reread(node, self.evidence.world.node(node).disk)
             self.durable.damaged(keys, what)

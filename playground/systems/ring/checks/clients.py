@@ -70,7 +70,8 @@ class Clients(Part):
             yield from ((name, f"{what} {number}") for number in life.numbered for what in ("try", "deadline"))
 
     def turn(self, turn: Turn) -> None:
-        event, life = turn.event, self._lives.get(turn.node)
+        event = turn.event
+        life = self._lives.get(turn.node)
         if life is None or type(event) is Started:
             life = self._lives[turn.node] = Life()
         response = event.message if type(event) is Received and type(event.message) is RingResponse else None
@@ -90,7 +91,8 @@ class Clients(Part):
                 self._ends(turn.node, life, request, effect.result, response)
 
     def _writes(self, name: str, life: Life, write: WriteRequest) -> None:
-        read, last = life.read.pop(write.key, None), life.written.get(write.key)
+        read = life.read.pop(write.key, None)
+        last = life.written.get(write.key)
         life.written[write.key] = write
         seen = (read, last.context if last else None)
         lacks = any(each is not None and not within(each, write.context) for each in seen)

@@ -48,7 +48,8 @@ class BlockingReads(Part):
 def wrong_owners(state: State) -> str | None:
     """What is wrong with the requests in progress after a new table, in words that follow the node's name."""
     for each in state.operations.values():
-        owners, coming = state.preference_list(each.key, each.n), state.coming_list(each.key, each.n)
+        owners = state.preference_list(each.key, each.n)
+        coming = state.coming_list(each.key, each.n)
         if each.owners != owners or (each.next_owners != coming and _needs_next_owners(state, each)):
             return f"still sends a request for {each.key} to the former owners in epoch {state.ring.epoch}"
         if each.responses:
@@ -58,9 +59,11 @@ def wrong_owners(state: State) -> str | None:
 
 def wrong_answer(state: State, operation: Operation, response: RingResponse) -> str | None:
     """What is wrong with a report of success, in words that follow the node's name."""
-    key, responses = operation.key, operation.responses
+    key = operation.key
+    responses = operation.responses
     if state.ring.coming and _needs_next_owners(state, operation):
-        coming, heard = state.coming_list(key, operation.n), {*responses, *map(operation.stand_ins.get, responses)}
+        coming = state.coming_list(key, operation.n)
+        heard = {*responses, *map(operation.stand_ins.get, responses)}
         if len(heard.intersection(coming)) < min(operation.wanted, len(coming)):
             return (
                 f"answers a {'write' if operation.is_write else 'read'} of {key} without a quorum of its future owners"

@@ -13,7 +13,8 @@ from playground.systems.ring.checks.dots import is_union, knows, together, withi
 from playground.systems.ring.checks.holdings import HINT, KEY, versions_in
 from playground.systems.ring.checks.part import Part
 
-FIRST_JOINS, LATER_JOINS = 100, 16
+FIRST_JOINS = 100
+LATER_JOINS = 16
 """The first joins of a run are all computed again, and one in so many of the later ones."""
 
 
@@ -44,7 +45,8 @@ class Copies(Part):
 
     def saves(self, turn: Turn, state: State, cell: str, value: Versions | Hint) -> None:
         cells = self.cells[turn.node]
-        before, cells[cell] = cells.get(cell), value
+        before = cells.get(cell)
+        cells[cell] = value
         if type(value) is Hint and type(before) is Hint and _is_weaker(value, before):
             self.broken(
                 turn.node,

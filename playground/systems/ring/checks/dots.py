@@ -11,7 +11,8 @@ from algorithms.ring.versions import Dot, Interval, VectorClock, Version, Versio
 
 
 def knows(clock: VectorClock, dot: Dot) -> bool:
-    actor, counter = dot.actor, dot.counter
+    actor = dot.actor
+    counter = dot.counter
     for each in clock.intervals:  # noqa: SIM110 (a generator would take three times as long)
         if each.actor == actor and each.first <= counter <= each.last:
             return True

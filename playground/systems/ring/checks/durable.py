@@ -65,7 +65,8 @@ class DurableCopies:
     def expelled(self, node: str) -> None:
         """The node is removed by force. A write that only it had stays lost, even if the key is written again."""
         evidence = self.evidence
-        keys, what = evidence.holdings.keys_on(node), f"{node} was removed by force at {moment(evidence.world.now)}"
+        keys = evidence.holdings.keys_on(node)
+        what = f"{node} was removed by force at {moment(evidence.world.now)}"
         self.damaged(keys, what)
         for key in keys:
             cells = evidence.holdings.cells_of(key)
@@ -82,7 +83,8 @@ class DurableCopies:
         self.looked += 1
         if (written.key, written.dot) in self._gone or self.evidence.forgettable(written.key, (written.version,)):
             return
-        service, nodes = self.evidence.service, self.evidence.world.nodes
+        service = self.evidence.service
+        nodes = self.evidence.world.nodes
         expelled = self.evidence.tables.expelled
         for holder, name, held in self.evidence.holdings.cells_of(written.key):
             if (holder, name) == (node, cell) or holder in expelled or not knows(held.clock, written.dot):

@@ -49,7 +49,8 @@ class Epochs(Part):
         """By node: until when a leaving node has asked it not to end the move (us since the boot)."""
 
     def booted(self, name: str) -> None:
-        self._proposed[name], self._held_up[name] = [], 0
+        self._proposed[name] = []
+        self._held_up[name] = 0
 
     # ------------------------------------------------------------ choosing a table
 
@@ -89,7 +90,8 @@ class Epochs(Part):
 
     def answers(self, turn: Turn, state: State, request: ChangeRequest, response: RingResponse) -> None:
         """A change that is confirmed is in the table. One that is refused cannot be chosen later."""
-        dot, node = Dot(request.client_id, request.sequence), request.change.node
+        dot = Dot(request.client_id, request.sequence)
+        node = request.change.node
         if response.status == "refused" and any(knows(each.changes, dot) for each in self._proposed[turn.node]):
             self.broken(turn.node, f"rejects a change of {node}, though its own proposal may still be chosen", PAXOS)
         elif response.status == "ok" and not knows(state.ring.changes, dot) and not _has(state.ring, request):
@@ -114,8 +116,10 @@ class Epochs(Part):
             self.leaves(turn, state, begins=True)
 
     def _is_chosen(self, state: State, before: Ring) -> None:
-        ring, members = state.ring, set(before.names)
-        counted, most = self._counted.pop(ring.epoch, set()), 0
+        ring = state.ring
+        members = set(before.names)
+        counted = self._counted.pop(ring.epoch, set())
+        most = 0
         for (ballot, table), voters in self._votes.pop(ring.epoch, {}).items():
             if table == ring:
                 most = max(most, sum((state.name, ballot, each) in counted for each in voters & members))
@@ -123,7 +127,8 @@ class Epochs(Part):
             self.broken(state.name, f"enters epoch {ring.epoch} before a majority has accepted its table", PAXOS)
 
     def _follows(self, state: State, before: Ring) -> None:
-        ring, name = state.ring, state.name
+        ring = state.ring
+        name = state.name
         reported = self._reported.pop(before.epoch, set())
         if ring.members != _remaining(before, ring):
             late = [each for each in gains(before.members, ring.members, state.settings) if each not in reported]

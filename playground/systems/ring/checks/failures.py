@@ -57,7 +57,8 @@ class Failures:
                     self._reported(self._write_of(turn, request))
 
     def _write_of(self, turn: Turn, request: WriteRequest | None) -> Written | None:
-        ledger, event = self._evidence.ledger, turn.event
+        ledger = self._evidence.ledger
+        event = turn.event
         if request is not None:
             return ledger.writes.get(request.key, {}).get(request.version.dot)
         if type(event) is Received and type(event.message) is RingResponse:

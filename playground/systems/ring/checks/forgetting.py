@@ -16,7 +16,8 @@ class Question:
     """A node's latest question about its tombstones."""
 
     def __init__(self, number: int = -1, asked: dict[str, Versions] | None = None) -> None:
-        self.number, self.asked = number, asked or {}
+        self.number = number
+        self.asked = asked or {}
         self.answers: dict[str, StillKept] = {}
 
 
@@ -35,7 +36,8 @@ class Forgetting(Part):
         self.ring_changed(name)
 
     def ring_changed(self, name: str) -> None:
-        self._questions[name], self._drained[name] = Question(), set()
+        self._questions[name] = Question()
+        self._drained[name] = set()
 
     def saves(self, state: State, cell: str) -> None:
         """The node writes a key whose first sibling is a tombstone."""
@@ -60,7 +62,8 @@ class Forgetting(Part):
                     self.broken(turn.node, what, SOURCE)
 
     def hears(self, turn: Turn, state: State, answer: StillKept) -> None:
-        question, source = self._questions[turn.node], source_of(turn)
+        question = self._questions[turn.node]
+        source = source_of(turn)
         if answer.look == question.number:
             question.answers[source] = answer
         if answer.holds_nothing and source not in state.everyone:

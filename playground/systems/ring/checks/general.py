@@ -65,7 +65,9 @@ def _knows_all(held: Versions, versions: Versions) -> bool:
 
 def _holds(turn: Turn, state: State, disk: Held, answer: Fetched) -> str | None:
     """The answer to a read has all that the node holds of the key, and nothing that a power loss could take back."""
-    fetch, key, found = getattr(turn.event, "message", None), answer.key, answer.versions
+    fetch = getattr(turn.event, "message", None)
+    key = answer.key
+    found = answer.versions
     if type(fetch) is not Fetch:
         return None
     if fetch.epoch < state.ring.epoch:
@@ -117,7 +119,8 @@ def _compares(turn: Turn, state: State, disk: Held, answer: Differ | StillKept) 
 def _has_ranges(turn: Turn, state: State, disk: Held, report: RangesHeld) -> str | None:
     if state.settings.membership == "gossip":
         return None
-    saved, units = disk.cell("moving"), len(state.moving.units) if state.moving else 0
+    saved = disk.cell("moving")
+    units = len(state.moving.units) if state.moving else 0
     if type(saved) is not MovingSaved or (saved.epoch, int(saved.held, 16).bit_count()) != (report.epoch, units):
         return f"that it holds its ranges of epoch {report.epoch}, but has not synced all of them"
     return None
@@ -170,7 +173,8 @@ def persistent(state: State) -> Mapping[str, object]:
 
 def derived(state: State) -> Iterator[Derived]:
     """All of it follows from the keys and the table. What the node has not computed yet is left out."""
-    storage, keys = state.storage, state.storage.keys
+    storage = state.storage
+    keys = state.storage.keys
     yield Derived("number of bytes", storage.bytes, sum(map(weight, keys.values())))
     yield Derived("deleted keys", sorted(state.tombstones.since), sorted(key for key in keys if is_deleted(keys[key])))
     digests, order = storage.cached()

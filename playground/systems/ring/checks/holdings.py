@@ -12,7 +12,8 @@ from algorithms.ring.hints import Hint
 from algorithms.ring.versions import Versions
 from nodes.disk import Disk
 
-KEY, HINT = "key/", "hint/"
+KEY = "key/"
+HINT = "hint/"
 
 
 def key_of(cell: str) -> str | None:
@@ -64,7 +65,8 @@ class Holdings:
                 del hints[place]
                 concerned[key] = None
         for cell, value in cells_on(disk, self.service).items():
-            about, held = key_of(cell), versions_in(value)
+            about = key_of(cell)
+            held = versions_in(value)
             if about is not None and held is not None:
                 self.put(node, cell, about, held)
                 concerned[about] = None

@@ -42,7 +42,8 @@ class Known:
     def __init__(self, state: State) -> None:
         self.state = state
         self.ring: Ring = state.ring
-        self.exchanges, self.probes = state.exchanges_done, state.membership.round
+        self.exchanges = state.exchanges_done
+        self.probes = state.membership.round
         self.indirect: set[int] = set()
         """The open probes whose target has not answered in time, so that helpers were asked."""
         self.reads: dict[int, Operation] = {}
@@ -59,10 +60,14 @@ class RingInvariants(ProtocolInvariants[State]):
 
     def __init__(self, world: World, service: str) -> None:
         self._known: dict[str, Known] = {}
-        self._amnesia, self._looked_at = Amnesia(world), 0
+        self._amnesia = Amnesia(world)
+        self._looked_at = 0
         shared = self._amnesia, self.broken
-        self._clients, self._copies, self._epochs = Clients(*shared), Copies(*shared), Epochs(*shared)
-        self._forgetting, self._transfers = Forgetting(*shared), Transfers(*shared)
+        self._clients = Clients(*shared)
+        self._copies = Copies(*shared)
+        self._epochs = Epochs(*shared)
+        self._forgetting = Forgetting(*shared)
+        self._transfers = Transfers(*shared)
         self._reads = coordination.BlockingReads(*shared)
         super().__init__(world, service)
         self.receiving = {
@@ -119,7 +124,8 @@ class RingInvariants(ProtocolInvariants[State]):
             ProtocolInvariants.observe(self, seen)
 
     def booted(self, name: str, state: State) -> None:
-        before, self._known[name] = self._known.get(name), Known(state)
+        before = self._known.get(name)
+        self._known[name] = Known(state)
         life = self.world.node(name).disk.durable.cells.get((self.service, "life"))
         if before is not None and before.state is not state and progress.reuses_numbers(before.state, state, life):
             self.broken(name, "reuses request numbers from before its restart", "late answers")
@@ -131,7 +137,8 @@ class RingInvariants(ProtocolInvariants[State]):
     # ------------------------------------------------------------ the turns of servers
 
     def turn(self, turn: Turn, state: State) -> None:
-        known, sending = self._known[turn.node], self._sending
+        known = self._known[turn.node]
+        sending = self._sending
         if state.ring is not known.ring:
             self._enters(turn, state, known)
         effect: Any
@@ -154,7 +161,8 @@ class RingInvariants(ProtocolInvariants[State]):
             self._after_timer(turn, state, known, turn.event.name)
 
     def _enters(self, turn: Turn, state: State, known: Known) -> None:
-        before, known.ring = known.ring, state.ring
+        before = known.ring
+        known.ring = state.ring
         self._epochs.enters(turn, state, before)
         self._transfers.ring_changed(state)
         self._forgetting.ring_changed(turn.node)
@@ -179,7 +187,8 @@ class RingInvariants(ProtocolInvariants[State]):
             self._transfers.stops_waiting(state)
 
     def _fetched(self, turn: Turn, state: State, message: Fetched) -> None:
-        operation, reads = state.operations.get(message.operation), self._known[turn.node].reads
+        operation = state.operations.get(message.operation)
+        reads = self._known[turn.node].reads
         if operation is not None and not operation.answered:
             reads[message.operation] = operation
             if len(reads) > coordination.OPEN:

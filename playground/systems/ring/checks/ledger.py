@@ -48,9 +48,13 @@ class Written:
 
     def __init__(self, client: str, at: int, request: WriteRequest, quorum: Quorum, basis: Basis = Basis.BLIND) -> None:
         self.basis = basis
-        self.client, self.key, self.version, self.dot = client, request.key, request.version, request.version.dot
+        self.client = client
+        self.key = request.key
+        self.version = request.version
+        self.dot = request.version.dot
         self.clock = plus(request.context, self.dot)
-        self.n, self.w = quorum.n, quorum.w
+        self.n = quorum.n
+        self.w = quorum.w
         self.guaranteed = overlap(quorum.r, quorum.w, quorum.n)
         """Whether reads with the default quorum must see it."""
         self.asked_at = at
@@ -94,8 +98,12 @@ class Asking:
     def __init__(
         self, client: str, at: int, request: ReadRequest | WriteRequest, quorum: Quorum, seen: Frontier
     ) -> None:
-        self.client, self.at, self.request, self.key = client, at, request, request.key
-        self.n, self.r = quorum.n, quorum.r
+        self.client = client
+        self.at = at
+        self.request = request
+        self.key = request.key
+        self.n = quorum.n
+        self.r = quorum.r
         self.frontier = seen
 
     def is_guaranteed(self, written: Written) -> bool:
@@ -192,7 +200,8 @@ class Ledger:
     def acknowledged(self, request: WriteRequest, source: str, at: int) -> Written:
         """The client has received the acknowledgement of its write."""
         written = self.writes[request.key][request.version.dot]
-        written.coordinator, written.acked_at = source, at
+        written.coordinator = source
+        written.acked_at = at
         self._advance(written)
         return written
 
@@ -216,7 +225,8 @@ class Ledger:
 
     def _advance(self, new: Written) -> None:
         """Add an acknowledged write to the frontier, and remove those that it replaced."""
-        kept, covered = [], False
+        kept = []
+        covered = False
         for each in self.frontier.get(new.key, ()):
             if self.replaces(new, each) and each is not new:
                 each.replaced = True

@@ -37,7 +37,8 @@ class Change:
     )  # fmt: skip
 
     def __init__(self, old: Ring, began: int) -> None:
-        self.old, self.began = old, began
+        self.old = old
+        self.began = began
         self.rings: tuple[HashRing, HashRing] | None = None
         """The present and the future assignment of ranges."""
         self.least = 0
@@ -107,7 +108,8 @@ class LeastMoved:
 
     def _hands(self, rings: tuple[HashRing, HashRing], key: str) -> tuple[tuple[str, ...], list[str]]:
         """The owners of the key, and the nodes that will become owners."""
-        n, position = self.evidence.settings.n, rings[0].position(key)
+        n = self.evidence.settings.n
+        position = rings[0].position(key)
         owners, coming = (ring.preference_list_at(ring.range_of(position), n) for ring in rings)
         return owners, [node for node in coming if node not in owners]
 
@@ -144,7 +146,8 @@ class LeastMoved:
 
     def asks(self, node: str, peer: str, question: Compare) -> None:
         """A node compares a range with a peer. It may be behind, or still lack the writes of a former owner."""
-        change, machine = self._change, self.evidence.world.machine(node, self.evidence.service)
+        change = self._change
+        machine = self.evidence.world.machine(node, self.evidence.service)
         if change is None or question.epoch <= change.old.epoch or not isinstance(machine, RingMachine):
             return
         if all((each.owner, each.span) != (peer, question.span) for each in machine.state.unheard):
@@ -156,14 +159,16 @@ class LeastMoved:
         if change is None:
             return
         counter = self._counter(node)
-        taken, change.latest[node] = counter - change.latest.get(node, 0), counter
+        taken = counter - change.latest.get(node, 0)
+        change.latest[node] = counter
         if taken > 0:
             is_of_this_change = (node, answer.exchange) in change.exchanges
             change.excuse += min(taken, self._repeated(change, node, answer)) if is_of_this_change else taken
 
     def _repeated(self, change: Change, node: str, answer: KeysFetched) -> int:
         """The bytes of the versions in the answer that the node has already, or had fetched before a crash."""
-        life, size = self.evidence.world.node(node).life, 0
+        life = self.evidence.world.node(node).life
+        size = 0
         for key, versions in zip(answer.keys, answer.versions, strict=True):
             held = self.evidence.holdings.copies.get(key, {}).get(node, NOTHING)
             for each in versions.siblings:

@@ -11,7 +11,8 @@ class Part:
     """The invariants of one protocol of the ring. `RingInvariants` passes it the turns that concern it."""
 
     def __init__(self, amnesia: Amnesia, broken: Callable[[str, str, str], None]) -> None:
-        self.amnesia, self.broken = amnesia, broken
+        self.amnesia = amnesia
+        self.broken = broken
         self.begin()
 
     def begin(self) -> None:

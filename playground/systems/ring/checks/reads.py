@@ -35,7 +35,8 @@ class Reads:
     """Checks every completed read."""
 
     def __init__(self, evidence: Evidence, revivals: Revivals) -> None:
-        self.evidence, self.revivals = evidence, revivals
+        self.evidence = evidence
+        self.revivals = revivals
         self.found = Findings(evidence.world)
         self.count = 0
         self._is_promised = False
@@ -48,7 +49,9 @@ class Reads:
     ) -> None:
         """Compare a read with what was acknowledged when it began. `answered` are the replicas that it has heard."""
         self.count += 1
-        versions, missed, is_stale = response.versions, [], False
+        versions = response.versions
+        missed = []
+        is_stale = False
         for written in asking.frontier:
             guaranteed = asking.is_guaranteed(written)
             self._is_promised |= guaranteed and written.client != LOADER
@@ -70,7 +73,8 @@ class Reads:
             for check, writes in ((FRESH_READS, missed), (STRICT_READS, strict)):
                 if writes:
                     first = writes[0]
-                    sentence, where = _stale(asking, source, versions, first), self._where(first, source, answered)
+                    sentence = _stale(asking, source, versions, first)
+                    where = self._where(first, source, answered)
                     self.found.add(check, sentence, (asking.client, source), where, at, missed=values(first.version))
 
     def count_if_stale(self, asking: Asking, versions: Versions) -> None:
@@ -125,7 +129,8 @@ class Reads:
         A scenario with sloppy quorums lets `fresh-reads` fail. That must not hide the stale reads of those of its runs
         that draw strict quorums. A move keeps the store's W copies of a write, however many the write had.
         """
-        evidence, usual = self.evidence, self.evidence.settings
+        evidence = self.evidence
+        usual = self.evidence.settings
         if usual.sloppy_quorum or evidence.last_write_wins or usual.membership == "gossip":
             return False
         is_strong = asking.n == written.n == usual.n and min(asking.r, written.w) >= usual.w >= 2
@@ -169,7 +174,8 @@ class Reads:
         for each in versions.siblings:
             if each.dot != by.dot and knows(by.clock, each.dot) and self._is_a_resurrection(versions, by):
                 sentence = f"{asking.client} read {_replaced(each, by)}"
-                nodes, cause = (asking.client, source), self.revivals.cause(each.dot, by)
+                nodes = (asking.client, source)
+                cause = self.revivals.cause(each.dot, by)
                 self.found.add(NO_RESURRECTION, sentence, nodes, cause, at, missed=values(by.version))
 
     def _is_a_resurrection(self, versions: Versions, by: Written) -> bool:
@@ -202,7 +208,8 @@ class Reads:
 
     def _at_the_homes(self) -> Findings:
         """Replaced versions that the home nodes have now, unless the replacement has yet to reach them."""
-        evidence, said = self.evidence, Findings(self.evidence.world)
+        evidence = self.evidence
+        said = Findings(self.evidence.world)
         for key, frontier in evidence.ledger.frontier.items():
             there = evidence.held(key)
             for by in frontier:
@@ -215,7 +222,8 @@ class Reads:
 
     def _is_on_its_way(self, by: Written) -> bool:
         """Whether the write waits in a hint, and no home node has had it. What it replaces has then never been gone."""
-        hints, homes = self.evidence.holdings.hints.get(by.key, {}), self.evidence.at_home(by.key)
+        hints = self.evidence.holdings.hints.get(by.key, {})
+        homes = self.evidence.at_home(by.key)
         is_hinted, is_home = (any(knows(held.clock, by.dot) for held in each.values()) for each in (hints, homes))
         return is_hinted and not is_home and not by.forgotten
 
@@ -233,7 +241,8 @@ def _shown(written: Version) -> str:
 
 def _stale(asking: Asking, source: str, versions: Versions, written: Written) -> str:
     assert written.acked_at is not None, "a read must only see what was acknowledged"
-    key, change = written.key, version(written.key, written.version)
+    key = written.key
+    change = version(written.key, written.version)
     write = change if written.version.deleted else f"a write of the value {found((written.version,))} to the key {key}"
     got = "found no value" if all(each.deleted for each in versions.siblings) else f"got {found(versions.siblings)}"
     return (

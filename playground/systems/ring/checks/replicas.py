@@ -35,7 +35,8 @@ def time_to_converge(evidence: Evidence) -> int:
     With `hint_files`, a hint may take three rounds after its write has timed out or its node was seen alive again.
     TCP may go on waiting after a fault, but at most until the connection times out.
     """
-    ring, settings = evidence.tables.newest, evidence.settings
+    ring = evidence.tables.newest
+    settings = evidence.settings
     cycle = len(ring.members) * settings.anti_entropy_interval if ring and settings.anti_entropy else 0
     hints = CONVERGE_WITHIN + 3 * settings.hint_interval if settings.hint_files else 0
     if settings.hinted_handoff and not settings.anti_entropy:  # Only hints repair. A lost parcel takes three rounds.
@@ -106,7 +107,8 @@ class Convergence:
                 # The key is written so often that its replicas never rest, but all earlier content is on every replica.
                 self._differing[key] = Differing(now)
             elif not differing.clocks:
-                differing.clocks, differing.written = tuple(each.clock for each in copies), False
+                differing.clocks = tuple(each.clock for each in copies)
+                differing.written = False
             elif now - differing.since > time_to_converge(self.evidence) and key not in self._slow:
                 self._slow[key] = self._tell(key, differing)
 
@@ -184,7 +186,9 @@ def replicas_placed(evidence: Evidence) -> CheckResult:
     if evidence.tables.is_moving:
         return CheckResult(REPLICAS_PLACED, "unknown", f"ranges were still moving at the end, in epoch {ring.epoch}")
     zones = {member.name: member.zone for member in ring.members}
-    keys, wrong, busy = 0, [], 0
+    keys = 0
+    wrong = []
+    busy = 0
     findings: list[Finding] = []
     for key, copies in evidence.holdings.copies.items():
         if not copies or evidence.forgettable(key, _siblings(copies.values())):

@@ -43,7 +43,8 @@ class Revivals:
 
     def _from_where(self, turn: Turn, key: str, dot: Dot) -> str:
         """The origin of a version. A hint for the node itself is more likely than the sender's own copy."""
-        event, to = turn.event, f"to {turn.node} at {moment(turn.at)}"
+        event = turn.event
+        to = f"to {turn.node} at {moment(turn.at)}"
         source = event.source if isinstance(event, Received) else turn.node
         cells = [
             cell

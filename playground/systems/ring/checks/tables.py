@@ -111,7 +111,8 @@ def _list(ring: HashRing, key: str, n: int) -> tuple[str, ...]:
 
 def share_apart(one: tuple[Member, ...], other: tuple[Member, ...], settings: RingSettings) -> float:
     """The share of the ring whose owners differ between these two sets of members."""
-    a, b = placement(one, settings), placement(other, settings)
+    a = placement(one, settings)
+    b = placement(other, settings)
     bounds = sorted({*a.bounds, *b.bounds})
     apart = sum(
         (last - first) % WHOLE

@@ -37,7 +37,8 @@ class Taker:
     """What one node has fetched and handed on in its present epoch and life."""
 
     def __init__(self, moving: Moving | None, held: list[bool]) -> None:
-        self.moving, self.held = moving, held
+        self.moving = moving
+        self.held = held
         self.fetched: set[tuple[str, Span | None]] = set()
         self.parcels: dict[str, int] = {}
         """By home: the number of the parcel of strays that it has not confirmed."""
@@ -61,7 +62,8 @@ class Transfers(Part):
 
     def ring_changed(self, state: State) -> None:
         """A new owner goes on waiting for the former owners that it has not heard."""
-        before, moving = self._takers[state.name].moving, state.moving
+        before = self._takers[state.name].moving
+        moving = state.moving
         self._takers[state.name] = Taker(moving, [False] * len(moving.units) if moving else [])
         for each in before.unheard if before else ():
             owns = state.name in owners_at(state.hash_ring, each.span.last, state.settings.n)
@@ -71,7 +73,8 @@ class Transfers(Part):
     # ------------------------------------------------------------ exchanges
 
     def compares(self, turn: Turn, state: State, question: Compare) -> None:
-        name, keys = (source_of(turn), question.exchange), state.storage.keys
+        name = (source_of(turn), question.exchange)
+        keys = state.storage.keys
         if question.step == 1 and name not in self._offers and any(sent(turn, Differ)):
             self._offers[name] = Offer(turn.node, question.span, keys.copy() if len(keys) <= MOST_KEYS else {})
             if len(self._offers) > OPEN:
@@ -101,7 +104,8 @@ class Transfers(Part):
 
     def confirms(self, turn: Turn, state: State, answer: KeysFetched) -> None:
         """The homes mostly have the strays already, which hides a parcel that was taken for confirmed."""
-        home, parcels = source_of(turn), self._takers[turn.node].parcels
+        home = source_of(turn)
+        parcels = self._takers[turn.node].parcels
         if answer.exchange != EXCHANGE or home not in parcels:
             return
         if parcels[home] == answer.step:
@@ -113,7 +117,8 @@ class Transfers(Part):
 
     def takes_over(self, state: State, saved: MovingSaved) -> None:
         """A range comes from the owner that gives it up, or from so many others that no write has missed them all."""
-        moving, taker = state.moving, self._takers[state.name]
+        moving = state.moving
+        taker = self._takers[state.name]
         if moving is None or state.settings.membership == "gossip":
             return
         spare = Moving(moving.epoch, moving.units)
@@ -134,10 +139,12 @@ class Transfers(Part):
 
     def stops_waiting(self, state: State) -> None:
         """The node has saved another list of the former owners that it has not heard."""
-        before, self._unheard[state.name] = self._unheard[state.name], state.unheard
+        before = self._unheard[state.name]
+        self._unheard[state.name] = state.unheard
         if state.name not in state.everyone or self.amnesia.happened:
             return
-        fetched, left = self._takers[state.name].fetched, set(state.unheard)
+        fetched = self._takers[state.name].fetched
+        left = set(state.unheard)
         for each in before:
             if each not in left and each.owner in state.everyone and (each.owner, each.span) not in fetched:
                 self.broken(state.name, f"forgets that it lacks the writes of the former owner {each.owner}", SOURCE)

@@ -19,7 +19,8 @@ from playground.systems.ring.language.verbs import RemoveNode
 
 LOSS = ("acknowledged-writes", "fresh-reads", "no-resurrection")
 CLOCK_FAULTS = ("skew", "drift")
-LOST_UPDATE, WRONG_CLOCK = "lost update", "wrong clock"
+LOST_UPDATE = "lost update"
+WRONG_CLOCK = "wrong clock"
 
 
 def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterator[Weakness]:

@@ -30,7 +30,8 @@ class RingFaults:
     kinds = ("add-node", "remove-node", "weight")
 
     def __init__(self, service: str, n: int) -> None:
-        self.service, self.n = service, n
+        self.service = service
+        self.n = n
         self.leavers: tuple[str, ...] = ()
 
     @old_keywords(weather="draws")

@@ -32,7 +32,8 @@ SHORT_GRACE = SECOND
 
 def races(stage: Stage, service: ServiceSpec) -> list[Race]:
     """Races that only some settings make possible are listed more often."""
-    injector, settings = stage.injector, service.settings
+    injector = stage.injector
+    settings = service.settings
     assert isinstance(settings, RingSettings), f"A ring is set by RingSettings, not by {settings}."
     if not stage.picker.ordinary_clients or not injector.permits("cut") or settings.membership != "agreed":
         return []
@@ -54,7 +55,8 @@ def races(stage: Stage, service: ServiceSpec) -> list[Race]:
 
 def _propose_after_a_hidden_choice(ring: RingStage) -> Lines:
     """Only its proposer learns that a table is chosen. The voters restart, and one of them proposes another."""
-    injector, picker = ring.injector, ring.picker
+    injector = ring.injector
+    picker = ring.picker
     if not (yield from ring.grow_to(3)):
         return
     table = ring.table()
@@ -80,7 +82,8 @@ def _propose_after_a_hidden_choice(ring: RingStage) -> Lines:
 
 def _remove_the_targets_of_hints(ring: RingStage) -> Lines:
     """Only stand-ins have an acknowledged write. The owners for which they keep it leave before they get it."""
-    injector, w = ring.injector, ring.settings.w
+    injector = ring.injector
+    w = ring.settings.w
     leavers = ring.picker.shuffled(ring.newcomers())[:w]
     if not leavers or not (yield from ring.add(leavers)):
         return
@@ -102,7 +105,9 @@ def _remove_the_targets_of_hints(ring: RingStage) -> Lines:
 
 def _join_without_the_former_owner(ring: RingStage) -> Lines:
     """W owners have a write. One of them is cut off while a new node takes its place, and the others answer last."""
-    injector, picker, settings = ring.injector, ring.picker, ring.settings
+    injector = ring.injector
+    picker = ring.picker
+    settings = ring.settings
     if not ring.outsiders():
         yield from ring.remove(ring.newcomers()[-1:])
     if not (yield from ring.grow_to(settings.n)) or not ring.outsiders():
@@ -113,7 +118,9 @@ def _join_without_the_former_owner(ring: RingStage) -> Lines:
         return
     staying = ring.first(settings.n, key, goal)
     owners = sorted(picker.shuffled(ring.first(settings.n, key)), key=staying.__contains__)
-    former, holders, stale = tuple(owners[:1]), tuple(owners[1 : settings.w]), tuple(owners[settings.w :])
+    former = tuple(owners[:1])
+    holders = tuple(owners[1 : settings.w])
+    stale = tuple(owners[settings.w :])
     for message in ("Store", "FetchKeys", "KeysFetched"):
         yield from injector.cut("repairs", (*former, *holders), stale, message=message)
     if not (yield from ring.write(key, through=holders)):
@@ -132,11 +139,15 @@ def _join_without_the_former_owner(ring: RingStage) -> Lines:
 
 def _overwrite_strays_under_way(ring: RingStage) -> Lines:
     """W nodes have sent a stray to its homes. Before the confirmations arrive, they alone get a newer write."""
-    injector, picker, n, w = ring.injector, ring.picker, ring.settings.n, ring.settings.w
+    injector = ring.injector
+    picker = ring.picker
+    n = ring.settings.n
+    w = ring.settings.w
     if not (yield from ring.grow_to(n + w)) or not (yield from ring.until(ring.has_no_strays)):
         return
     key = ring.new_key()
-    homes, keepers = ring.first(n, key), ring.first(n + w, key)[n:]
+    homes = ring.first(n, key)
+    keepers = ring.first(n + w, key)[n:]
     coordinator = tuple(each for each in picker.shuffled(homes) if each not in picker.liars)[:1]
 
     def senders() -> set[str]:
@@ -163,11 +174,16 @@ def _overwrite_strays_under_way(ring: RingStage) -> Lines:
 
 def _keep_a_copy_beyond_the_grace_time(ring: RingStage) -> Lines:
     """A stray is on its way to its homes while the key is deleted and the grace time passes."""
-    injector, picker, settings, n = ring.injector, ring.picker, ring.settings, ring.settings.n
+    injector = ring.injector
+    picker = ring.picker
+    settings = ring.settings
+    n = ring.settings.n
     if not (yield from ring.grow_to(n + 1)):
         return
     key = ring.new_key()
-    homes, keeper, epoch = ring.first(n, key), ring.first(n + 1, key)[n:], ring.table().epoch
+    homes = ring.first(n, key)
+    keeper = ring.first(n + 1, key)[n:]
+    epoch = ring.table().epoch
 
     def has_changed() -> bool:
         """The keeper may become a home, and a home's messages must not be delayed beyond the grace time."""

@@ -29,8 +29,11 @@ class RingStage:
     """One ring in a run with at least one client. Only newcomers are removed, so that enough members always remain."""
 
     def __init__(self, stage: Stage, service: str, settings: RingSettings) -> None:
-        self.injector, self.picker, self.steps = stage.injector, stage.picker, stage.steps
-        self.service, self.settings = service, settings
+        self.injector = stage.injector
+        self.picker = stage.picker
+        self.steps = stage.steps
+        self.service = service
+        self.settings = settings
         self.client = self.picker.ordinary_clients[0]
         """It makes all requests, so each of its writes replaces the one before."""
 
@@ -61,7 +64,8 @@ class RingStage:
 
     def is_steady(self) -> bool:
         """Whether no ranges move, and every member is up and has the newest table."""
-        ring, states = self.table(), self.states()
+        ring = self.table()
+        states = self.states()
         is_known = all(each in states and states[each].ring.epoch == ring.epoch for each in ring.names)
         return is_known and bool(ring.members) and not ring.coming
 
@@ -119,7 +123,8 @@ class RingStage:
 
     def ask(self, request: Record, reach: Reach = USUAL, through: Names = ()) -> Lines:
         """A client asks the members in turn. So it reads a key that nobody writes until one of `through` is next."""
-        injector, members = self.injector, self.table().everyone
+        injector = self.injector
+        members = self.table().everyone
         before = [members[place - 1] for place, each in enumerate(members) if each in through]
         for _ in members if before else ():
             yield from injector.do(Ask(kv.Get("race"), self.client, self.service))
@@ -141,7 +146,8 @@ class RingStage:
 
     def overwrite(self, key: str) -> Lines:
         """Put a new value on all homes, even if the time for faults is over and the injector ignores requests."""
-        now, reach = self.injector.now, Reach(w=self.settings.n)
+        now = self.injector.now
+        reach = Reach(w=self.settings.n)
         if now < self.injector.until:
             yield from self.write(key, reach=reach)
         else:

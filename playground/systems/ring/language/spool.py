@@ -71,7 +71,9 @@ class Spool:
         return self._take(content[at : at + size] for at in range(0, len(content), size))
 
     def _take(self, pieces: Iterator[bytes]) -> Manifest:
-        whole, chunks, size = hashlib.sha256(), [], 0
+        whole = hashlib.sha256()
+        chunks = []
+        size = 0
         for piece in pieces:
             whole.update(piece)
             size += len(piece)

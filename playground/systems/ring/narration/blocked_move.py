@@ -30,7 +30,9 @@ class BlockedMove(NamedTuple):
 
     def sentence(self, servers: Servers) -> str:
         """For the tile. If there is no room for everything, the less obvious way out stays."""
-        change, waits, ways_out = self._change, f"waits for {listed(self.awaited, 3)}", self._ways_out(servers)
+        change = self._change
+        waits = f"waits for {listed(self.awaited, 3)}"
+        ways_out = self._ways_out(servers)
         sentences = (f"{change[0].upper()}{change[1:]} {waits}; {ways_out}", f"The move {waits}; {ways_out}")
         shortest = f"The move {waits}; {self._force if self.can_force else ways_out}"
         return next((sentence for sentence in sentences if len(sentence) <= ROOM), shortest)

@@ -31,7 +31,8 @@ class Beats(NamedTuple):
 
     def tokens(self) -> str:
         """The first beat."""
-        (node, verb), count = self.subject, self._tokens
+        (node, verb) = self.subject
+        count = self._tokens
         if verb == "joins":
             return f"{node}'s {'token lands' if count == 1 else f'{count:,} tokens land'} on the ring."
         if verb == "leaves":
@@ -40,14 +41,17 @@ class Beats(NamedTuple):
 
     def arcs(self, are_thick: bool) -> str:
         """The second beat. An arc whose owner stays may still get another second or third replica."""
-        node, is_one = self.subject[0], self._tokens == 1
+        node = self.subject[0]
+        is_one = self._tokens == 1
         tokens = f"{node}'s token{'s' * (not is_one)}" if node else "that token" if is_one else "those tokens"
         arcs = f"thick arcs, before {tokens}," if are_thick else f"arcs just before {tokens}"
         return f"Only keys on the {arcs} move{' a copy' * self._counts_copies}."
 
     def travel(self, is_done: bool, keys_now: int) -> str:
         """The third beat. It is the only one of hash mod n, which has no tokens."""
-        (node, verb), keys, total = self.subject, self._moving, self._keys
+        (node, verb) = self.subject
+        keys = self._moving
+        total = self._keys
         if not keys:
             return "No key moved." if is_done else "No key has to move."
         names = listed([visible(key[:NAMED]) + "…" * (len(key) > NAMED) for key in keys], NAMED)
@@ -62,7 +66,8 @@ class Beats(NamedTuple):
 
     def headlines(self, is_done: bool, with_rival: bool) -> tuple[str, ...]:
         """The share of the copies that moves, and perhaps that of hash mod n. The longest wording is first."""
-        movement, verb = self.movement, "moved" if is_done else "move"
+        movement = self.movement
+        verb = "moved" if is_done else "move"
         own, rival = (_percent(count, movement.copies) for count in (movement.moved, movement.by_modulo))
         if not with_rival:
             return f"{own} of the copies {verb}.", f"{own} {verb}"
@@ -76,7 +81,8 @@ class Beats(NamedTuple):
 
     def rest(self, is_done: bool, is_brief: bool = False) -> str:
         """Why the other keys do not move. With zones, a walk may meet a node and pass it by."""
-        (node, verb), count = self.subject, self._keys - len(self._moving)
+        (node, verb) = self.subject
+        count = self._keys - len(self._moving)
         who, whose = ("The other key", "its") if count == 1 else (f"The other {count:,} keys", "their")
         if self._counts_copies:
             who = counted(count, "key")

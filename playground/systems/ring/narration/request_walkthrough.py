@@ -90,7 +90,8 @@ class RingTracer(Tracer):
         client = turn.node
         for target, message in sends(turn, Record):
             if self._request is None and type(turn.event) is Asked and isinstance(message, ReadRequest | WriteRequest):
-                self._request, self._sent_at = message, turn.at
+                self._request = message
+                self._sent_at = turn.at
                 text = f"{client} sends the {self.noun} to {target}. There is no leader: any node can coordinate."
                 self.trail.tell(text, client, target)
             elif message == self._request:
@@ -110,8 +111,10 @@ class RingTracer(Tracer):
                 whom = listed(["itself"] * (node in more) + [name for name in more if name != node], 5)
                 self.trail.tell(f"{node} has too few answers in time, so it turns to {whom}.", node, *more)
             return
-        self._operation, self._wanted = (node, operation.number), operation.wanted
-        self._heard, self._is_answered = self._earlier.setdefault(self._operation, {}), False
+        self._operation = (node, operation.number)
+        self._wanted = operation.wanted
+        self._heard = self._earlier.setdefault(self._operation, {})
+        self._is_answered = False
         self._asked[self._operation] = [tuple(operation.asked)]
         self._place(node, state, operation.owners)
         homes = dict.fromkeys((*operation.owners, *(operation.next_owners if self.is_write else ())))
@@ -119,7 +122,8 @@ class RingTracer(Tracer):
             rest = f" {they([*operation.stand_ins], 'stands', 'stand')} in." if operation.stand_ins else ""
             text = f"{node} does not ask {listed(skipped)}, which it takes for down.{rest}"
             self.trail.tell_once(text, text, node)
-        letter, asked = "W" if self.is_write else "R", listed(list(operation.asked), 5)
+        letter = "W" if self.is_write else "R"
+        asked = listed(list(operation.asked), 5)
         action = f"sends the write to {asked}" if self.is_write else f"asks {asked}"
         whom = "the key's old replicas, and as many of its new ones," if operation.next_owners else "them"
         text = f"{node} {action}, and waits for {letter}={operation.wanted} of {whom} to answer."
@@ -131,7 +135,8 @@ class RingTracer(Tracer):
         own = [each for each in self._earlier if each[0] == turn.node][-1:]
         is_reply = isinstance(message, Stored | Fetched) and own == [(turn.node, message.operation)]
         if own and (is_reply or any(self._is_response(each) for _, each in sends(turn, RingResponse))):
-            self._operation, self._heard = own[0], self._earlier[own[0]]
+            self._operation = own[0]
+            self._heard = self._earlier[own[0]]
 
     def _is_waiting(self) -> bool:
         """Whether the coordinator still needs answers before it can give its own."""
@@ -140,8 +145,10 @@ class RingTracer(Tracer):
         return operation is not None and operation.request == self._request and not operation.answered
 
     def _place(self, node: str, state: State, owners: tuple[str, ...]) -> None:
-        key, ring = shown(self.key), state.hash_ring
-        self.position, self.replicas = ring.position(self.key), owners
+        key = shown(self.key)
+        ring = state.hash_ring
+        self.position = ring.position(self.key)
+        self.replicas = owners
         copies = f"{listed(owners, 5)}: {'its replica' if len(owners) == 1 else f'its N={len(owners)} replicas'}"
         if len(owners) != len(state.preference_list(self.key)):
             copies += f" for this request (the store has N={state.settings.n})"
@@ -241,7 +248,8 @@ class WriteTracer(RingTracer):
             self.trail.tell(f"{reply[0]} confirms the {what}.{self._count()}", reply[0], turn.node)
 
     def _look_at_storage(self, turn: Turn) -> None:
-        node, event = turn.node, turn.event
+        node = turn.node
+        event = turn.event
         versions = self._state(node).storage.get(self.key)
         if not self._is_in(versions):
             if node in self._holders:
@@ -285,7 +293,8 @@ class WriteTracer(RingTracer):
         return [name for name in hints.targets() if (hint := hints.get(name, self.key)) and self._is_in(hint.versions)]
 
     def _look_at_hints(self, turn: Turn) -> None:
-        node, targets = turn.node, self._hinted(turn.node)
+        node = turn.node
+        targets = self._hinted(turn.node)
         for target in targets:
             if target not in self._hints.get(node, ()):
                 if node not in self._holders:  # A hint that its disk refuses does not take its own copy away.
@@ -359,7 +368,8 @@ class WriteTracer(RingTracer):
 
     def unfinished(self) -> str:
         """A change of members can relieve a replica of the key."""
-        homes, state = self.replicas, newest(self.trail.world, self.trail.service)
+        homes = self.replicas
+        state = newest(self.trail.world, self.trail.service)
         if homes and state is not None:
             homes = state.hash_ring.homes(self.key, len(homes))
         lacking = [name for name in homes if name not in self.holders()]
@@ -392,7 +402,8 @@ class ReadTracer(RingTracer):
         return join(held, state.hints.for_key(self.key, state.last_write_wins), state.last_write_wins)
 
     def _at_server(self, turn: Turn) -> None:
-        reply, event = self._reply(turn), turn.event
+        reply = self._reply(turn)
+        event = turn.event
         if type(event) is Received and cites(turn, FORMER_OWNER) and self.carried(event.source, "", event.message):
             text = f"{turn.node} does not answer: a former owner of the key may have writes that it lacks."
             self.trail.tell_once(text, text, turn.node, tone="waiting")
@@ -418,7 +429,8 @@ class ReadTracer(RingTracer):
             self.trail.tell_write(turn, f"{turn.node} takes the repair, and now has {held}.")
 
     def _succeeds(self, node: str, response: RingResponse) -> None:
-        found, wins = response.versions, self._state(node).last_write_wins
+        found = response.versions
+        wins = self._state(node).last_write_wins
         how = ("finds no version", "takes the newest of these versions", "finds versions of which none is the newest")
         text = f"{node} {how[min(2, len(found.siblings))]}, and answers {values_of(found)}{self._without()}."
         self.trail.tell_once(("answers", node), text, node)

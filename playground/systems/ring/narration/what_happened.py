@@ -125,14 +125,16 @@ class RingNarrator(Narrator):
         self._tell_eviction(state)
 
     def _tell_eviction(self, state: RingState) -> None:
-        before, self._eviction = self._eviction, state.eviction
+        before = self._eviction
+        self._eviction = state.eviction
         if isinstance(state.eviction, Countdown) and not isinstance(before, Countdown):
             self.say(state.eviction.sentence, (state.eviction.node,), Health.DEGRADED)
         elif isinstance(state.eviction, HeldBack) and state.eviction != before:
             self.say(state.eviction.sentence, state.eviction.nodes, Health.DEGRADED)
 
     def _tell_epoch(self, state: RingState, turn: Turn | None) -> None:
-        before, ring = self._ring, state.ring
+        before = self._ring
+        ring = state.ring
         if (ring.epoch, ring.proposer) <= (before.epoch, before.proposer):
             return
         by = (turn.node,) if turn is not None else ()
@@ -150,10 +152,12 @@ class RingNarrator(Narrator):
         elif before.coming and ring.members == before.members:
             self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
         elif before.coming and isinstance(latest := self.timeline.memory, Change):
-            moved, by_modulo = state.copies[0], latest.movement.by_modulo
+            moved = state.copies[0]
+            by_modulo = latest.movement.by_modulo
             self._is_replanned |= latest.after != ring.members
             if self._is_replanned or moved < latest.movement.moved:  # The last plan's figures are not what happened.
-                self.timeline.memory, by_modulo = None, 0
+                self.timeline.memory = None
+                by_modulo = 0
             text = f"The store has {counted(len(ring.members), 'node')} now"
             text = text if before.names != ring.names else "The new weights are in force"
             text += "" if self._is_replanned else f"; {copies_of(moved)} {'was' if moved == 1 else 'were'} made"
@@ -227,7 +231,8 @@ class RingNarrator(Narrator):
 
     def _tell_split(self, state: RingState) -> None:
         """A kill can leave only nodes that have made up their minds. That is no news of the split."""
-        is_same, self._sides = self._sides == state.sides, state.sides
+        is_same = self._sides == state.sides
+        self._sides = state.sides
         self._is_estranged |= not is_same and state.is_estranged
         if not self._is_estranged and state.is_estranged:
             text = "No answer crosses the split, so the sides take each other for dead."
@@ -249,24 +254,29 @@ class RingNarrator(Narrator):
         self._dead = [name for name in state.dead if name not in running]
         self._hinted = state.targets(state.hints - state.owed)
         self._suspected = [name for name in self._suspected if name not in self._dead]
-        self._sides, self._is_estranged, self._has_delivered = [], False, False
+        self._sides = []
+        self._is_estranged = False
+        self._has_delivered = False
 
     def _tell_deaths(self, state: RingState) -> None:
         self._suspected = [name for name in self._suspected if name in (*state.missing, *state.suspected, *state.dead)]
         dead = [name for name in state.ring.everyone if name in self._suspected and name in state.dead]
         if dead and len(dead) == len(self._suspected):
             text = f"{they(dead, 'has', 'have')} stayed silent, and {'are' if dead[1:] else 'is'}"
-            text, watcher = f"{text} declared dead.", state.dead[self._suspected[-1]]
+            text = f"{text} declared dead."
+            watcher = state.dead[self._suspected[-1]]
             if name := next(filter(self.servers.runs, dead), ""):  # The fault may as well be the watcher's.
                 watcher = state.dead[name]
                 text = f"{name} still runs, but is declared dead by {watcher}."
             self.say(
                 text, (watcher, *dead), Health.DEGRADED, is_outcome=True, kind=LineKind.DECLARED_DEAD, subjects=dead
             )
-            self._suspected, self._dead = [], [*self._dead, *dead]
+            self._suspected = []
+            self._dead = [*self._dead, *dead]
 
     def _tell_returns(self, state: RingState) -> None:
-        doubted, awaited = (*state.missing, *state.suspected, *state.dead), state.targets(state.hints)
+        doubted = (*state.missing, *state.suspected, *state.dead)
+        awaited = state.targets(state.hints)
         back = [name for name in self._hinted if name in state.present and name not in awaited]
         if back and self._has_delivered:
             text = f"The running nodes have handed over their hints for {listed(back)}."
@@ -304,5 +314,6 @@ def _change(ring: Ring, is_modulo: bool) -> str:
         changes.insert(0, "The weights change")
     if not is_modulo:
         return f"{' and '.join(changes)} the ring"
-    old, new = divisor(ring.members), divisor(ring.coming)
+    old = divisor(ring.members)
+    new = divisor(ring.coming)
     return " and ".join(changes) + f": hash mod {old} becomes hash mod {new}" * (old != new)

@@ -22,7 +22,9 @@ from playground.teaching.practice.draws import Draws
 KEYS = tuple(Point(position_of(RingSettings())(key) * POSITIONS // TOP, key) for key in "ABCDEFGHJKLMPSTUVXYZ")
 """Letters that look like no digit, and do not mean N, R, W or "quit"."""
 
-TOKEN_GAP, KEY_GAP, CLEARANCE = 8, 6, 3
+TOKEN_GAP = 8
+KEY_GAP = 6
+CLEARANCE = 3
 """The least distance between two tokens, between two keys, and between a key and a token, so that a small picture shows
 their order."""
 

@@ -30,7 +30,9 @@ class Evidence:
     """The evidence about one service. It includes what was on disk and what servers had learned at the start."""
 
     def __init__(self, world: World, service: str, quorums: Quorums) -> None:
-        self._world, self._service, self._quorums = world, service, quorums
+        self._world = world
+        self._service = service
+        self._quorums = quorums
         self.proposed: dict[str, None] = {}
         """Every value that a client has proposed."""
         self.promised: dict[str, Ballot] = {}

@@ -17,8 +17,12 @@ from playground.checks.findings import Findings
 from playground.io.wording import listed
 from playground.systems.synod.checks.evidence import Choice, Evidence
 
-AGREEMENT, VALIDITY, LEARNED = "agreement", "validity", "learned-is-chosen"
-DURABLE, UNIQUE, KEPT = "chosen-is-durable", "ballots-unique", "promises-kept"
+AGREEMENT = "agreement"
+VALIDITY = "validity"
+LEARNED = "learned-is-chosen"
+DURABLE = "chosen-is-durable"
+UNIQUE = "ballots-unique"
+KEPT = "promises-kept"
 
 GUARANTEES = {
     AGREEMENT: "only one value is chosen, and servers and clients learn no other [Paxos Made Simple 2.1]",
@@ -38,7 +42,9 @@ class SynodRules:
     def __init__(self, world: World, service: str, quorums: Quorums) -> None:
         self.findings = Findings(world)
         self.evidence = Evidence(world, service, quorums)
-        self._world, self._service, self._quorums = world, service, quorums
+        self._world = world
+        self._service = service
+        self._quorums = quorums
         self._checked = 0
         """The number of choices that have been checked."""
         self._heard: dict[str, str] = {}

@@ -90,7 +90,8 @@ class Server:
     def handle(self, event: Event, now: int) -> list[Effect]:
         if not isinstance(event, Received):
             return []
-        source, message = event.source, event.message
+        source = event.source
+        message = event.message
         if self.is_decided:
             if isinstance(message, Get) and self.accepted is not None:
                 return [Send(source, GetOk(message.request, self.accepted.proposal.value))]
@@ -99,7 +100,8 @@ class Server:
             case Put(request, value) if self.proposal is None:
                 self.proposal = Proposal(request, source, value)
                 self.ballot = (self.ballot[0] + 1, self.name)
-                self.prepares, self.accepts = {self.name: self.accepted}, {}
+                self.prepares = {self.name: self.accepted}
+                self.accepts = {}
                 return self.broadcast(Prepare(self.ballot))
             case Prepare(ballot) if self.ballot < ballot:
                 self.ballot = ballot
@@ -108,13 +110,16 @@ class Server:
                 self.prepares[source] = accepted
                 return self.propose() if len(self.prepares) == 2 else []
             case Accept(ballot, proposal) if self.ballot <= ballot:
-                self.ballot, self.accepted = ballot, Vote(ballot, proposal)
+                self.ballot = ballot
+                self.accepted = Vote(ballot, proposal)
                 return [Send(source, Accepted(ballot))]
             case Accepted(ballot) if ballot == self.ballot:
                 self.accepts[source] = None
                 return self.decide() if len(self.accepts) == 2 else []
             case Decided(ballot, proposal):
-                self.ballot, self.accepted, self.is_decided = ballot, Vote(ballot, proposal), True
+                self.ballot = ballot
+                self.accepted = Vote(ballot, proposal)
+                self.is_decided = True
         return []
 
     def propose(self) -> list[Effect]:
@@ -194,7 +199,8 @@ def sent(history: History, envelope: Envelope) -> History:
 def received(history: History, envelope: Envelope) -> History:
     if not isinstance(envelope.message, PutOk | GetOk):
         return history
-    ended, begun = dict(history.ended), dict(history.begun)
+    ended = dict(history.ended)
+    begun = dict(history.begun)
     before, asked, _ = begun.pop(envelope.target)
     result = envelope.message.value if isinstance(envelope.message, GetOk) else "ok"
     ended[envelope.target] += ((before, asked, result),)

@@ -14,7 +14,8 @@ class SynodWatcher:
     rules = len(NAMES)
 
     def __init__(self, world: World, service: str) -> None:
-        self._world, self._service = world, service
+        self._world = world
+        self._service = service
         self._rules: SynodRules | None = None
         self._begin()
 

@@ -37,7 +37,8 @@ class Decree:
     """The one decision of a service."""
 
     def __init__(self, stage: Stage, service: str) -> None:
-        self.stage, self._service = stage, service
+        self.stage = stage
+        self._service = service
 
     def untouched_acceptors(self) -> Names:
         """The acceptors that run, in a random order. There are none if a ballot has begun."""
@@ -72,11 +73,15 @@ class Decree:
 
 def _restart_the_proposer(decree: Decree) -> Lines:
     """A proposer loses power as phase 2 begins, and then proposes another value. A minority gets both, late."""
-    injector, picker, servers = decree.stage.injector, decree.stage.picker, decree.untouched_acceptors()
+    injector = decree.stage.injector
+    picker = decree.stage.picker
+    servers = decree.untouched_acceptors()
     if len(servers) < 3:
         return
     size = picker.any((minority_of(servers), minority_of(servers), 1))
-    proposer, quorum, late = servers[0], servers[1:-size], servers[-size:]
+    proposer = servers[0]
+    quorum = servers[1:-size]
+    late = servers[-size:]
     yield from injector.hold("late", (proposer,), late)
     yield from injector.cut("apart", quorum, late)
     yield from injector.cut("lost", (proposer,), quorum, message="Accept")
@@ -93,10 +98,14 @@ def _restart_the_proposer(decree: Decree) -> Lines:
 
 def _delay_the_promises(decree: Decree) -> Lines:
     """A proposer gets the promises for its first ballot only in a later one. Meanwhile a rival's value is chosen."""
-    injector, picker, servers = decree.stage.injector, decree.stage.picker, decree.untouched_acceptors()
+    injector = decree.stage.injector
+    picker = decree.stage.picker
+    servers = decree.untouched_acceptors()
     if len(servers) < 3:
         return
-    slow, rival, others = servers[0], servers[1], servers[1:]
+    slow = servers[0]
+    rival = servers[1]
+    others = servers[1:]
     yield from injector.hold("promises", others, (slow,), "Promise")
     for kind in ("Accept", "Accepted"):
         yield from injector.cut("news", others, (slow,), message=kind)
@@ -116,10 +125,13 @@ def _delay_the_promises(decree: Decree) -> Lines:
 
 def _report_two_values(decree: Decree) -> Lines:
     """Only its proposer accepts the first value. It misses the choice of another, and then both are reported to it."""
-    injector, servers = decree.stage.injector, decree.untouched_acceptors()
+    injector = decree.stage.injector
+    servers = decree.untouched_acceptors()
     if len(servers) < 3:
         return
-    first, rival, others = servers[0], servers[1], servers[1:]
+    first = servers[0]
+    rival = servers[1]
+    others = servers[1:]
     yield from injector.cut("lost", (first,), others, message="Accept")
     yield from decree.ask(Propose("early", first))
     yield from decree.wait_until(first, lambda it: it.accepted > NO_BALLOT)

@@ -33,11 +33,14 @@ class _ClassDebugger(Debugger):
 
     def __init__(self, visit: Debugging, subject: Subject) -> None:
         super().__init__(self._ask, subject.is_own)
-        self._visit, self._lift_limit = visit, subject.lift_limit
+        self._visit = visit
+        self._lift_limit = subject.lift_limit
 
     def begin_turn(self, given: Input) -> None:
-        self._node, self._now = msgspec.json.decode(given.line)["dest"], given.now
-        self._printed, self._shown = sys.stdout, 0
+        self._node = msgspec.json.decode(given.line)["dest"]
+        self._now = given.now
+        self._printed = sys.stdout
+        self._shown = 0
         if self._visit.take_stop(self._node):
             self.wanted = _is_in_a_function
         self.attach()
@@ -45,7 +48,8 @@ class _ClassDebugger(Debugger):
     def _ask(self, text: str) -> str:
         self._lift_limit()
         printed = self._printed.getvalue() if isinstance(self._printed, StringIO) else ""
-        news, self._shown = printed[self._shown :], len(printed)
+        news = printed[self._shown :]
+        self._shown = len(printed)
         return self._visit.ask(self._node, self._now, news + text)
 
 

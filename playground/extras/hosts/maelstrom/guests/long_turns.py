@@ -36,7 +36,8 @@ class LongTurn:
     def __init__(self, frames: list[FrameType]) -> None:
         self.frame = frames[0]
         self._calls = tuple(frame.f_code for frame in frames)
-        self._seconds, self._began = 0.0, monotonic()
+        self._seconds = 0.0
+        self._began = monotonic()
         self._is_long = False
         """Whether it has been given the long limit."""
 

@@ -24,7 +24,9 @@ class Folder:
     """Where a class finds its modules. `is_own` tells the user's files from others."""
 
     def __init__(self, path: str, sources: Sequence[Source], is_own: Callable[[str], bool]) -> None:
-        self.path, self.is_own, self._sources = path, is_own, sources
+        self.path = path
+        self.is_own = is_own
+        self._sources = sources
         ours = hidden_by(path)
         imported = {name for source in sources for name in source.packages} - RESERVED - {*ours}
         taken = {name for name in imported & sys.modules.keys() if self._replaces(sys.modules[name], name)}
@@ -56,7 +58,8 @@ class OwnModules:
     """The modules of one execution of a file. The user's code runs inside a `with` block of this object."""
 
     def __init__(self, folder: Folder, main: ModuleType) -> None:
-        self.folder, self.main = folder, main
+        self.folder = folder
+        self.main = main
         self.by_name = {main.__name__: main}
         self.sought: list[str] = []
         """What Python has tried to import in this block."""

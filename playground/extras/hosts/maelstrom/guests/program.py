@@ -57,7 +57,9 @@ class Command:
     """How the programs of a cluster are started, and what has been found out about them. Raises BadInput."""
 
     def __init__(self, text: str, lockstep: bool, patience: float = PATIENCE) -> None:
-        self.arguments, self.lockstep, self.patience = _arguments(text), lockstep, patience
+        self.arguments = _arguments(text)
+        self.lockstep = lockstep
+        self.patience = patience
 
 
 def _arguments(command: str) -> list[str]:
@@ -85,7 +87,8 @@ class Program(Guest):
     """A process, in a group of its own with whatever it starts. Raises BadInput if it cannot be started."""
 
     def __init__(self, command: Command) -> None:
-        self._command, self._patience = command, command.patience
+        self._command = command
+        self._patience = command.patience
         self._process = process = _start(command.arguments)
         # It waits for the end of its input, so the program goes even if the playground is killed.
         warden = _start(["/bin/sh", "-c", f"read _; kill -9 -{process.pid}"])
@@ -95,19 +98,23 @@ class Program(Guest):
             for pipe in pipes:
                 os.set_blocking(pipe, False)
         self._stdin, self._stdout, self._stderr = pipes
-        self._unsent, self._written, self._logged = bytearray(), bytearray(), bytearray()
+        self._unsent = bytearray()
+        self._written = bytearray()
+        self._logged = bytearray()
         self._open = {self._stdout: self._written, self._stderr: self._logged}
         self._has_spoken = self._is_paused = False
         self._lap = (0.0, 0.0)
         """Local and real time of the last measurement of the pace, seconds. The first lap has the start-up in it."""
-        self._memory, self._measured_at = 0, 0.0
+        self._memory = 0
+        self._measured_at = 0.0
         self._origin = 0.0
         """The real time at which the node's clock would have shown 0, seconds."""
         self._last_turn = (0.0, 0.0)
         """Local and real time of the end of the last turn, seconds."""
 
     def react(self, given: Input) -> Output:
-        command, now = self._command, given.now / 1e6
+        command = self._command
+        now = given.now / 1e6
         if command.lockstep and self._has_spoken:
             self._exchange()
             self._wait_for_timers(now)
@@ -130,7 +137,8 @@ class Program(Guest):
     def _wait_for_timers(self, now: float) -> None:
         """While a timer may wake the program, give it as much real time since its last turn as has passed virtually."""
         then, real = self._last_turn
-        due, began = real + now - then, time.monotonic()
+        due = real + now - then
+        began = time.monotonic()
         while not self._has_line() and (left := due - time.monotonic()) > 0 and not self._is_paused:
             if self._process.poll() is not None or not may_have_timer(self._process.pid):
                 break
@@ -145,10 +153,8 @@ class Program(Guest):
         """Hold virtual time back to the wall clock. Returns whether it is on schedule."""
         since, real = self._lap
         if now - since >= LAP:
-            self.slowdown, self._lap = (
-                (time.monotonic() - real) / (now - since) if real else 1.0,
-                (now, time.monotonic()),
-            )
+            self.slowdown = (time.monotonic() - real) / (now - since) if real else 1.0
+            self._lap = (now, time.monotonic())
         early = self._origin + now - time.monotonic()
         if abs(early) > SLACK:
             self._origin -= early
@@ -208,7 +214,8 @@ class Program(Guest):
 
     def _is_too_large(self) -> bool:
         if (now := time.monotonic()) > self._measured_at + SLACK:
-            self._memory, self._measured_at = memory_of(self._process.pid), now
+            self._memory = memory_of(self._process.pid)
+            self._measured_at = now
         return self._memory > MORE_MEMORY * memory_limit()
 
     def _await_first_line(self) -> str:
@@ -229,7 +236,8 @@ class Program(Guest):
         began = moved_at = time.monotonic()
         before: list[Thread] = []
         while not self._end():
-            threads, now = threads_of(self._process.pid), time.monotonic()
+            threads = threads_of(self._process.pid)
+            now = time.monotonic()
             asleep = all(each.asleep for each in threads)
             quiet = QUIET if not threads else NAP if any(each.naps for each in threads) else 0.0
             if self._exchange(0.0 if asleep and threads != before else GLANCE) or not asleep:

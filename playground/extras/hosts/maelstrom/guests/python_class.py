@@ -57,7 +57,8 @@ class Code:
     """The file and the user's modules that it has imported, as they were executed last."""
 
     def __init__(self, path: str, source: str) -> None:
-        self.path, self.source = path, source
+        self.path = path
+        self.source = source
         self.folder = os.path.dirname(os.path.abspath(path))
         try:
             # Even under `python -O` the asserts stay, or the rules that consist of them would always hold.
@@ -104,7 +105,8 @@ class Code:
     def execute(self) -> ModuleType:
         """Raises what the file raises."""
         module = ModuleType(MODULE)
-        module.__file__, self.modules = self.path, OwnModules(self.imports, module)
+        module.__file__ = self.path
+        self.modules = OwnModules(self.imports, module)
         with self.modules:
             exec(self._compiled, vars(module))
         return module
@@ -229,7 +231,8 @@ class ClassGuest(Guest):
     def _boot(self, remarks: list[Remark]) -> Node | MachineNode:
         if not isinstance(code := self._code, Code):
             return _node_of(code)
-        node, self._modules = _node_of(code.load(), code.modules.by_name.values()), code.modules
+        node = _node_of(code.load(), code.modules.by_name.values())
+        self._modules = code.modules
         remarks += code.surroundings.remarks
         return node
 
@@ -253,7 +256,8 @@ class ClassGuest(Guest):
     def _report(self) -> list[str]:
         """A message to the service `status`, if one of the attributes has changed that checks look at."""
         subject = self.subject()
-        role, term = getattr(subject, "role", None) or _unnamed_role(subject), getattr(subject, "term", None)
+        role = getattr(subject, "role", None) or _unnamed_role(subject)
+        term = getattr(subject, "term", None)
         if term is None:
             term = getattr(subject, "current_term", getattr(subject, "currentTerm", None))
         reader = self._reader if term is None or not role or type(role) is int else None

@@ -95,7 +95,10 @@ class PythonProgram:
     def __init__(
         self, command: str, invocation: Invocation, lockstep: bool = False, edition: int = editions.LATEST_RUNTIME
     ) -> None:
-        self._command, self._invocation, self._lockstep, self._edition = command, invocation, lockstep, edition
+        self._command = command
+        self._invocation = invocation
+        self._lockstep = lockstep
+        self._edition = edition
         self.script = _script_of(invocation.arguments)
         self._files = own_sources([Path(os.path.realpath(self.script))])
         self.sources = tuple(file.content.decode(errors="replace") for file in self._files)
@@ -207,7 +210,8 @@ class SimulatedProgram(Guest):
     """One life. Unlike other guests it raises Refused, if the program does what cannot be simulated."""
 
     def __init__(self, launch: Launch, command: str) -> None:
-        self._launch, self._command = launch, command
+        self._launch = launch
+        self._command = command
         self._process: Process | None = None
         self._booted_at = self._now = 0
         self._tracebacks = Tracebacks()
@@ -217,7 +221,8 @@ class SimulatedProgram(Guest):
         """Standard output that is no whole line yet."""
 
     def react(self, given: Input) -> Output:
-        line, turn = given.line, _Turn()
+        line = given.line
+        turn = _Turn()
         self._now = max(self._now, given.now)
         if self._process is None:
             self._process, line = self._boot(given, turn)
@@ -257,7 +262,8 @@ class SimulatedProgram(Guest):
         stored = journals.pop(FILES, None)
         if not journals:
             init["body"].pop("journals", None)
-        self._journal, self._booted_at = disk.Journal(_saved(stored["values"]) if stored else Saved()), given.now
+        self._journal = disk.Journal(_saved(stored["values"]) if stored else Saved())
+        self._booted_at = given.now
         turn.lines += [_as_line(write) for write in self._journal.recover() if type(write) is Append]
         process = Process(self._launch._replace(node=init["dest"]), str(given.key), self._journal.files())
         return process, encode(init) if stored else given.line
@@ -295,7 +301,8 @@ class SimulatedProgram(Guest):
             case calls.Sync():
                 turn.lines.append(_as_line(self._journal.write(sync=True)))
             case calls.Exit(failure):
-                turn.end, turn.exception = _ending(failure), exception_of(failure)
+                turn.end = _ending(failure)
+                turn.exception = exception_of(failure)
             case calls.Refuse():
                 raise process.refusal(call)
             case calls.Port() | calls.Hidden() | calls.Used() | calls.Connect() | calls.Packet():
@@ -390,7 +397,8 @@ class _WithFallback(Guest):
     def react(self, given: Input) -> Output:
         if isinstance(self._guest, Program):
             output = self._guest.react(given)
-            self.slowdown, self.has_own_timers = self._guest.slowdown, self._guest.has_own_timers
+            self.slowdown = self._guest.slowdown
+            self.has_own_timers = self._guest.has_own_timers
             return output
         if not self._program.refusal:
             try:

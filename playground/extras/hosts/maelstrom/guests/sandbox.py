@@ -45,7 +45,8 @@ ALLOWANCE = 300.0
 """Real seconds of all turns together."""
 LONGEST = 16 * MB
 """Bytes of one turn's output."""
-FILTERED, UNFILTERED = b"+", b"-"
+FILTERED = b"+"
+UNFILTERED = b"-"
 """The first byte from a confined process. It is sent before any of the stranger's code runs."""
 NO_FILTER = (
     "the sandbox could not install its filter of system calls, which needs Linux on x86-64 or ARM64 with seccomp; "
@@ -62,7 +63,8 @@ class Sandbox:
     """
 
     def __init__(self, code: Code, patience: float = PATIENCE, kind: type[Guest] = ClassGuest, slack: int = 1) -> None:
-        self.patience, self.allowance = slack * patience, slack * ALLOWANCE
+        self.patience = slack * patience
+        self.allowance = slack * ALLOWANCE
         self.seconds_left = self.allowance
         words = code.path, f"{kind.__module__}:{kind.__name__}", str(slack * SECONDS)
         self._processes = _Forked(words) if hasattr(os, "fork") else _Spawned(words)
@@ -103,8 +105,10 @@ class _Spawned:
     """Processes that start from nothing, each with a pair of pipes."""
 
     def __init__(self, words: tuple[str, ...]) -> None:
-        self._words, self._thread = words, ThreadPoolExecutor(1, "sandbox")
-        self._spares, self._all = deque[_Pipes](), weakref.WeakSet[_Pipes]()
+        self._words = words
+        self._thread = ThreadPoolExecutor(1, "sandbox")
+        self._spares = deque[_Pipes]()
+        self._all = weakref.WeakSet[_Pipes]()
 
     def connect(self) -> _Pipes:
         while len(self._spares) <= SPARES:
@@ -124,8 +128,11 @@ class _Pipes:
     def __init__(self, process: subprocess.Popen[bytes], thread: ThreadPoolExecutor) -> None:
         assert process.stdin is not None
         assert process.stdout is not None
-        self._process, self._input, self._output = process, process.stdin, process.stdout
-        self._thread, self._timeout = thread, PATIENCE
+        self._process = process
+        self._input = process.stdin
+        self._output = process.stdout
+        self._thread = thread
+        self._timeout = PATIENCE
 
     def settimeout(self, seconds: float) -> None:
         self._timeout = seconds
@@ -152,7 +159,8 @@ class _Pipes:
 
 
 def _python(how: str, words: tuple[str, ...], stdin: int, stdout: int) -> subprocess.Popen[bytes]:
-    command, nowhere = [sys.executable, "-B", "-P", "-m", __name__, how, *words], subprocess.DEVNULL
+    command = [sys.executable, "-B", "-P", "-m", __name__, how, *words]
+    nowhere = subprocess.DEVNULL
     return subprocess.Popen(command, 0, None, stdin, stdout, nowhere, env=_environment(), start_new_session=True)
 
 
@@ -167,12 +175,14 @@ class _Confined(Guest):
     """A line of JSON each way for every turn. What comes back is data from a stranger."""
 
     def __init__(self, sandbox: Sandbox, connection: socket.socket | _Pipes) -> None:
-        self._sandbox, self._connection = sandbox, connection
+        self._sandbox = sandbox
+        self._connection = connection
         self._has_reported = False
         weakref.finalize(self, connection.close)
 
     def react(self, given: Input) -> Output:
-        sandbox, reply = self._sandbox, bytearray()
+        sandbox = self._sandbox
+        reply = bytearray()
         if sandbox.seconds_left <= 0:
             return Output(end=f"was not run, because the submission {NO_TIME_LEFT}")
         if not self._has_reported:

@@ -38,13 +38,15 @@ class _Memory:
 
     def look(self) -> None:
         """Raises TooMuchMemory."""
-        before, self._peak = self._peak, _peak()
+        before = self._peak
+        self._peak = _peak()
         if self._peak == before:
             return
         self._taken += self._peak - before
         limit = memory_limit()
         if min(self._taken, self._peak) > limit:
-            self._taken, self._collected_at = limit - LEEWAY, 0
+            self._taken = limit - LEEWAY
+            self._collected_at = 0
             raise TooMuchMemory(limit)
         if self._taken > self._collected_at + limit // 2:
             self._collected_at = self._taken
@@ -73,7 +75,9 @@ class Supervisor(threading.local):
         self._turn: LongTurn | None = None
 
     def begin(self, printed: StringIO) -> None:
-        self.printed, self._looked_at, self._seconds = printed, None, 0.0
+        self.printed = printed
+        self._looked_at = None
+        self._seconds = 0.0
         self._memory.resume()
         TURN_LIMIT.start(LOOK)
 
@@ -107,7 +111,8 @@ class Supervisor(threading.local):
     def _count_time(self) -> None:
         """The time since the last look goes to the code that is running now. Raises EndlessTurn."""
         now = time.thread_time()
-        seconds, self._looked_at = now - (self._looked_at or now), now
+        seconds = now - (self._looked_at or now)
+        self._looked_at = now
         if not self.allows_long_turns or not (frames := frames_of_class()):
             self._seconds += seconds
             return
@@ -123,7 +128,8 @@ TURN_LIMIT = TimeLimit(SUPERVISOR.on_timer)
 @contextmanager
 def supervised() -> Iterator[StringIO]:
     """Collect what the block prints, and raise `OverLimit` in it if it exceeds a limit."""
-    streams, printed = (sys.stdout, sys.stderr), StringIO()
+    streams = (sys.stdout, sys.stderr)
+    printed = StringIO()
     is_outermost = SUPERVISOR.printed is None
     if is_outermost:
         SUPERVISOR.begin(printed)

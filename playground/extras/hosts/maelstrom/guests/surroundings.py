@@ -42,7 +42,8 @@ class Turn:
     """A turn at local time `now` (us). `is_own` tells the user's files from others."""
 
     def __init__(self, now: int, is_own: Callable[[str], bool], files: dict[str, bool]) -> None:
-        self.now, self.is_own = now, is_own
+        self.now = now
+        self.is_own = is_own
         self._files = files
         """By path, for all turns of the class: whether it writes that file, or else reads it."""
         self.remarks: list[Remark] = []
@@ -75,7 +76,9 @@ class Patch:
     """During a turn, `owner.name(...)` becomes `stand_in(turn, real, ...)`."""
 
     def __init__(self, owner: object, name: str, stand_in: Callable[..., Any]) -> None:
-        self.owner, self.name, self.real = owner, name, getattr(owner, name)
+        self.owner = owner
+        self.name = name
+        self.real = getattr(owner, name)
 
         def patched(*arguments: Any, **keywords: Any) -> Any:
             turn = getattr(_current, "turn", None)
@@ -199,7 +202,8 @@ class Surroundings:
     """The stand-ins that a class needs, by the code in its `files`."""
 
     def __init__(self, files: Sequence[Source], is_own: Callable[[str], bool]) -> None:
-        text, self._is_own = "\n".join(_bare_code(file.content) for file in files), is_own
+        text = "\n".join(_bare_code(file.content) for file in files)
+        self._is_own = is_own
         imported = {name for file in files for name in file.packages}
         self._patches = [patch for names in PATCHES if imported & {*names.split("|")} for patch in PATCHES[names]]
         self._files: dict[str, bool] = {}

@@ -43,7 +43,8 @@ def _validate_rules(files: Sequence[Path]) -> None:
     for file in files:
         tree = _tree(file)
         for function in _functions(tree):
-            name, parameters = function.name, {parameter.arg for parameter in function.args.args}
+            name = function.name
+            parameters = {parameter.arg for parameter in function.args.args}
             if name in names:
                 raise _slip(file, function.lineno, f"{name} would replace the rule of that name; rename one of them")
             if is_rule(function):

@@ -23,7 +23,8 @@ from playground.extras.hosts.maelstrom.rules.rulebook import Home, Rule, Ruleboo
 from playground.extras.hosts.variables.copies import LONGEST_VALUE, Unreadable, copy_of, shortened, value_of, written
 from playground.io.errors import nearest
 
-MEMBERS, REQUESTS = "(members)", "(requests)"
+MEMBERS = "(members)"
+REQUESTS = "(requests)"
 """These stand among the names of the attributes that a rule has read."""
 LONGEST_VALUES = 700
 """Characters of all values in a failure's sentence."""
@@ -46,7 +47,8 @@ class _Copy:
     """A server as a rule sees it. Each attribute is copied when the rule first reads it."""
 
     def __init__(self, name: str, read: Callable[[_Copy, str], Any]) -> None:
-        self.name, self.__read = name, read
+        self.name = name
+        self.__read = read
 
     def __getattr__(self, attribute: str) -> Any:
         value = vars(self)[attribute] = self.__read(self, attribute)
@@ -62,7 +64,8 @@ class Referee:
     def __init__(
         self, declared: Declared, rulebook: Callable[[], Rulebook | None], epochs: list[tuple[str, ...]]
     ) -> None:
-        self._rulebook, self._epochs = rulebook, epochs
+        self._rulebook = rulebook
+        self._epochs = epochs
         self.declared = declared
         self.has_rules = bool(self.declared.rules)
         book = rulebook() if self.has_rules else None
@@ -102,7 +105,8 @@ class Referee:
         """Take a server's turn at its local time `now` (us)."""
         if node not in self._lives or self._lives[node]["restarts"] != restarts:
             self._watched.clear()
-        self._copies[node], self._lives[node] = copies, {"now": now / 1e6, "restarts": restarts}
+        self._copies[node] = copies
+        self._lives[node] = {"now": now / 1e6, "restarts": restarts}
         self._touch("now", *changed)
 
     def after_new_members(self) -> None:
@@ -141,7 +145,8 @@ class Referee:
         return found
 
     def _breaks(self, rule: Rule) -> bool:
-        check, when = rule.statement.check, rule.statement.when
+        check = rule.statement.check
+        when = rule.statement.when
         # A rule for the end needs the earlier steps only if it remembers them.
         is_early = when == "in_the_end" and "memory" not in rule.parameters
         if is_early or check in self._watched or check in self.broken or (when == "sometimes" and self.held[check]):
@@ -175,7 +180,8 @@ class Referee:
 
     def _call(self, rule: Rule) -> Outcome:
         """A rule that takes `self` is called for each server. One that holds sometimes needs only one of them."""
-        check, outcomes = rule.statement.check, list[Outcome]()
+        check = rule.statement.check
+        outcomes = list[Outcome]()
         with supervised(), rule.home.code.modules:
             for node in self._copies if "self" in rule.parameters else ("",):
                 outcomes.append(self._call_once(rule, node))
@@ -218,7 +224,8 @@ class Referee:
             return Outcome(False, tuple(read), rule.home.code.complaint(error), type(error).__name__, lacked or "")
 
     def _attribute(self, server: _Copy, name: str, home: Home) -> Any:
-        copies, members = self._copies[server.name], self._epochs[-1]
+        copies = self._copies[server.name]
+        members = self._epochs[-1]
         if name in copies:
             value = value_of(copies[name], home.classes)
             if not isinstance(value, Unreadable):

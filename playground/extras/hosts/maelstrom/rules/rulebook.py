@@ -62,7 +62,8 @@ class Rulebook:
     """
 
     def __init__(self, own: Code | None, lab: LabFiles, has_own_workload: bool) -> None:
-        self.own, self.lab = own, lab
+        self.own = own
+        self.lab = lab
         self.rules: dict[str, Rule] = {}
         """By check."""
         self.named: set[str] = set()

@@ -26,7 +26,9 @@ class Aftermath:
     """The steps of a failing run that follow its `calm` step, if it has one."""
 
     def __init__(self, cluster: Cluster, narrator: Narrator, broken: Broken) -> None:
-        self._cluster, self._narrator, self._broken = cluster, narrator, broken
+        self._cluster = cluster
+        self._narrator = narrator
+        self._broken = broken
         self.calm = next((step for step in cluster.steps if step.kind == CALM), None)
         self._steps = [step for step in cluster.steps if self.calm and step.at > self.calm.at]
         self.shown = self._choose(self._steps[:HORIZON])
@@ -83,7 +85,8 @@ class Aftermath:
 
 
 def _likeness(scene: Scene) -> tuple[object, ...]:
-    step, packet = scene.step, scene.step.packet
+    step = scene.step
+    packet = scene.step.packet
     got = (packet.source, content(packet.message)) if packet else step.call or step.timer
     return (
         scene.node,

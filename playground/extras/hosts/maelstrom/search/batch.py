@@ -116,8 +116,12 @@ class Batch:
     """Makes the runs of one task."""
 
     def __init__(self, guests: Guests, task: Task) -> None:
-        self._guests, self._task, self._plan = guests, task, task.plan
-        self._rng, self._tally, self._experience = Random(task.seed), Tally(), Experience()
+        self._guests = guests
+        self._task = task
+        self._plan = task.plan
+        self._rng = Random(task.seed)
+        self._tally = Tally()
+        self._experience = Experience()
         self._failures: list[Failing] = []
         has_end_rules = any(rule.when == "in_the_end" for rule in declared_in(task.plan.settings).rules)
         self._with_recovery = WITH_RECOVERY[has_end_rules] if has_end_rules or task.plan.checks_progress else 0
@@ -236,7 +240,8 @@ class Batch:
         return Progress(cluster, self._experience, patience or self._plan.settle)
 
     def _draw_setting(self) -> Setting:
-        plan, rng = self._plan, self._rng
+        plan = self._plan
+        rng = self._rng
         setting = Setting(rng.choice(plan.clusters), rng.choice(plan.inits), rng.randrange(1, 1_000))
         if plan.settings.workload == "lock" and self._with_recovery and rng.random() < FOR_DEADLOCKS:
             return replace(setting, is_faultless=True)
@@ -263,7 +268,9 @@ class Batch:
 
         A stuck cluster gets less patience meanwhile. If the short run then only seems stuck, the long one is told.
         """
-        task, tally, is_stuck = self._task, self._tally, isinstance(failing.broken, Stuck)
+        task = self._task
+        tally = self._tally
+        is_stuck = isinstance(failing.broken, Stuck)
         patience = min(SECOND + 2 * self._experience.slowest_recovery, self._plan.settle) if is_stuck else 0
         effort = task.shrinking - tally.shrinking
         shrinker = Shrinker(failing, partial(self._repeat, patience=patience), effort)
@@ -271,7 +278,8 @@ class Batch:
             with deadline(self._shrinking_ends):
                 shortest = shrinker.shrink()
         except TimeIsUp:
-            shortest, self._is_hurried = shrinker.best, True
+            shortest = shrinker.best
+            self._is_hurried = True
         self._failures.append(shortest)
         tally.shrinking += effort - shrinker.effort
         self._with_recovery = 0
@@ -292,9 +300,11 @@ class Batch:
         aftermath = Aftermath(cluster, narrator, broken)
         story = Story(cluster, narrator, broken, aftermath, needs)
         folded, unfolded = (tuple(story.lines(folds)) for folds in (True, False))
-        sentence, is_stuck = broken.finding.sentence, isinstance(broken, Stuck)
+        sentence = broken.finding.sentence
+        is_stuck = isinstance(broken, Stuck)
         moves = moves_of(cluster, aftermath.handover())
-        schedule, told = schedule_of(cluster, broken, self._experience.worked), story.told()
+        schedule = schedule_of(cluster, broken, self._experience.worked)
+        told = story.told()
         return Lead(
             schedule, sentence, failing.setting, moves, told, folded, unfolded, is_stuck, self._is_hurried, needs
         )
@@ -331,7 +341,8 @@ class Batch:
         onlooker: Onlooker | None = None,
         faults: Tolerance | None = None,
     ) -> tuple[Cluster, Broken | None]:
-        guests, broken = self._guests, None
+        guests = self._guests
+        broken = None
         plan = replace(self._plan, tolerance=faults) if faults else self._plan
         cluster = Cluster(plan, setting, guests.guest if onlooker else guests.quick_guest, onlooker)
         try:

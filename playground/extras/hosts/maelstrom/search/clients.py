@@ -23,7 +23,9 @@ from playground.extras.hosts.maelstrom.shared import Shared
 from playground.extras.hosts.maelstrom.workloads import MaelstromReading, is_refusal, json_of, positions_after
 
 NAMES = (*(f"c{number}" for number in range(1, 41)), SERVICES_NODE)
-READ, WRITE, CAS = "read", "write", "cas"
+READ = "read"
+WRITE = "write"
+CAS = "cas"
 FIRST_VALUE = 101
 """Values are larger than terms and indexes, so that a story cannot confuse them."""
 _LAST_REQUEST = attrgetter("last_request")
@@ -48,7 +50,8 @@ class Caller:
     """A client, and what its answers have told it."""
 
     def __init__(self, name: str, server: str, nodes: tuple[str, ...], setup: Setup, shared: Shared) -> None:
-        self.name, self.server = name, server
+        self.name = name
+        self.server = server
         self.machine: MaelstromClient = ClientLives(name, nodes, setup, shared)()
         self.machine.handle(Started(), 0)
         self.call: Call | None = None
@@ -65,7 +68,10 @@ class Clients:
     """All clients of a run, with their history."""
 
     def __init__(self, service: str, nodes: tuple[str, ...], setup: Setup, shared: Shared) -> None:
-        self._service, self._nodes, self._setup, self._shared = service, nodes, setup, shared
+        self._service = service
+        self._nodes = nodes
+        self._setup = setup
+        self._shared = shared
         self._workload = setup.settings.workload
         self.callers: dict[str, Caller] = {}
         self.history = HistoryRecorder(service, NAMES, MaelstromReading())
@@ -106,7 +112,9 @@ class Clients:
         self.last_value = max(self.last_value, request.value, *(value for _, _, value in request.parts))
         call = Call(server, *self._words(caller, request))
         self._requests.append((request, call))
-        caller.call, caller.outcome, caller.last_request = call, None, len(self._requests)
+        caller.call = call
+        caller.outcome = None
+        caller.last_request = len(self._requests)
         self.made[call.request] += 1
         return caller, self.turn(caller, Asked(caller.last_request, call), now)[0].message
 
@@ -141,7 +149,8 @@ class Clients:
     def _learn(self, caller: Caller, number: int, outcome: Record) -> None:
         request, call = self._requests[number - 1]
         if number == caller.last_request:
-            caller.call, caller.outcome = None, outcome
+            caller.call = None
+            caller.outcome = outcome
         if is_served(self._workload, call.request, outcome):
             for kind, key, *_ in request.parts or (request,):
                 self.worked[call.request if self._workload == OWN else kind, key] += 1
@@ -195,7 +204,8 @@ class Clients:
 
     def _of_own_workload(self, request: Request) -> Words:
         """The request as one of the user's own types. In place of a read, any will do that brings no new value."""
-        settings, kind = self._setup.settings, request.kind
+        settings = self._setup.settings
+        kind = request.kind
         types = declared_in(settings).requests
         if kind not in types:
             fitting = [
@@ -208,7 +218,8 @@ class Clients:
 
 def _of_logs(caller: Caller, request: Request, polled: int) -> tuple[Any, ...]:
     """The request in the workload `kafka`. `polled` is how far any client has got in the log."""
-    key, position = str(request.key), caller.positions.get(str(request.key), 0)
+    key = str(request.key)
+    position = caller.positions.get(str(request.key), 0)
     if request.kind == WRITE:
         return "send", key, request.value
     if request.kind == READ:

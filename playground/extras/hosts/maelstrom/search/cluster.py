@@ -58,7 +58,8 @@ MOST_TO_ITSELF = 200
 """The most messages of a server to itself in one step. Beyond that it is probably waiting for another message."""
 MOST_WAKES = 200
 """How often a program that polls is woken in one step, until it has read its input."""
-USUAL_NAP, LONGEST_NAP = 500 * MS, 10 * SECOND
+USUAL_NAP = 500 * MS
+LONGEST_NAP = 10 * SECOND
 """A program that polls sleeps longer than the first only when it has been idle for seconds."""
 NAP = 0.25
 """While there are no faults, such a program may sleep this share of the time for which it has been idle."""
@@ -79,8 +80,12 @@ class Cluster:
 
     def __init__(self, plan: Plan, setting: Setting, guest: Callable[[], Guest], onlooker: Onlooker | None = None):
         plan = plan.for_run(setting)
-        self.plan, self.setting, self.names, self._allows = plan, setting, setting.nodes, plan.tolerance
-        self._guest, self._onlooker = guest, onlooker
+        self.plan = plan
+        self.setting = setting
+        self.names = setting.nodes
+        self._allows = plan.tolerance
+        self._guest = guest
+        self._onlooker = onlooker
         setup = Setup(replace(plan.settings, init=setting.init), CLIENT, NAMES, f"{setting.seed}:{plan.service}")
         self.shared = Shared(setup.settings, self.names)
         self.hosts = {name: Host(Lives(name, self.names, setup, self.shared)) for name in self.names}
@@ -178,12 +183,15 @@ class Cluster:
         host = self.hosts[node]
         if not self._jump(host.timers[name].earliest + late):
             return False
-        timer, idle_since = host.timers.pop(name), host.idle_since
+        timer = host.timers.pop(name)
+        idle_since = host.idle_since
         step = self._begin(FIRE, node)
-        step.timer, step.amount = name, late
+        step.timer = name
+        step.amount = late
         effects = self._turns(host, TimerFired(name))
         if name == WAKE and not any(isinstance(effect, Send | Write) for effect in effects):
-            step.is_idle, host.idle_since = True, timer.set_at if idle_since is None else idle_since
+            step.is_idle = True
+            host.idle_since = timer.set_at if idle_since is None else idle_since
         return True
 
     def lateness(self, node: str, share: float) -> int:
@@ -204,7 +212,9 @@ class Cluster:
             return None
         caller, message = begun
         step = self._begin(ASK, node)
-        step.request, step.client, step.call = request, caller.name, caller.call
+        step.request = request
+        step.client = caller.name
+        step.call = caller.call
         self._turns(self.hosts[node], Received(caller.name, message))
         return caller
 
@@ -218,7 +228,8 @@ class Cluster:
 
     def restart(self, node: str, spared: int = 0) -> bool:
         """Restart the server. If the plan has power losses, only the first `spared` of its unsynced writes survive."""
-        host, restarted = self.hosts[node], self._restarted | {node}
+        host = self.hosts[node]
+        restarted = self._restarted | {node}
         if not self._allows.restarts or not self._keep_time():
             return False
         # Servers without data on their disks can only recover from each other, so a majority of them stays up.
@@ -285,7 +296,9 @@ class Cluster:
         """Unless timers may be late, fire those that must run out before the next step, or before `until`."""
         if self._allows.pauses or max(until, self.now) <= self._nothing_due_before:
             return True
-        own_id, self.next_id = self.next_id, -self.most_steps + len(self.steps)  # No chosen step has such an id.
+        # No chosen step has such an id.
+        own_id = self.next_id
+        self.next_id = -self.most_steps + len(self.steps)
         try:
             while (first := self.next_timer()) and first[0] < max(until, self.now):
                 if not self._fire(*first[1:]):
@@ -323,7 +336,9 @@ class Cluster:
         Returns the effects of the first.
         """
         host.idle_since = None
-        effects, events, spared = self._turn(host, event), [event], None
+        effects = self._turn(host, event)
+        events = [event]
+        spared = None
         if self.cuts_power and not host.is_stalled and type(event) is not Started:
             # Rounds stall the disks of those who are about to answer, but nothing foresees a hand-over.
             gaps = host.gaps(effects, after_sending=self.shared.referee.declared.handles_members)
@@ -404,7 +419,8 @@ class Cluster:
             raise Abandoned(f"{host.name} has crashed")
 
     def _send(self, source: str, effect: Send) -> None:
-        target, message = effect.target, effect.message
+        target = effect.target
+        message = effect.message
         assert isinstance(message, Message), "Servers and services send nothing else."
         if target in self.hosts or target == SERVICES_NODE:
             self._put_under_way(source, target, message)

@@ -88,7 +88,8 @@ class Conclusion:
         """What became of an operation of the proof. The checker may have copied it, so it is found by its time."""
         step = self._asks[operation.invoked_at or 0]
         whole = next(candidate for candidate in self._operations if candidate.invoked_at == step.at)
-        began, asked = self._trace.number(step.at), f"{step.client}'s {self._trace.request(step)} at {step.node}"
+        began = self._trace.number(step.at)
+        asked = f"{step.client}'s {self._trace.request(step)} at {step.node}"
         if whole.ended_at is None:
             when = "After the faults" if self._trace.is_left_out(step.at) else f"Step {began}"
             return Fact(f"{when}: {asked} begins, and is never answered.", began, began, step.node)

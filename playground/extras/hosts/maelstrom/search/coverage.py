@@ -38,7 +38,8 @@ class Tally(Struct):
 
     def count(self, cluster: Cluster) -> None:
         """Add a run."""
-        counts, clients = Counter(step.kind for step in cluster.steps), cluster.clients
+        counts = Counter(step.kind for step in cluster.steps)
+        clients = cluster.clients
         counts.update(runs=1, steps=len(cluster.steps), succeeded=clients.succeeded.total())
         counts.update(leaders=len(cluster.agreement.leaders), stores=cluster.agreement.comparisons)
         counts.update(elected=int(bool(cluster.agreement.leaders)), termless=int(cluster.agreement.lacks_terms))
@@ -66,7 +67,8 @@ class Tally(Struct):
 
 def evidence_of(plan: Plan, tally: Tally, doubts: Sequence[Remark]) -> Evidence:
     """What a search has seen. A pass needs a success of each type of request, even of one that it never got to make."""
-    counts, workload = Counter(tally.counts), plan.settings.workload
+    counts = Counter(tally.counts)
+    workload = plan.settings.workload
     types = [kind for kind in requests_of(plan.settings) if kind != CAS or plan.has_cas or workload == OWN]
     seen = [of_type(kind, tally.succeeded.get(kind, 0), tally.made.get(kind, 0)) for kind in types]
     if counts["leaders"] or workload == "election":

@@ -46,7 +46,8 @@ MOST_SUSPICIONS = 2
 """Audits on suspicion in one run. Where keys are not replicated, a majority lacks every value, and rightly so."""
 WAKES = 20
 """How often a program is woken in a row until it does something. As its naps grow, that is about ten seconds."""
-RARE_WAKING, FORGIVEN = 0.005, 8
+RARE_WAKING = 0.005
+FORGIVEN = 8
 """The least chance that this is tried, and how often it may be in vain once it has paid."""
 
 
@@ -76,8 +77,12 @@ class Driver:
     """Drives the cluster of one run for a strategy. It draws the run's keys and its mix of requests."""
 
     def __init__(self, cluster: Cluster, rng: Random, experience: Experience) -> None:
-        self.cluster, self.rng, self.names, self._experience = cluster, rng, cluster.names, experience
-        self.allows, self.workload = cluster.plan.tolerance, cluster.plan.settings.workload
+        self.cluster = cluster
+        self.rng = rng
+        self.names = cluster.names
+        self._experience = experience
+        self.allows = cluster.plan.tolerance
+        self.workload = cluster.plan.settings.workload
         self.majority = len(self.names) // 2 + 1
         if len(self.names) % 2 == 0 and self.chance(WITH_HALVES):
             self.majority -= 1
@@ -93,7 +98,8 @@ class Driver:
         if self.workload == OWN:
             self._kinds = [kind for kind in self._types for _ in range(rng.choice((1, 1, 3)))]
         self._value = FIRST_VALUE - 1
-        self._election, self._probes = rng.choice(ELECTIONS), self.chance(0.8)
+        self._election = rng.choice(ELECTIONS)
+        self._probes = self.chance(0.8)
         """For servers that report no role: the hops of an election, and whether a request then tests who leads."""
         self._has_leaders = False
         self._audited: object = None
@@ -114,7 +120,9 @@ class Driver:
         """Make a request, by default of a random kind."""
         if not self._types:
             return None
-        rng, parts, members = self.rng, None, self.cluster.shared.members
+        rng = self.rng
+        parts = None
+        members = self.cluster.shared.members
         if self.workload.startswith("txn"):
             most = min(3, self.cluster.plan.settings.max_txn_length)
             keys = rng.sample(self.keys, min(most, len(self.keys)))
@@ -139,7 +147,8 @@ class Driver:
 
     def talk(self, group: Collection[str], hops: int = QUIET, until_leads: str = "") -> None:
         """Deliver what is sent within the group, and to and from services. The rest is lost, or comes later."""
-        cluster, fresh = self.cluster, self.cluster.fresh
+        cluster = self.cluster
+        fresh = self.cluster.fresh
         for _ in range(hops):
             if not fresh or (until_leads and self.leads(until_leads)):
                 return
@@ -190,7 +199,8 @@ class Driver:
 
         A program is woken until it does something. That is tried ever more rarely if it only waits for input.
         """
-        cluster, experience = self.cluster, self._experience
+        cluster = self.cluster
+        experience = self._experience
         if name != WAKE:
             return cluster.fire(node, name)
         if not self.chance(max(RARE_WAKING, 2.0 ** (1 - experience.wakes_in_vain))):
@@ -218,7 +228,8 @@ class Driver:
 
     def change_members(self) -> None:
         """Let a server leave, or more often come back. Most servers hear of it at once, and the others later."""
-        cluster, rng = self.cluster, self.rng
+        cluster = self.cluster
+        rng = self.rng
         former = [name for name in self.names if name not in cluster.shared.members]
         self.changes -= 1
         cluster.change_members(rng.choice(former if former and self.chance(0.6) else self.names))
@@ -309,7 +320,8 @@ class Driver:
 
     def ignorant(self) -> list[str]:
         """The servers whose disks lack the value that clients have last seen stored; none if that is not known."""
-        value, hosts = self.cluster.clients.newest, self.cluster.hosts.values()
+        value = self.cluster.clients.newest
+        hosts = self.cluster.hosts.values()
         if value is None or not any(host.has_data for host in hosts):
             return []
         text = str(value)
@@ -334,7 +346,10 @@ class Driver:
         """
         if self.workload in CONVERGENT or not self._types:
             return
-        self.loss, self.copies, self._election, self._probes = 0, 0, QUIET, True
+        self.loss = 0
+        self.copies = 0
+        self._election = QUIET
+        self._probes = True
         for node in [name for name in self.names if self.cluster.hosts[name].is_stalled]:
             self.restart(node)
         ignorant = self.ignorant()

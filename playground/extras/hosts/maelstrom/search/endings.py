@@ -9,7 +9,9 @@ class Broken(Exception):
     """Raised by the step in which a check fails. `cause` tells two failures of one check apart, where that is known."""
 
     def __init__(self, check: str, finding: Finding, cause: str = "") -> None:
-        self.check, self.finding, self.cause = check, finding, cause
+        self.check = check
+        self.finding = finding
+        self.cause = cause
 
 
 class Stuck(Broken):

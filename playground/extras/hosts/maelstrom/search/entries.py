@@ -102,6 +102,7 @@ def wrapped(opening: str, clauses: Sequence[str]) -> Iterator[str]:
     for piece in pieces:
         if line and len(line) + 1 + len(piece) > WIDTH:
             yield line
-            line, opening = "", indent
+            line = ""
+            opening = indent
         line = f"{line} {piece}" if line else f"{opening}{piece}"[:WIDTH]
     yield line

@@ -33,7 +33,8 @@ from playground.search.told import LATE_MESSAGE
 
 ENOUGH = 22
 """Folding stops when the steps take so many lines."""
-BEGINNING, END = 8, 40
+BEGINNING = 8
+END = 40
 """A folded trace has so many entries before and after the middle that it leaves out."""
 
 
@@ -184,8 +185,10 @@ class Folding:
         return pieces
 
     def _fold(self, exchange: list[Entry]) -> Entry:
-        first, last = exchange[0], exchange[-1]
-        net, actor = _net(self._trace, first.first, last.last), first.nodes[0]
+        first = exchange[0]
+        last = exchange[-1]
+        net = _net(self._trace, first.first, last.last)
+        actor = first.nodes[0]
         others = [name for name in dict.fromkeys(name for entry in exchange for name in entry.nodes) if name != actor]
         kinds = dict.fromkeys(entry.what.partition("(")[0] for entry in exchange[1:])
         how = f"and is elected after talking to {listed(others)}" if "role=leader" in net[actor] and others else ""

@@ -123,7 +123,9 @@ class Follower:
     """Drives one run along a schedule."""
 
     def __init__(self, cluster: Cluster, schedule: Schedule, timing: Timing) -> None:
-        self._cluster, self._schedule, self._timing = cluster, schedule, timing
+        self._cluster = cluster
+        self._schedule = schedule
+        self._timing = timing
         self._matched: dict[Sent, Packet] = {}
         self._taken_at: dict[int, int] = {}
         self._new_ids = count(max((step.id for step in schedule.steps), default=0) + 1)
@@ -133,7 +135,8 @@ class Follower:
 
     def follow(self) -> str:
         """Returns a clause on the first step that was never possible; empty if all were. Raises as steps do."""
-        cluster, put_off = self._cluster, list[SavedStep]()
+        cluster = self._cluster
+        put_off = list[SavedStep]()
         for step in self._steps_after_setup():
             if self._keeps_times and step.kind not in (STALL, WAIT):
                 cluster.now = max(cluster.now, round(step.at * self._timing.stretch) - STEP)
@@ -156,8 +159,11 @@ class Follower:
                 yield step
 
     def _take(self, saved: SavedStep) -> bool:
-        cluster, packet = self._cluster, self._packet_for(saved.sent) if saved.sent else None
-        cluster.next_id, began, before = saved.id, cluster.now, len(cluster.steps)
+        cluster = self._cluster
+        packet = self._packet_for(saved.sent) if saved.sent else None
+        cluster.next_id = saved.id
+        began = cluster.now
+        before = len(cluster.steps)
         if packet is not None:
             cluster.deliver(packet)
         else:
@@ -185,16 +191,19 @@ class Follower:
 
     def _deliver_new_types(self) -> None:
         """The schedule cannot mean to lose messages that the earlier code did not have."""
-        cluster, left = self._cluster, MOST_ADDED
+        cluster = self._cluster
+        left = MOST_ADDED
         while cluster.fresh and left:
             packet = cluster.fresh.popleft()
             if packet.message.type_name not in self._schedule.types:
-                cluster.next_id, left = next(self._new_ids), left - 1
+                cluster.next_id = next(self._new_ids)
+                left = left - 1
                 cluster.deliver(packet)
 
     def _let_finish(self, step: SavedStep, began: int) -> None:
         """Wake the server from a short sleep, and go on waking a program whose timeout has not come yet."""
-        cluster, host = self._cluster, self._cluster.hosts.get(step.node)
+        cluster = self._cluster
+        host = self._cluster.hosts.get(step.node)
         end = cluster.now + self._timing.grace
         for _ in range(MOST_ADDED):
             timers = host.timers.values() if host else ()

@@ -66,7 +66,8 @@ class _Remembered(Guest):
     servers never do, and a process costs as much as fifty turns."""
 
     def __init__(self, guest: Guest, outputs: Transcript) -> None:
-        self._guest, self._outputs = guest, outputs
+        self._guest = guest
+        self._outputs = outputs
         self._skipped: list[Input] = []
 
     def react(self, given: Input) -> Output:

@@ -24,7 +24,8 @@ class Host:
     """A server with its timers and its disk."""
 
     def __init__(self, lives: Lives) -> None:
-        self.lives, self.name = lives, lives.name
+        self.lives = lives
+        self.name = lives.name
         self.server = Server(lives)
         self.status = self.server.status
         """The server's last status that was checked."""

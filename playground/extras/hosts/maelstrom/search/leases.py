@@ -14,11 +14,15 @@ class Leases:
     """Plays one run of this strategy. It needs a node that survives the loss of messages."""
 
     def __init__(self, driver: Driver) -> None:
-        self._driver, self._cluster = driver, driver.cluster
+        self._driver = driver
+        self._cluster = driver.cluster
         self._leader, self._rival = driver.rng.sample(driver.names, 2)
 
     def play(self) -> None:
-        driver, leader, rival, key = self._driver, self._leader, self._rival, self._driver.keys[0]
+        driver = self._driver
+        leader = self._leader
+        rival = self._rival
+        key = self._driver.keys[0]
         if not (driver.take_over(leader, driver.names) and driver.is_served(leader, driver.names, WRITE, key)):
             return
         others = [name for name in driver.names if name not in (leader, rival)]
@@ -51,7 +55,9 @@ class Leases:
 
     def _ask_the_deposed(self, unaware: list[str], key: int) -> None:
         """Read at the old leader: at once, after the replies under way, and after the `unaware` have answered again."""
-        driver, cluster, leader = self._driver, self._cluster, self._leader
+        driver = self._driver
+        cluster = self._cluster
+        leader = self._leader
         driver.read_at((leader,), key)
         for name in driver.names:
             first = next((packet for packet in cluster.links.get((name, leader), ()) if not packet.deliveries), None)

@@ -72,13 +72,16 @@ class Narrator:
         if node == SERVICES_NODE:
             scene.sent = [effect for effect in effects if type(effect) is Send]
             return
-        host, guest = cluster.hosts[node], cluster.hosts[node].server.guest
+        host = cluster.hosts[node]
+        guest = cluster.hosts[node].server.guest
         if guest is not None:
             scene.after = self.writer.attributes(guest.variables()) or scene.after
         timers = {name: timer for name, timer in host.timers.items() if name not in (HANDSHAKE, OTHERS)}
         scene.timers = {name: (timer.set_at, timer.latest) for name, timer in timers.items()}
         scene.overdue = [name for name in timers if name != WAKE and timers[name].latest < cluster.now - LENIENCE]
-        scene.status, scene.is_stalled, is_fenced = host.server.status, host.is_stalled, host.is_fenced
+        scene.status = host.server.status
+        scene.is_stalled = host.is_stalled
+        is_fenced = host.is_fenced
         for effect in effects:
             if isinstance(effect, Write):
                 scene.saved.append(name_on_disk(effect))

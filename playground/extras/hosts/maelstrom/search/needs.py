@@ -49,13 +49,15 @@ def needs_of(failed: Cluster, steps: list[Step], attempt: Attempt) -> Needs:
     left = Tolerance.only(_faults_in(failed))
     if not left.faults or failure_under(Tolerance.only(())):
         return Needs()
-    needed, reasons = list[str](), list[str]()
+    needed = list[str]()
+    reasons = list[str]()
     run: Cluster | None = failed
     while run is not None:  # Other faults may do as well: a very slow message is as good as a lost one.
         least = left.faults
         for fault in WORDS:
             if {fault} < least and (milder := failure_under(Tolerance.only(least - {fault}))):
-                least, run = least - {fault}, milder
+                least = least - {fault}
+                run = milder
         needed += sorted(least)
         reasons.append(_in_words(least, run, partial(failure_under, Tolerance.only(least))))
         left = Tolerance.only(left.faults - least)
@@ -97,7 +99,8 @@ def _faults_in(run: Cluster) -> set[str]:
 
 
 def _in_words(faults: set[str], run: Cluster, fails_with_delays_of: Callable[[float], object]) -> str:
-    words, delays = dict(WORDS), _delays(run) if "delays" in faults else {}
+    words = dict(WORDS)
+    delays = _delays(run) if "delays" in faults else {}
     if "loses" in faults:  # Only a message that cannot be lost can be made to arrive sooner.
         delays = {length: one for length, one in delays.items() if one.is_reliable}
     lengths = sorted(delays)
@@ -124,7 +127,8 @@ def _delays(run: Cluster) -> dict[int, Packet]:
 
 def _retake(steps: list[Step], keeps_times: bool, longest_delay: float, cluster: Cluster) -> None:
     """Take the steps. Where one would need a fault that is not allowed, first do what that fault has prevented."""
-    allows, spare_id = cluster.plan.tolerance, max((step.id for step in steps), default=0) + 1
+    allows = cluster.plan.tolerance
+    spare_id = max((step.id for step in steps), default=0) + 1
     for step in steps:
         cluster.next_id = spare_id + len(cluster.steps)
         timer = cluster.hosts[step.node].timers.get(step.timer) if step.kind == FIRE else None

@@ -13,8 +13,11 @@ class Packets:
     """Plays one run of this strategy, with the rates of faults that it draws at the start."""
 
     def __init__(self, driver: Driver) -> None:
-        self._driver, self._cluster, self._rng = driver, driver.cluster, driver.rng
-        allows, rate = driver.allows, driver.rate
+        self._driver = driver
+        self._cluster = driver.cluster
+        self._rng = driver.rng
+        allows = driver.allows
+        rate = driver.rate
         self._asks = rate(True, 0.05, 0.1, 0.25)
         self._cuts = rate(allows.loses, 0, 0.02, 0.05, 0.1)
         self._restarts = rate(allows.restarts, 0, 0, 0.02, 0.05)
@@ -32,7 +35,8 @@ class Packets:
         self._late: list[Packet] = []
 
     def play(self) -> None:
-        driver, is_watchful = self._driver, self._driver.chance(0.5)
+        driver = self._driver
+        is_watchful = self._driver.chance(0.5)
         for _ in range(self._rng.choice((40, 80, 160))):
             if driver.chance(self._cuts):
                 self._cut_off = self._rng.sample(driver.names, self._rng.randint(0, len(driver.names) // 2))
@@ -48,7 +52,8 @@ class Packets:
 
     def _strike(self) -> bool:
         """Perhaps inject a fault of a server, and say whether. A stalled disk only matters if the power fails soon."""
-        driver, rng = self._driver, self._rng
+        driver = self._driver
+        rng = self._rng
         stalled = [host.name for host in self._cluster.hosts.values() if host.is_fenced] if self._stalls else []
         if stalled and driver.chance(0.3):
             driver.restart(rng.choice(stalled))
@@ -68,7 +73,10 @@ class Packets:
         return True
 
     def _go_on(self) -> None:
-        driver, cluster, rng, late = self._driver, self._cluster, self._rng, self._late
+        driver = self._driver
+        cluster = self._cluster
+        rng = self._rng
+        late = self._late
         if driver.chance(self._asks / self._burst**2):
             self._ask()
         elif late and driver.chance((self._holds + self._copies + self._cuts) / 3):
@@ -90,7 +98,8 @@ class Packets:
 
     def _pass_a_packet(self) -> None:
         """Deliver the next packet that is neither lost nor held back."""
-        driver, fresh = self._driver, self._cluster.fresh
+        driver = self._driver
+        fresh = self._cluster.fresh
         while fresh:
             chosen = self._rng.choice(fresh) if driver.chance(self._shuffles) else fresh[0]
             packet = next(

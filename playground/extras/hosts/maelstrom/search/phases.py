@@ -13,8 +13,11 @@ class Phases:
     """Plays one run of this strategy. It needs a node that survives the loss of messages."""
 
     def __init__(self, driver: Driver) -> None:
-        self._driver, self._cluster, self._rng = driver, driver.cluster, driver.rng
-        allows, rate = driver.allows, driver.rate
+        self._driver = driver
+        self._cluster = driver.cluster
+        self._rng = driver.rng
+        allows = driver.allows
+        rate = driver.rate
         driver.copies = rate(allows.copies, 0, 0, 0, 0.7)
         self._stragglers = rate(allows.delays, 0, 0.5, 0.9)
         self._echoes = rate(allows.delays, 0, 0, 0.5)
@@ -22,10 +25,13 @@ class Phases:
         self._restarts = rate(allows.restarts, 0, 0, 0.3)
 
     def play(self) -> None:
-        driver, rng, majority = self._driver, self._rng, self._driver.majority
+        driver = self._driver
+        rng = self._rng
+        majority = self._driver.majority
         actors = rng.sample(driver.names, rng.choice((1, 2, 2, 2, 3)))
         for _ in range(len(actors) + rng.randint(1, 2)):
-            actor, began = rng.choice(actors), self._cluster.now
+            actor = rng.choice(actors)
+            began = self._cluster.now
             self._cluster.fresh.clear()
             driver.time_out(actor)
             if not self._cluster.fresh or driver.chance(0.3):

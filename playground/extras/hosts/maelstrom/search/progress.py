@@ -37,8 +37,11 @@ class Progress:
     """
 
     def __init__(self, cluster: Cluster, experience: Experience, patience: int) -> None:
-        self._cluster, self._experience, self._patience = cluster, experience, patience
-        self._clients, self._workload = cluster.clients, cluster.plan.settings.workload
+        self._cluster = cluster
+        self._experience = experience
+        self._patience = patience
+        self._clients = cluster.clients
+        self._workload = cluster.plan.settings.workload
         self._rng = Random(0)
         self._due: dict[tuple[str, str, Timer], int] = {}
         self._turn = 0
@@ -64,15 +67,18 @@ class Progress:
                 break
         until = cluster.now
         while len(cluster.steps) < steps and until < AGE:
-            self._last_step, until = steps, 2 * until + SECOND
+            self._last_step = steps
+            until = 2 * until + SECOND
             self._pass(until, lambda: False)
             self._demand_everything()
         if cluster.now < AGE and cluster.plan.tolerance.pauses and cluster.wait(AGE):
             self._demand_everything()
 
     def _await_rules(self) -> None:
-        cluster, unmet = self._cluster, self._cluster.shared.referee.unmet
-        place, began = len(cluster.steps), cluster.now
+        cluster = self._cluster
+        unmet = self._cluster.shared.referee.unmet
+        place = len(cluster.steps)
+        began = cluster.now
         self._last_step = place + LONGEST_WAIT
         if not self._pass(self._deadline(), lambda: not unmet()) and self._is_long(cluster.now - began):
             cluster.mark_calm(place, began)
@@ -87,13 +93,17 @@ class Progress:
 
     def _demand_everything(self) -> bool:
         """Raise `Stuck` unless all `_demands` are served. Returns False if there are none, or it cannot tell."""
-        cluster, demands, slowest = self._cluster, self._demands(), 0
+        cluster = self._cluster
+        demands = self._demands()
+        slowest = 0
         if not demands:
             return False
-        place, calm_since = len(cluster.steps), cluster.now
+        place = len(cluster.steps)
+        calm_since = cluster.now
         for kind, key in demands:
             began = cluster.now
-            is_served, waited = self._serve(kind, key), cluster.now - began
+            is_served = self._serve(kind, key)
+            waited = cluster.now - began
             if not is_served and not self._is_long(waited):  # Busy servers have used up the steps.
                 return False
             if not is_served:
@@ -132,8 +142,11 @@ class Progress:
 
     def _serve(self, kind: str, key: int) -> bool:
         """Whether a request of this kind succeeds in time. With none, a server must lead."""
-        cluster, worked, names = self._cluster, self._clients.worked, self._cluster.shared.members
-        before, end = worked[kind, key], self._deadline()
+        cluster = self._cluster
+        worked = self._clients.worked
+        names = self._cluster.shared.members
+        before = worked[kind, key]
+        end = self._deadline()
         self._last_step = len(cluster.steps) + LONGEST_WAIT
         if not kind:
             return self._pass(end, lambda: self._leader() is not None)
@@ -153,7 +166,8 @@ class Progress:
         return False
 
     def _leader(self) -> str | None:
-        hosts, members = self._cluster.hosts, self._cluster.shared.members
+        hosts = self._cluster.hosts
+        members = self._cluster.shared.members
         return next((name for name in members if hosts[name].server.status.role in LEADING), None)
 
     def _release_locks(self, is_impatient: bool) -> None:

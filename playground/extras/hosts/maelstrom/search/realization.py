@@ -51,7 +51,8 @@ def _cluster(spec: Spec, plan: Plan, setting: Setting, moves: Sequence[Move]) ->
     settings = replace(plan.settings, init=setting.init, attributes=plan.settings.mode == "class")
     service = replace(hosted(spec), settings=settings, client=CLIENT, special=(), members=())
     callers = max((NAMES.index(move.other) + 1 for move in moves if move.kind == ASK), default=1)
-    losses, draws = Counter[str](), []
+    losses = Counter[str]()
+    draws = []
     for move in moves:
         losses[move.node] += _loses_power(move)
         if _loses_power(move) and move.number:
@@ -77,7 +78,9 @@ class Stage:
     """Carries out the moves in one run of the simulator."""
 
     def __init__(self, run: Run, plan: Plan, moves: Sequence[Move]) -> None:
-        self._run, self._plan, self._moves = run, plan, moves
+        self._run = run
+        self._plan = plan
+        self._moves = moves
         self._nodes = run.session.spec.nodes
         self._director = Director(run.session, self._nodes)
         self._end = (moves[-1].at if moves else 0) + STEP
@@ -113,9 +116,11 @@ class Stage:
             self._director.postpone(node, name, self._end - timer.due)
 
     def _do(self, move: Move) -> None:
-        director, node = self._director, move.node
+        director = self._director
+        node = move.node
         if move.kind == DELIVER:
-            numbers, name = self._numbers.get((move.other, node), []), (move.other, node, move.number)
+            numbers = self._numbers.get((move.other, node), [])
+            name = (move.other, node, move.number)
             if not 0 <= move.number < len(numbers):
                 raise BadInput(f"{move.other} has not sent that many messages to {node}")
             self._wanted[name] -= 1

@@ -45,7 +45,8 @@ class Theme(NamedTuple):
 
 
 # Logs of different lengths are the hard case, and the later of two is seldom the shorter by chance.
-MANY, FEW = (1, 2, 2, 3, 3), (0, 1, 1, 1, 2)
+MANY = (1, 2, 2, 3, 3)
+FEW = (0, 1, 1, 1, 2)
 UNSEEN = (ALONE, MINORITY)
 
 NO_MAJORITIES = Theme(
@@ -83,15 +84,20 @@ class Rounds:
     """Plays one run of this strategy. It needs a node that survives the loss of messages."""
 
     def __init__(self, driver: Driver) -> None:
-        self._driver, self._cluster, self._rng = driver, driver.cluster, driver.rng
-        allows, rate = driver.allows, driver.rate
+        self._driver = driver
+        self._cluster = driver.cluster
+        self._rng = driver.rng
+        allows = driver.allows
+        rate = driver.rate
         themes = [CHANGES] * 3 + [CONFLICT] + [NO_MAJORITIES] * (4 if driver.majority > 2 else 0)
         themes += [AMNESIA] * 3 * allows.restarts + [ECHOES] * allows.delays
         self._theme = theme = self._rng.choice(themes)
         self._rivals = self._rng.sample(driver.names, 2) if driver.chance(0.85) else []
         """Two servers that take turns, since most bugs need one that comes back."""
-        self._restarts, self._unaware = rate(allows.restarts, *theme.restarts), rate(True, *theme.unaware)
-        self._echoes, self._loss = rate(allows.delays, *theme.echoes), rate(True, *theme.loss)
+        self._restarts = rate(allows.restarts, *theme.restarts)
+        self._unaware = rate(True, *theme.unaware)
+        self._echoes = rate(allows.delays, *theme.echoes)
+        self._loss = rate(True, *theme.loss)
         driver.copies = rate(allows.copies, *theme.copies)
         self._stalls = rate(allows.loses_power and bool(self._restarts), 0, 0, 0, 0.5)
         self._has_stragglers = allows.delays and driver.chance(0.7)
@@ -106,12 +112,15 @@ class Rounds:
         self._audience: list[str] = []
 
     def play(self) -> None:
-        driver, rng, script = self._driver, self._rng, self._theme.script
+        driver = self._driver
+        rng = self._rng
+        script = self._theme.script
         if driver.needs_a_leader() and driver.chance(0.8):
             self._first_phase = 0
         count = rng.choice(self._theme.rounds)
         for number in range(count):
-            actor, choices = self._actor(number), script[min(number, len(script) - 1)]
+            actor = self._actor(number)
+            choices = script[min(number, len(script) - 1)]
             requests = rng.choice(choices.requests)
             if self._goes_on_unaware(actor):
                 self._act(actor, Round((ALL, ALL, ALL, MINORITY, MAJORITY), FEW))
@@ -161,10 +170,12 @@ class Rounds:
 
     def _act(self, actor: str, choices: Round) -> None:
         """The actor gets requests, and repeats itself, while a group hears it."""
-        driver, rng = self._driver, self._rng
+        driver = self._driver
+        rng = self._rng
         audience = self._choose_audience(actor, rng.choice(choices.audience))
         self._stall(audience)
-        earlier, newest = list(self._cluster.fresh), self._cluster.clients.newest
+        earlier = list(self._cluster.fresh)
+        newest = self._cluster.clients.newest
         for _ in range(rng.choice(choices.requests)):
             driver.ask(actor, WRITE if driver.workload == "lin-kv" and driver.chance(0.5) else "")
         if driver.leads(actor) is None and driver.chance(0.9):
@@ -194,7 +205,8 @@ class Rounds:
 
     def _choose_audience(self, actor: str, size: int) -> list[str]:
         """Who hears the actor: by preference its rival, those that have not voted, or those that have restarted."""
-        rivals, bystanders = self._rivals, self._outside(self._rivals, self._voters)
+        rivals = self._rivals
+        bystanders = self._outside(self._rivals, self._voters)
         preferences: list[Sequence[Collection[str]]] = [(bystanders, self._outside(rivals)), (self._outside(rivals),)]
         if self._theme is AMNESIA:
             preferences = [preferences[0]] * 4 + [(self._restarted,), ()]

@@ -46,7 +46,9 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import Counterexample, Searched
 from playground.session.spec import Spec
 
-OF_A_CLASS, IN_A_SANDBOX, OF_A_PROGRAM = (5_000, 60_000), (5_000, 30_000), (2_000, 12_000)
+OF_A_CLASS = (5_000, 60_000)
+IN_A_SANDBOX = (5_000, 30_000)
+OF_A_PROGRAM = (2_000, 12_000)
 """The steps of a batch, and the turns that it may spend on shrinking. A sandbox would end a much longer one."""
 AFTER_AN_EDIT = 2_000
 """The turns for shrinking an earlier failure that has needed further steps."""
@@ -63,7 +65,8 @@ CHANCES = 3
 SMALL_LOGS = (1, 2, 3)
 """Values of `max_log`. A run is over long before a log reaches the usual ones."""
 MOST_DOUBTS = 3
-SHRINKING_ENDS, TELLING_ENDS = 0.35, 0.7
+SHRINKING_ENDS = 0.35
+TELLING_ENDS = 0.7
 """Shares of the time between the end of the runs and the caller's deadline. The simulator gets the rest."""
 LASTING = 2 * SECOND
 TARGETS = ("availability", "messages_per_operation", "median_latency", "max_latency", "disk_bytes")
@@ -146,7 +149,10 @@ class Findings:
     """
 
     def __init__(self, spec: Spec, plan: Plan, sources: tuple[str, ...], kinds: Sequence[str] = ()) -> None:
-        self._spec, self._plan, self._sources, self._kinds = spec, plan, sources, kinds
+        self._spec = spec
+        self._plan = plan
+        self._sources = sources
+        self._kinds = kinds
         self._tally = Tally()
         self._failure: Counterexample | None = None
         self._found_at = self._cost = 0
@@ -196,7 +202,8 @@ class Findings:
             self._doubts.append(unrepeated(fact, self._sources))
             return
         if has_failed:
-            self._found_at, self._cost = self._found_at or self._turns, self._cost or self._tally.effort
+            self._found_at = self._found_at or self._turns
+            self._cost = self._cost or self._tally.effort
             self._failure = self._failure_of(lead, run)
         else:  # The simulator has other timers and clients after the faults, and may be more patient.
             fact = f"in one run, {visible_sentence(lead.sentence)}; in the simulator the cluster then recovered"
@@ -237,13 +244,15 @@ class Findings:
         return more < CHANCES * self._cost or self._turns >= self._found_at + more
 
     def so_far(self) -> Searched:
-        tally, evidence = self._tally, evidence_of(self._plan, self._tally, self._doubts[:1])
+        tally = self._tally
+        evidence = evidence_of(self._plan, self._tally, self._doubts[:1])
         return Searched(tally.effort, self._failure, tally.counts, tally.cpu_seconds, evidence)
 
 
 def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, sizes: tuple[int, ...]) -> Plan:
     """What a search of this scenario may do. Raises BadInput if `faults` names an unknown one."""
-    spec, service = scenario.spec, hosted(scenario.spec).name
+    spec = scenario.spec
+    service = hosted(scenario.spec).name
     unset = {name: getattr(MaelstromSettings(), name) for name in TARGETS}
     settings = replace(settings_of(spec), **unset, duplicates="never")
     tolerance = Tolerance.of(_kinds(scenario, faults))

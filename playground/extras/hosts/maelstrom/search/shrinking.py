@@ -107,7 +107,8 @@ class Shrinker:
     """Shrinks one failure by trying variants of its steps. Call `shrink` once."""
 
     def __init__(self, failing: Failing, attempt: Attempt, effort: int) -> None:
-        self.best, self._attempt = failing, attempt
+        self.best = failing
+        self._attempt = attempt
         self.effort = effort
         """How many turns all further attempts may take."""
         self._tidying = effort // TIDYING
@@ -190,7 +191,8 @@ class Shrinker:
 
 def families(firsts: Sequence[Step], steps: Sequence[Step]) -> set[int]:
     """The ids of the first steps, and of all that their messages set off."""
-    found, busy_until = {step.id for step in firsts}, dict[str, int]()
+    found = {step.id for step in firsts}
+    busy_until = dict[str, int]()
     for step in steps:
         goes_on = step.timer == WAKE and step.at <= busy_until.get(step.node, -1)
         if goes_on or (step.packet is not None and step.packet.cause in found):
@@ -209,7 +211,9 @@ def causes(steps: list[Step], finding: Finding) -> list[Step]:
         *(part.ended_at or part.invoked_at for part in operations),
     ]
     places = (bisect_right(steps, at, key=attrgetter("at")) for at in times if at is not None)
-    needed, nodes, kept = {steps[place - 1].id for place in places if place}, {""}, []
+    needed = {steps[place - 1].id for place in places if place}
+    nodes = {""}
+    kept = []
     for step in reversed(steps):
         if step.id in needed or step.node in nodes or step.kind == MEMBERS:
             kept.append(step)
@@ -240,7 +244,8 @@ def _simpler_requests(request: Request) -> list[Request]:
 
 def _renumbered(steps: list[Step]) -> list[Step]:
     """The same steps with consecutive values."""
-    values, found = count(FIRST_VALUE), []
+    values = count(FIRST_VALUE)
+    found = []
     for step in steps:
         if (request := step.request) is not None:
             parts = tuple((kind, key, 0 if kind == READ else next(values)) for kind, key, _ in request.parts)

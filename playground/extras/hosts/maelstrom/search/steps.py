@@ -12,7 +12,13 @@ from playground.extras.hosts.maelstrom.client import Call
 from playground.extras.hosts.maelstrom.search.clients import Request
 from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
 
-DELIVER, FIRE, ASK, RESTART, STALL, WAIT, CALM = "deliver", "fire", "ask", "restart", "stall", "wait", "calm"
+DELIVER = "deliver"
+FIRE = "fire"
+ASK = "ask"
+RESTART = "restart"
+STALL = "stall"
+WAIT = "wait"
+CALM = "calm"
 MEMBERS = "members"
 STEP = 100
 """Virtual microseconds between two steps."""

@@ -75,16 +75,20 @@ class Story:
         faults = trace.needed_faults()
         latest = dict(self._boots)
         for scene, entry in zip(trace.scenes, trace.entries, strict=True):
-            step, packet = scene.step, None if scene.to_itself else scene.step.packet
+            step = scene.step
+            packet = None if scene.to_itself else scene.step.packet
             if step.kind not in (STALL, MEMBERS):  # These steps have no turn, so their scenes have no attributes.
                 latest[scene.node] = scene
             state = latest[scene.node]
             if scene.to_itself:
-                source, sent_in = scene.node, entry.first - 1
+                source = scene.node
+                sent_in = entry.first - 1
             elif packet:
-                source, sent_in = packet.source, trace.number(packet.sent_at)
+                source = packet.source
+                sent_in = trace.number(packet.sent_at)
             else:
-                source, sent_in = step.client, 0
+                source = step.client
+                sent_in = 0
             message = scene.to_itself or (packet and packet.message)
             request_or_timer = step.call.request if step.call else step.timer
             lost = [*trace.never_delivered(entry.first, scene)] if trace.may_need("loses") else []

@@ -134,17 +134,20 @@ class Trace:
         step = scene.step
         entry = Entry(number, number, nodes=[scene.node], effects=self.effects(scene), printed=scene.printed)
         if scene.to_itself is not None:
-            entry.what, entry.sources = self._message(scene.to_itself), ["itself"]
+            entry.what = self._message(scene.to_itself)
+            entry.sources = ["itself"]
         elif step.packet is not None:
             message = step.packet.message
-            entry.nodes, entry.what = [message.dest or scene.node], self._message(message)
+            entry.nodes = [message.dest or scene.node]
+            entry.what = self._message(message)
             entry.sources = [message.src if step.packet.source == SERVICES_NODE else step.packet.source]
             if mark := self.mark(number, step.packet):
                 sent_in = self.number(step.packet.sent_at)
                 sent = f"step {sent_in}" if sent_in else "the start"
                 entry.mark = f"AGAIN (a duplicate from {sent})" if mark == "copy" else f"LATE (from {sent})"
         elif step.kind == ASK:
-            entry.what, entry.sources = self.request(step), [step.client]
+            entry.what = self.request(step)
+            entry.sources = [step.client]
         else:
             entry.what = self._happening(scene)
         if self._shows_time and step.kind in (FIRE, ASK, RESTART) and scene.to_itself is None:

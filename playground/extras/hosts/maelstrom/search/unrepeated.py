@@ -43,7 +43,8 @@ def unrepeated(fact: str, sources: Iterable[str]) -> Remark:
 def _called(source: str) -> Iterator[str]:
     """The full names of the functions that the source calls, however it has imported them."""
     with suppress(SyntaxError, ValueError, RecursionError):
-        parts, imported = [*ast.walk(ast.parse(source))], dict[str, str]()
+        parts = [*ast.walk(ast.parse(source))]
+        imported = dict[str, str]()
         for part in parts:
             if isinstance(part, ast.Import | ast.ImportFrom):
                 package = f"{part.module}." if isinstance(part, ast.ImportFrom) else ""

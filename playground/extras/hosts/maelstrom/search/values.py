@@ -14,7 +14,8 @@ from playground.checks.histories.history import Operation
 from playground.extras.hosts.maelstrom.workloads import json_of
 from playground.extras.hosts.variables.copies import fields_of
 
-DEEPEST, MOST_ITEMS = 7, 200
+DEEPEST = 7
+MOST_ITEMS = 200
 LONGEST = 76
 """Characters of a value in a message."""
 LONGEST_CHANGE = 200
@@ -38,7 +39,8 @@ class Writer:
     """Writes a user's values briefly. It knows the workload's requests, which servers put into logs and messages."""
 
     def __init__(self, requests: Mapping[str, Rpc], shows_keys: bool) -> None:
-        self._requests, self._shows_keys = requests, shows_keys
+        self._requests = requests
+        self._shows_keys = shows_keys
 
     def attributes(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """A copy of a server's attributes that later turns cannot change."""
@@ -198,5 +200,6 @@ def _in_common(one: Sequence[Any], other: Sequence[Any]) -> int:
 def _differing(whole: str, other: str) -> str:
     """The text without most of the beginning and the end that it shares with the other."""
     same = _in_common(whole, other)
-    start, tail = max(0, same - CONTEXT), max(0, _in_common(whole[same:][::-1], other[same:][::-1]) - CONTEXT)
+    start = max(0, same - CONTEXT)
+    tail = max(0, _in_common(whole[same:][::-1], other[same:][::-1]) - CONTEXT)
     return f"{'…' * bool(start)}{short(whole[start : len(whole) - tail], LONGEST_CHANGE)}{'…' * bool(tail)}"

@@ -10,7 +10,8 @@ from playground.extras.hosts.maelstrom.search.steps import Packet
 from playground.extras.hosts.maelstrom.search.values import changes, result_of
 from playground.io.wording import listed
 
-LONGEST_ATTRIBUTE, MOST_ATTRIBUTES = 30, 8
+LONGEST_ATTRIBUTE = 30
+MOST_ATTRIBUTES = 8
 NO_RETRIES = (
     "No server has ever set a timer, so nothing repeats a lost message. If your algorithm assumes that none is lost, "
     "add --with faults=none."
@@ -26,7 +27,10 @@ class Standstill:
     def __init__(self, cluster: Cluster, narrator: Narrator, since: int, kind: str, when: Callable[[int], str]):
         asks = (step for step in cluster.steps if step.at > since and step.request and step.request.kind == kind)
         self._last_asks = {step.node: step for step in asks}
-        self._cluster, self._narrator, self._since, self._when = cluster, narrator, since, when
+        self._cluster = cluster
+        self._narrator = narrator
+        self._since = since
+        self._when = when
         self._packets = sorted(cluster.links.packets(), key=_sent_at)
 
     def waits(self) -> Iterator[tuple[str, str]]:

@@ -29,7 +29,8 @@ ON_REQUEST = safety.GUARANTEES | {SAME_APPLIED: "all programs print the same val
 """The checks that a run has only if a setting asks for them."""
 GUARANTEES |= ON_REQUEST
 
-PROMISE, HEARTBEAT = "promise", "heartbeat"
+PROMISE = "promise"
+HEARTBEAT = "heartbeat"
 """The kinds of `Seen` for what programs state, and for a line that was taken to repeat that its program has a lock."""
 RECORDS_PROCESSED = "records processed"
 """The name of one of the first kind."""

@@ -22,7 +22,8 @@ class Applied:
         self._comparisons += first.node != report.node
         if known != value:
             values = f'{first.node} applied "{brief(known)}", but {report.node} applied "{brief(value)}"'
-            nodes, leads = tuple(dict.fromkeys((report.node, first.node))), (report.lead, first.lead)
+            nodes = tuple(dict.fromkeys((report.node, first.node)))
+            leads = (report.lead, first.lead)
             self._findings.add(SAME_APPLIED, f"at index {brief(index)}, {values}", nodes, leads=leads)
 
     def seen(self) -> tuple[Seen, ...]:

@@ -91,14 +91,21 @@ class PromiseChecker:
     """The `Checker` of the promises. `clients` are the client nodes."""
 
     def __init__(self, world: World, service: str, settings: PromiseSettings, clients: tuple[str, ...]) -> None:
-        self._world, self._service, self._settings = world, service, settings
-        self._reader, self._findings = LineReader(settings), Findings(world)
+        self._world = world
+        self._service = service
+        self._settings = settings
+        self._reader = LineReader(settings)
+        self._findings = Findings(world)
         self.records = Records(self._findings, settings.exactly_once, settings.in_order)
         self._locks = Locks(self._findings, lines_repeat=bool(settings.acquired))
         self._rivals = Rivals(self._findings, settings.released)
-        self._leaders, self.lives, self._calls = Leaders(self._findings), Lives[Activity](world, service), Requests()
-        self._faults, self._elections = Disturbances(), Elections()
-        self._steps, self._raft = Steps(world, self._take_step), RaftChecks(self._findings, settings)
+        self._leaders = Leaders(self._findings)
+        self.lives = Lives[Activity](world, service)
+        self._calls = Requests()
+        self._faults = Disturbances()
+        self._elections = Elections()
+        self._steps = Steps(world, self._take_step)
+        self._raft = RaftChecks(self._findings, settings)
         self._applied = Applied(self._findings)
         self.names = (*NAMES, *settings.requested_checks)
         programs = [node for node in world.names if self._view(node, "program")]
@@ -193,7 +200,8 @@ class PromiseChecker:
                 self._end(node)
 
     def _take_turn(self, turn: Turn) -> None:
-        node, activity = turn.node, self.lives.follow(turn.node)
+        node = turn.node
+        activity = self.lives.follow(turn.node)
         if activity is not None and len(activity.claims.made) > (taken := self._claims_taken.get(activity, 0)):
             self._claims_taken[activity] = len(activity.claims.made)
             for (term, leader), line in list(activity.claims.made.items())[taken:]:
@@ -235,7 +243,8 @@ class PromiseChecker:
 
     def _take(self, statement: Statement, report: Report) -> None:
         kind, subject, holds, detail = statement
-        node, at = report.node, report.at
+        node = report.node
+        at = report.at
         match kind:
             case "always" if not holds:
                 explained = f": {detail}" if detail else ""
@@ -261,7 +270,8 @@ class PromiseChecker:
     def _enter(self, statement: Statement, report: Report) -> None:
         """Take a statement about a record, an index or a lock."""
         kind, subject, _, detail = statement
-        node, at = report.node, report.at
+        node = report.node
+        at = report.at
         match kind:
             case "acknowledged":
                 self.records.send(subject, detail, (node, self._world.node(node).life))
@@ -337,7 +347,8 @@ class PromiseChecker:
             self._report_stall(lost)
 
     def _listen(self, now: int) -> None:
-        before, self._heard = self._heard, self.lives.heard()
+        before = self._heard
+        self._heard = self.lives.heard()
         for node in self._endless:
             if self._heard[node] > before[node]:
                 self._signs.give(Sign(MESSAGE, node if self._settings.talking == "all" else ""), Report(node, now))
@@ -380,7 +391,8 @@ class PromiseChecker:
             if last is None:
                 yield sign, Debt(PROGRESS, f"{sign.missing} at all", givers, 0, f"{sign.which} never")
             else:
-                sentence, leads = f"{sign.missing} since {last.at / 1e6:.3f} s", (last.lead,) if last.line else ()
+                sentence = f"{sign.missing} since {last.at / 1e6:.3f} s"
+                leads = (last.lead,) if last.line else ()
                 yield sign, Debt(PROGRESS, sentence, givers, last.at, sign.which, leads)
 
     def _leader_owed(self) -> Debt | None:
@@ -489,7 +501,8 @@ class PromiseChecker:
 
     def summary(self) -> str:
         """What the programs have stated, so that a reader sees whether the checks had anything to check."""
-        records, parts = self.records, []
+        records = self.records
+        parts = []
         if records.acknowledged or records.processed:
             parts += [
                 f"{counted(len(records.acknowledged), 'record')} acknowledged",
@@ -525,11 +538,10 @@ class ProgramWatcher:
     sees_all = True
 
     def __init__(self, world: World, service: str, settings: PromiseSettings, clients: tuple[str, ...]) -> None:
-        self._world, self._service = world, service
-        self._crashes, self._promises = (
-            NoCrash(world, service, bool(getattr(settings, "restart", 0))),
-            PromiseChecker(world, service, settings, clients),
-        )
+        self._world = world
+        self._service = service
+        self._crashes = NoCrash(world, service, bool(getattr(settings, "restart", 0)))
+        self._promises = PromiseChecker(world, service, settings, clients)
         self.rules = NoCrash.rules + len(self._promises.names)
         self._looked_at = 0
 

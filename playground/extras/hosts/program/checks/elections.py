@@ -8,7 +8,8 @@ from algorithms.units import SECOND
 from playground.extras.hosts.variables.safety import Step
 
 RUNAWAY = "runaway terms"
-TERMS, WITHIN = 100, 2 * SECOND
+TERMS = 100
+WITHIN = 2 * SECOND
 """No election timeout is so short that this many terms begin in this time."""
 
 

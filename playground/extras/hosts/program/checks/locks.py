@@ -35,7 +35,8 @@ class Locks:
     """
 
     def __init__(self, findings: Findings, lines_repeat: bool) -> None:
-        self._findings, self._lines_repeat = findings, lines_repeat
+        self._findings = findings
+        self._lines_repeat = lines_repeat
         self._held: list[Tenure] = []
         self.acquisitions = 0
         self.heartbeats = 0
@@ -51,7 +52,8 @@ class Locks:
         self.acquisitions += 1
         self._held.append(new)
         if old := next((old for old in same if old.clashes_with(new)), None):
-            taker, holder = new.report, old.report
+            taker = new.report
+            holder = old.report
             lock = new.lock_in_words
             token = f' with the same token "{brief(new.token)}"' if new.token and old.token else ""
             sentence = f"{taker.node} took {lock}, which {holder.node} has held{token} since {holder.at / 1e6:.3f} s"
@@ -85,7 +87,8 @@ class Rivals:
     """
 
     def __init__(self, findings: Findings, released: str) -> None:
-        self._findings, self._released = findings, released
+        self._findings = findings
+        self._released = released
         self._inside: dict[tuple[str, str], dict[int, Tenure]] = {}
         """By node and lock, and by task: who has claimed it since its last release."""
         self._left_behind: dict[tuple[str, str], dict[int, Overlap]] = {}
@@ -122,7 +125,8 @@ class Rivals:
         return [(owner, name) for owner, name in self._left_behind if owner == node and lock in ("", name)]
 
     def _report(self, overlap: Overlap) -> None:
-        holder, taker = overlap.first.report, overlap.second.report
+        holder = overlap.first.report
+        taker = overlap.second.report
         taking = f"a thread or task of {taker.node} took {overlap.first.lock_in_words} at {taker.at / 1e6:.3f} s"
         sentence = f"{taking}, which another had held since {holder.at / 1e6:.3f} s"
         self._findings.add(ONE_HOLDER, sentence, (taker.node,), leads=(taker.lead, holder.lead))

@@ -12,7 +12,9 @@ class Records:
     """Adds what it finds at once to `findings`. Whether a record is lost or only late is for the caller to say."""
 
     def __init__(self, findings: Findings, exactly_once: bool, in_order: bool) -> None:
-        self._findings, self._exactly_once, self._in_order = findings, exactly_once, in_order
+        self._findings = findings
+        self._exactly_once = exactly_once
+        self._in_order = in_order
         self.acknowledged: dict[str, Report] = {}
         self.processed: dict[str, Report] = {}
         """The first time for each record."""
@@ -52,7 +54,8 @@ class Records:
                 nodes = tuple(dict.fromkeys((report.node, first.node)))
                 self._findings.add(AT_MOST_ONCE, sentence, nodes, leads=(report.lead, first.lead))
             return
-        self.processed[record], self._turn[record] = report, len(self._turn)
+        self.processed[record] = report
+        self._turn[record] = len(self._turn)
         self.waiting.pop(record, None)
         self._compare(self._before.get(record, ""))
         self._compare(record)

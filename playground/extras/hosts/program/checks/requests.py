@@ -17,7 +17,8 @@ class Requests:
 
     def __init__(self) -> None:
         self._open: dict[tuple[str, int], str] = {}
-        self._made, self._succeeded = Counter[str](), Counter[str]()
+        self._made = Counter[str]()
+        self._succeeded = Counter[str]()
         self._reasons: dict[str, str] = {}
         """Why the last one that has not succeeded has ended."""
 

@@ -38,7 +38,9 @@ class Rules:
     """Applies the rules whenever an update is complete, once each of the `servers` has variables."""
 
     def __init__(self, findings: Findings, path: str, servers: tuple[str, ...]) -> None:
-        self._findings, self._servers, self._starts = findings, servers, dict.fromkeys(servers, 0)
+        self._findings = findings
+        self._servers = servers
+        self._starts = dict.fromkeys(servers, 0)
         self._midway: set[str] = set()
         load = partial(_loaded, path, read_text(path))
         self._referee = Referee(Declared(tuple(rule.statement for rule in load().rules.values())), load, [servers])

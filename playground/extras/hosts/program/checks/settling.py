@@ -16,7 +16,8 @@ class PromiseSettling:
     """Waits for the promises after all faults have ended, and then for `rest`."""
 
     def __init__(self, session: Running, service: str, rest: Settling) -> None:
-        self._world, self._rest = session.world, rest
+        self._world = session.world
+        self._rest = rest
         checker = checker_of(session.world, service)
         self._reasons = self._waiting(checker) if checker else iter(())
         self._reason = ""

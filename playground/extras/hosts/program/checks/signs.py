@@ -7,7 +7,9 @@ from typing import NamedTuple
 from playground.extras.hosts.program.checks.statements import Report
 from playground.io.escaping import brief
 
-LINE, ANSWER, MESSAGE = "line", "answer", "message"
+LINE = "line"
+ANSWER = "answer"
+MESSAGE = "message"
 
 
 class Sign(NamedTuple):

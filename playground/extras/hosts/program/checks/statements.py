@@ -55,7 +55,8 @@ class LineReader:
         kinds = ("never", "eventually", "sometimes", "progress")
         self._of_lines = [(kind, re.compile(text)) for kind in kinds for text in getattr(settings, kind)]
         self._applied = re.compile(settings.applied) if settings.applied else None
-        self._guessed, self._harmless = settings.guessed, settings.harmless
+        self._guessed = settings.guessed
+        self._harmless = settings.harmless
 
     def read(self, line: str, is_traceback: bool = False, level: str = "") -> Iterator[Statement]:
         """A traceback quotes source code, such as `print("sent", job)`, which says nothing of records or progress."""

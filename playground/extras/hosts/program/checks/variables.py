@@ -32,7 +32,8 @@ class Steps:
     """Calls `take` after each turn that has changed a program's variables."""
 
     def __init__(self, world: World, take: Callable[[Step], object]) -> None:
-        self._world, self._take = world, take
+        self._world = world
+        self._take = take
         self._latest: dict[str, Reading] = {}
         self._settled: dict[tuple[str, int, int], Reading] = {}
         """By node, its life and the start of its program in that life."""
@@ -40,11 +41,13 @@ class Steps:
     def observe(self, seen: Observation) -> None:
         if type(seen) is not Turn:
             return
-        node, machine = seen.node, machine_on(self._world, seen.node, seen.service)
+        node = seen.node
+        machine = machine_on(self._world, seen.node, seen.service)
         if not isinstance(machine, ProgramMachine) or not machine.reading.copies:
             return
         if (reading := machine.reading) is not self._latest.get(node):
-            self._latest[node], process = reading, (node, self._world.node(node).life, machine.starts)
+            self._latest[node] = reading
+            process = (node, self._world.node(node).life, machine.starts)
             sends = (effect for effect in seen.effects if type(effect) is Send)
             receivers = frozenset(send.target for send in sends if isinstance(send.message, Data | Datagram))
             self._take(Step(seen.at, node, reading, self._settled.get(process, Reading()), receivers))
@@ -56,8 +59,10 @@ class RaftChecks:
     """The checks that the settings `consensus` and `commit_index` switch on. Leaders are compared in `leaders`."""
 
     def __init__(self, findings: Findings, settings: PromiseSettings) -> None:
-        self._findings, self._has_logs = findings, bool(settings.commit_index)
-        self._votes, self._logs = Votes(), Logs(settings.commit_index)
+        self._findings = findings
+        self._has_logs = bool(settings.commit_index)
+        self._votes = Votes()
+        self._logs = Logs(settings.commit_index)
         self.names = settings.raft_checks
 
     def take(self, step: Step) -> None:
@@ -77,7 +82,8 @@ class RaftChecks:
 
     def _about_snapshots(self) -> Evidence:
         """Any run may show the snapshots that explain the doubts of all."""
-        doubt, has_snapshots = self._logs.doubt, self._logs.has_snapshots
+        doubt = self._logs.doubt
+        has_snapshots = self._logs.has_snapshots
         shown = Seen("snapshot", "runs with a snapshot", int(has_snapshots))
         if doubt is None or any(map(self._findings.count, OF_LOGS)):
             return Evidence(seen=(shown,) * has_snapshots)

@@ -52,7 +52,8 @@ def _ask(text: str) -> str:
     """What the program has written since the last prompt comes first."""
     global _shown
     calls = SCHEDULER.calls[_shown[1] if _shown[0] == SCHEDULER.now else 0 :]
-    _shown, written = (SCHEDULER.now, len(SCHEDULER.calls)), ""
+    _shown = (SCHEDULER.now, len(SCHEDULER.calls))
+    written = ""
     for call in calls:
         if isinstance(call, Print | Piped):
             written += f"{call.line}\n" if isinstance(call, Print) else call.data.decode(errors="replace")

@@ -23,8 +23,10 @@ UPTIME = 100_000_000_000
 FREE_READINGS = 5_000
 """A thread that reads a clock so often at one instant is waiting for it to move, and has to pause."""
 
-_readings, _read_at = count(), 0
-_readings_differ, _latest = False, -1
+_readings = count()
+_read_at = 0
+_readings_differ = False
+_latest = -1
 """In the first edition, only the readings of Maelstrom's nodes differ."""
 _processor_readings = count(1)
 _was_wall_read = False
@@ -46,7 +48,8 @@ def _count_reading() -> int:
 def _count_in_first_edition() -> int:
     global _readings, _read_at, _latest
     if _read_at != SCHEDULER.now:
-        _readings, _read_at = count(), SCHEDULER.now
+        _readings = count()
+        _read_at = SCHEDULER.now
     elif next(_readings) >= FREE_READINGS:
         SCHEDULER.pause()
     if not _readings_differ:
@@ -141,7 +144,8 @@ def install() -> None:
     remove(time, "pthread_getcpuclockid")
     for name in ("localtime", "gmtime", "ctime"):
         replace(time, name, _of_now(getattr(time, name)))
-    strftime, asctime = time.strftime, time.asctime
+    strftime = time.strftime
+    asctime = time.asctime
     replace(time, "strftime", lambda pattern, moment=None: strftime(pattern, moment or time.localtime()))
     replace(time, "asctime", lambda moment=None: asctime(moment or time.localtime()))
     _set_class_method(datetime.datetime, "now", _now)

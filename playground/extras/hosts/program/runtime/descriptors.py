@@ -15,7 +15,11 @@ from playground.extras.hosts.program.runtime.scheduler import SCHEDULER, Strand
 from playground.extras.hosts.program.runtime.stand_ins import failure, remove, replace, would_block
 from playground.extras.hosts.program.runtime.switches import at_io
 
-READABLE, WRITABLE, FAILED, HUNG_UP, PEER_ENDED = 1, 4, 8, 16, 0x2000
+READABLE = 1
+WRITABLE = 4
+FAILED = 8
+HUNG_UP = 16
+PEER_ENDED = 0x2000
 """As `select.POLLIN` and its like."""
 FIRST = 10_000
 """No real descriptor has such a number, so code in C that is given one gets an error."""
@@ -79,7 +83,8 @@ class Description:
 
         A signal does interrupt the call. If the handler closes the socket, Python's next attempt gets EBADF.
         """
-        me, self.closed_by = SCHEDULER.current, None
+        me = SCHEDULER.current
+        self.closed_by = None
         self.references += 1
         try:
             is_ready = SCHEDULER.wait(lambda: self.events & events or self.closed_by is me, timeout)
@@ -197,7 +202,8 @@ def _install_fcntl() -> None:
         _locks.pop(description, None)
         if operation & fcntl.LOCK_UN:
             return
-        inode, is_exclusive = description.status().st_ino, bool(operation & fcntl.LOCK_EX)
+        inode = description.status().st_ino
+        is_exclusive = bool(operation & fcntl.LOCK_EX)
 
         def is_free() -> bool:
             return not any(other == inode and (is_exclusive or excludes) for other, excludes in _locks.values())

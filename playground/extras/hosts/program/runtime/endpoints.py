@@ -124,7 +124,8 @@ class Endpoint(Description):
         if self.type == SOCK_STREAM and _time_wait.get(place, 0) > SCHEDULER.now:
             SCHEDULER.calls.append(StillInUse(place))
             raise failure(errno.EADDRINUSE)
-        self.local, self._place = address, place
+        self.local = address
+        self._place = place
         _bound.setdefault((self.type, place), []).insert(0, self)
         if self.type == SOCK_STREAM and self.family == AF_INET and not EDITION.is_first:
             self._lingers = not (self.is_set(SO_REUSEADDR) or self.is_set(SO_REUSEPORT))
@@ -232,7 +233,8 @@ class Stream(Endpoint):
         self.number = 0
         """The machine's name for it, if it leads to another node."""
         self.is_established = self.is_ending = self.has_peer_ended = self.is_released = self.resets = False
-        self._room, self._taken = WINDOW, 0
+        self._room = WINDOW
+        self._taken = 0
         self._keeps_port = False
         self.events = WRITABLE | HUNG_UP
 
@@ -295,7 +297,8 @@ class Stream(Endpoint):
             self._dial(node, port)
         elif (listener := self._neighbour(address)) is not None and listener.backlog is not None:
             accepted = Stream(self.family)
-            accepted.local, accepted.peer = address, self.local
+            accepted.local = address
+            accepted.peer = self.local
             self.join(accepted)
             listener.admit(accepted)
         elif self.family == AF_INET and address[1] in _forwarded:
@@ -336,12 +339,16 @@ class Stream(Endpoint):
             is_on, idle, interval, count = (
                 int.from_bytes(each, sys.byteorder) if isinstance(each, bytes) else int(each) for each in values
             )
-            idle, interval = max(1, idle) * 1_000_000, max(1, interval) * 1_000_000
+            idle = max(1, idle) * 1_000_000
+            interval = max(1, interval) * 1_000_000
             SCHEDULER.calls.append(SetKeepAlive(self.number, idle if is_on else 0, interval, count))
 
     def join(self, other: Stream) -> None:
         """Make the two the ends of one connection."""
-        self.twin, other.twin, self.is_established, other.is_established = other, self, True, True
+        self.twin = other
+        other.twin = self
+        self.is_established = True
+        other.is_established = True
         self.refresh()
         other.refresh()
 
@@ -379,7 +386,8 @@ class Stream(Endpoint):
         """Linux reports why a connection broke only once. After that, reads find its end and writes a broken pipe."""
         error = self.error
         if error and self.is_established and not EDITION.is_first:
-            self.error, self.has_peer_ended = errno.EPIPE, True
+            self.error = errno.EPIPE
+            self.has_peer_ended = True
         return error
 
     def _make_room(self) -> None:
@@ -454,7 +462,8 @@ class Stream(Endpoint):
     def release(self) -> None:
         """Bytes that stay unread turn the close into a reset (RFC 2525)."""
         super().release()
-        self.is_released, is_reset = True, self.resets or bool(self.unread)
+        self.is_released = True
+        is_reset = self.resets or bool(self.unread)
         if not is_reset:
             self._enter_time_wait()
         for each in self.backlog or ():
@@ -500,7 +509,8 @@ class Mailbox(Endpoint):
                 raise failure(errno.ENOENT)
             receiver.take(data, self.local)
             return len(data)
-        host, port = HOSTS.address_of(address[0]), address[1]
+        host = HOSTS.address_of(address[0])
+        port = address[1]
         source = self._source_for(host)
         self._tell_of((host, port), is_bound=False)
         if (neighbour := self._node_on_shared_host((host, port))) not in ("", HOSTS.own):
@@ -536,8 +546,10 @@ class Mailbox(Endpoint):
 
 def _on_accepted(news: Accepted) -> None:
     accepted = _streams[news.stream] = Stream()
-    accepted.number, accepted.is_established = news.stream, True
-    accepted.local, accepted.peer = (HOSTS.address, news.port), HOSTS.source(news.node, news.peer_port, is_tcp=True)
+    accepted.number = news.stream
+    accepted.is_established = True
+    accepted.local = (HOSTS.address, news.port)
+    accepted.peer = HOSTS.source(news.node, news.peer_port, is_tcp=True)
     accepted.refresh()
     listener = _exposed(SOCK_STREAM, news.port)
     if isinstance(listener, Stream) and listener.backlog is not None:

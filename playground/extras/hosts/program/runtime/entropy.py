@@ -41,7 +41,8 @@ def begin(seed: str, node: str) -> None:
     """Draw from this life's seed from now on."""
     global _pid, _has_begun
     _source.seed(f"{seed} entropy")
-    _pid, _has_begun = _source.choice(PROCESS_IDS), True
+    _pid = _source.choice(PROCESS_IDS)
+    _has_begun = True
     for each in _unseeded:
         if (generator := each()) is not None:
             generator.seed()

@@ -36,9 +36,13 @@ def _call_soon(loop: Any, callback: Callable[..., object], *args: object, contex
     if loop._debug or loop._closed or type(loop) is not _USUAL:
         return _real["call_soon"](loop, callback, *args, context=context)
     handle: Any = _allocate(Handle)
-    handle._callback, handle._args, handle._loop = callback, args, loop
+    handle._callback = callback
+    handle._args = args
+    handle._loop = loop
     handle._context = copy_context() if context is None else context
-    handle._cancelled, handle._repr, handle._source_traceback = False, None, None
+    handle._cancelled = False
+    handle._repr = None
+    handle._source_traceback = None
     loop._ready.append(handle)
     return handle
 
@@ -51,16 +55,22 @@ def _call_at(
     if 0 < (delay := when - (UPTIME + SCHEDULER.shown) / 1e6) < LONGEST_WAIT:
         SCHEDULER.note_timeout(round(delay * 1e6))
     timer: Any = _allocate(TimerHandle)
-    timer._callback, timer._args, timer._loop = callback, args, loop
+    timer._callback = callback
+    timer._args = args
+    timer._loop = loop
     timer._context = copy_context() if context is None else context
-    timer._cancelled, timer._repr, timer._source_traceback = False, None, None
-    timer._when, timer._scheduled = when, True
+    timer._cancelled = False
+    timer._repr = None
+    timer._source_traceback = None
+    timer._when = when
+    timer._scheduled = True
     heappush(loop._scheduled, timer)
     return timer
 
 
 def _run_once(loop: Any) -> None:
-    timers, ready = loop._scheduled, loop._ready
+    timers = loop._scheduled
+    ready = loop._ready
     is_usual = type(loop) is _USUAL and type(loop._selector) is Selector
     if not is_usual or loop._debug or 2 * loop._timer_cancelled_count > len(timers) > MANY_TIMERS:
         _real["_run_once"](loop)

@@ -45,7 +45,8 @@ HEAPS = ("multiprocessing.heap", "billiard.heap")
 buffer."""
 RANDOM_DEVICES = ("/dev/random", "/dev/urandom")
 
-_real_open, _real_mmap = open, mmap.mmap
+_real_open = open
+_real_mmap = mmap.mmap
 _opened: WeakValueDictionary[int, Any] = WeakValueDictionary()
 _openings = count()
 
@@ -57,7 +58,9 @@ class OpenFile(Description):
 
     def __init__(self, file: int, flags: int) -> None:
         super().__init__()
-        self.file, self._flags, self._position = file, flags, 0
+        self.file = file
+        self._flags = flags
+        self._position = 0
         self.events = READABLE | WRITABLE
 
     def read_at(self, size: int, offset: int) -> bytes:
@@ -155,7 +158,8 @@ def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = N
         file = TREE.own(full)
     if flags & os.O_TRUNC and TREE.contents[file]:
         TREE.change(Resized(file, 0))
-    reads, writes = not flags & (os.O_WRONLY | os.O_TRUNC), bool(flags & WRITING)
+    reads = not flags & (os.O_WRONLY | os.O_TRUNC)
+    writes = bool(flags & WRITING)
     SCHEDULER.calls.append(Opened(file, os.path.basename(full), here() if writes else "", reads, writes))
     return descriptors.add(OpenFile(file, flags))
 
@@ -253,7 +257,9 @@ class FileMapping:
     """In place of an `mmap` of a file of the node. It has indexes and slices, but is not a buffer."""
 
     def __init__(self, file: OpenFile, length: int, offset: int) -> None:
-        self._file, self._offset, self.closed = file, offset, False
+        self._file = file
+        self._offset = offset
+        self.closed = False
         self._length = length or self.size() - offset
         if not 0 < self._length <= self.size() - offset:
             raise ValueError("cannot mmap an empty file, or more than a file has")
@@ -262,7 +268,8 @@ class FileMapping:
         return self._length
 
     def __getitem__(self, where: int | slice) -> int | bytes:
-        places, content = range(self._offset, self._offset + self._length)[where], TREE.contents[self._file.file]
+        places = range(self._offset, self._offset + self._length)[where]
+        content = TREE.contents[self._file.file]
         return content[places] if isinstance(places, int) else bytes(content[places.start : places.stop : places.step])
 
     def __setitem__(self, where: int | slice, value: Any) -> None:

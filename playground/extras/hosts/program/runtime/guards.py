@@ -155,7 +155,8 @@ def install() -> None:
 
 def begin(launch: Launch) -> None:
     """The warm parent must be able to fork, so only a program's own process gets the audit hook."""
-    sys.dont_write_bytecode, Gate.clients = True, launch.clients
+    sys.dont_write_bytecode = True
+    Gate.clients = launch.clients
     _trap_system_calls()
     sys.addaudithook(_audit if launch.is_for_trio else _audit_with_files)
 
@@ -167,7 +168,8 @@ def _trap_system_calls() -> None:
     """
 
     def rules(column: int) -> list[sandbox.Instruction]:
-        trap, if_equal = sandbox.TRAP, sandbox.IF_EQUAL
+        trap = sandbox.TRAP
+        if_equal = sandbox.IF_EQUAL
         starting = [sandbox.CALLS[each][column] for each in ("execve", "execveat")]
         return [
             *(each for number in starting for each in ((if_equal, 0, 1, number), trap)),

@@ -26,7 +26,8 @@ SHORTEST_MESSAGE = 4
 
 def level_of(line: str) -> str:
     """As in `calls.Print`, for a line that is being written."""
-    logged, error = _logged_level(), sys.exception()
+    logged = _logged_level()
+    error = sys.exception()
     if error is None or logged == ERROR or is_routine(error):
         return logged
     if _quotes(line, error):

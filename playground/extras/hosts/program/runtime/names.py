@@ -13,7 +13,8 @@ from playground.extras.hosts.program.runtime.redirection import REDIRECTION
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 from playground.extras.hosts.program.runtime.stand_ins import replace
 
-ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
+ANY = "0.0.0.0"
+LOOPBACK = "127.0.0.1"
 BROADCAST = ("<broadcast>", "255.255.255.255")
 FIRST_INVENTED = ip_address("10.2.0.1")
 
@@ -43,7 +44,9 @@ class Hosts:
         """By address: the name by which it was last looked up."""
 
     def begin(self, launch: Launch) -> None:
-        self.own, self.addresses, self.has_one_interface = launch.node, {}, launch.is_for_trio
+        self.own = launch.node
+        self.addresses = {}
+        self.has_one_interface = launch.is_for_trio
         self._nodes = {alias.lower(): node for alias, node in launch.aliases.items()}
         for node, address in launch.addresses.items():
             self._add(Host(node, address))

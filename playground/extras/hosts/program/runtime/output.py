@@ -35,7 +35,8 @@ class Null(Description):
 
     def __init__(self, content: bytes = b"") -> None:
         super().__init__()
-        self.events, self._content = READABLE | WRITABLE, io.BytesIO(content)
+        self.events = READABLE | WRITABLE
+        self._content = io.BytesIO(content)
 
     def read(self, size: int) -> bytes:
         return self._content.read(size)
@@ -49,12 +50,15 @@ class Output(Description):
 
     def __init__(self, rule: str) -> None:
         super().__init__()
-        self.events, self._rule, self._rest = WRITABLE, rule, b""
+        self.events = WRITABLE
+        self._rule = rule
+        self._rest = b""
         self._second = self._written = 0
 
     def write(self, data: bytes) -> int:
         if SCHEDULER.now // SECOND != self._second:
-            self._second, self._written = SCHEDULER.now // SECOND, 0
+            self._second = SCHEDULER.now // SECOND
+            self._written = 0
         self._written += len(data)
         if self._written > OUTPUT and not EDITION.is_first:
             give_up(TooMuchOutput.__name__)
@@ -90,7 +94,9 @@ class Raw(io.RawIOBase):
     """The file object of a standard stream."""
 
     def __init__(self, number: int, name: str) -> None:
-        self._number, self.name, self.mode = number, name, "wb" if number else "rb"
+        self._number = number
+        self.name = name
+        self.mode = "wb" if number else "rb"
 
     def fileno(self) -> int:
         return self._number
@@ -146,7 +152,8 @@ def _keep_lines_whole(log: ModuleType) -> None:
 def install() -> None:
     after_import("celery.utils.log", _keep_lines_whole)
     for number, (name, description) in enumerate(zip(("stdin", "stdout", "stderr"), (Null(), *_outputs), strict=True)):
-        TABLE[number], description.references = description, 1
+        TABLE[number] = description
+        description.references = 1
         raw: Any = Raw(number, f"<{name}>")
         stream = io.TextIOWrapper(raw, "utf-8", "backslashreplace", "\n", write_through=True)
         setattr(sys, name, stream)

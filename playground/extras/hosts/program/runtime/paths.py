@@ -65,7 +65,8 @@ class Entry:
     """In place of `os.DirEntry`."""
 
     def __init__(self, folder: Any, name: Any) -> None:
-        self.name, self.path = name, name if isinstance(folder, int) else os.path.join(folder, name)
+        self.name = name
+        self.path = name if isinstance(folder, int) else os.path.join(folder, name)
         self._full = TREE.absolute(name, located(folder))
 
     def __fspath__(self) -> Any:

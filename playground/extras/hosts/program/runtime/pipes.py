@@ -13,9 +13,11 @@ from playground.extras.hosts.program.runtime.edition import EDITION
 from playground.extras.hosts.program.runtime.output import Null, Raw, finish
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 
-SHORT_WAIT, IDLE_WAKE_UPS = 20_000, 8
+SHORT_WAIT = 20_000
+IDLE_WAKE_UPS = 8
 """A program polls if it wakes up so many times in a row, after so many microseconds at most, and writes nothing."""
-SHORTEST_STRIDE, LONGEST_STRIDE = 5_000, 100_000
+SHORTEST_STRIDE = 5_000
+LONGEST_STRIDE = 100_000
 """Microseconds between two turns of an idle program that polls. In between, it is an eighth of the silence so far."""
 SPINNING_STEPS = 25
 """A main loop that never sleeps is common, and nearly all its rounds find nothing to do."""
@@ -33,7 +35,8 @@ class Incoming(Description):
 
     def take(self, news: Piped) -> None:
         self.unread += news.data
-        self.events, self.has_news = READABLE, True
+        self.events = READABLE
+        self.has_news = True
         SCHEDULER.gains += 1
 
     def read(self, size: int) -> bytes:
@@ -48,7 +51,8 @@ class Incoming(Description):
 class Terminal(Incoming):
     """Tells the machine when the program wants a line. Both `read` and `select` look at `events` for that."""
 
-    _events, _has_asked = 0, False
+    _events = 0
+    _has_asked = False
 
     def take(self, news: Piped) -> None:
         finish()  # Enter ends the line of the prompt.
@@ -63,7 +67,8 @@ class Terminal(Incoming):
 
     @events.setter
     def events(self, events: int) -> None:
-        self._events, self._has_asked = events, False
+        self._events = events
+        self._has_asked = False
 
 
 class Outgoing(Description):
@@ -71,7 +76,8 @@ class Outgoing(Description):
 
     def __init__(self) -> None:
         super().__init__()
-        self.events, self.has_news = WRITABLE, False
+        self.events = WRITABLE
+        self.has_news = False
 
     def write(self, data: bytes) -> int:
         self.has_news = True
@@ -88,18 +94,22 @@ class Pace:
     """
 
     def __init__(self, incoming: Incoming, outgoing: Outgoing) -> None:
-        self._incoming, self._outgoing = incoming, outgoing
+        self._incoming = incoming
+        self._outgoing = outgoing
         self._active_at = self._idle_wake_ups = 0
 
     def next_turn(self, due: int | None) -> int | None:
         """When to ask for a turn, if the next timeout runs out at `due`. Called once at the end of each turn."""
-        now, has_heard, has_written = SCHEDULER.now, self._incoming.has_news, self._outgoing.has_news
+        now = SCHEDULER.now
+        has_heard = self._incoming.has_news
+        has_written = self._outgoing.has_news
         self._incoming.has_news = self._outgoing.has_news = False
         if has_heard or has_written:
             self._active_at = now
         if due is None:
             return None
-        is_soon, polls = due - now <= SHORT_WAIT, self._idle_wake_ups >= IDLE_WAKE_UPS
+        is_soon = due - now <= SHORT_WAIT
+        polls = self._idle_wake_ups >= IDLE_WAKE_UPS
         if not polls and not has_heard:
             self._idle_wake_ups = self._idle_wake_ups + 1 if is_soon and not has_written else 0
         # One thread may have read the line, and put it into a queue that another one polls.
@@ -112,9 +122,11 @@ class Pace:
 
 
 def begin(launch: Launch) -> None:
-    incoming, outgoing = Terminal() if launch.has_terminal else Incoming(), Outgoing()
+    incoming = Terminal() if launch.has_terminal else Incoming()
+    outgoing = Outgoing()
     if launch.is_piped or launch.has_terminal:
-        TABLE[0], incoming.references = incoming, 1
+        TABLE[0] = incoming
+        incoming.references = 1
         SCHEDULER.handlers[Piped] = incoming.take
     elif launch.input:
         TABLE[0] = Null(launch.input)
@@ -125,5 +137,7 @@ def begin(launch: Launch) -> None:
     buffer: Any = vars(_pyio)["BufferedReader"](Raw(0, "<stdin>"))
     sys.stdin = io.TextIOWrapper(buffer, "utf-8", "surrogateescape", "\n")
     if launch.is_piped:
-        TABLE[1], outgoing.references = outgoing, 1
-        SCHEDULER.next_turn, SCHEDULER.spinning_steps = Pace(incoming, outgoing).next_turn, SPINNING_STEPS
+        TABLE[1] = outgoing
+        outgoing.references = 1
+        SCHEDULER.next_turn = Pace(incoming, outgoing).next_turn
+        SCHEDULER.spinning_steps = SPINNING_STEPS

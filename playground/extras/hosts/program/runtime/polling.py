@@ -26,7 +26,8 @@ from playground.extras.hosts.program.runtime.stand_ins import failure, remove, r
 
 T = TypeVar("T")
 
-INVALID, ONE_SHOT = 32, 1 << 30
+INVALID = 32
+ONE_SHOT = 1 << 30
 CONSTANTS = {"IN": READABLE, "PRI": 2, "OUT": WRITABLE, "ERR": FAILED, "HUP": HUNG_UP, "RDHUP": PEER_ENDED}
 """Linux's values of `POLLIN`, `EPOLLIN` and their like. Every platform gets them."""
 
@@ -97,7 +98,8 @@ class Epoll:
 
     def __init__(self, sizehint: int = -1, flags: int = 0) -> None:
         self._wanted: dict[int, tuple[Description, int]] = {}
-        self._number, self.closed = descriptors.add(Description()), False
+        self._number = descriptors.add(Description())
+        self.closed = False
 
     def _is_registered(self, number: int) -> bool:
         """Closing a descriptor takes it out."""
@@ -161,7 +163,8 @@ class Selector(selectors.SelectSelector):
         description = descriptors.find(number_of(fileobj))
         key = super().register(fileobj, events, data)
         mask = (events & selectors.EVENT_READ and READABLE) | (events & selectors.EVENT_WRITE and WRITABLE)
-        self._wanted[key.fd], self._quiet_at = (description, mask, key), -1
+        self._wanted[key.fd] = (description, mask, key)
+        self._quiet_at = -1
         return key
 
     def unregister(self, fileobj: Any) -> selectors.SelectorKey:

@@ -44,7 +44,8 @@ class Redirection:
         """
         if not (usual := self.usual_port(port)):
             return None
-        known, servers = self._servers.setdefault(usual, {}), self._launch.servers
+        known = self._servers.setdefault(usual, {})
+        servers = self._launch.servers
         if (address := f"{host}:{port}") not in known:
             known[address] = host if host in servers else servers[len(known) % len(servers)]
             SCHEDULER.calls.append(Redirected(address, usual))

@@ -28,7 +28,8 @@ class Requests:
     def __init__(self, launch: Launch, script: str) -> None:
         self.names: dict[str, Any] = {}
         """The script's global names."""
-        self._launch, self._script = launch, script
+        self._launch = launch
+        self._script = script
         self._waiting: deque[Request] = deque()
         self._is_dispatching = False
         SCHEDULER.handlers[Request] = self._on_request

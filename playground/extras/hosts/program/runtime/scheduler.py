@@ -30,13 +30,16 @@ LONGEST_WAIT = 1e9
 PREEMPTION = 0.1
 """How likely it is that taking a lock lets another thread run first."""
 
-FREE_STEPS, PAID_STEPS = 1_000, 200
+FREE_STEPS = 1_000
+PAID_STEPS = 200
 """Computing takes no virtual time, so a loop that polls would never see time pass. After so many steps without a rest
 it has to pause, and from then on after the smaller number."""
-SHORTEST_PAUSE, LONGEST_PAUSE = 100, 20_000
+SHORTEST_PAUSE = 100
+LONGEST_PAUSE = 20_000
 """Microseconds. Each pause in a row is twice as long as the one before."""
 
-YOUNG_COLLECTION, FULL_COLLECTION = 500, 20_000
+YOUNG_COLLECTION = 500
+FULL_COLLECTION = 20_000
 """Steps between two runs of the garbage collector. Left alone it would count allocations, which also depend on whether
 a module had to be compiled, and finalizers would close sockets at other moments."""
 
@@ -58,7 +61,8 @@ class Strand:
     __slots__ = ("baton", "due", "found", "has_ended", "ident", "is_ready", "real_ident")
 
     def __init__(self, ident: int) -> None:
-        self.ident, self.real_ident = ident, get_ident()
+        self.ident = ident
+        self.real_ident = get_ident()
         self.baton = allocate_lock()
         self.baton.acquire()
         self.is_ready: Callable[[], Any] = always
@@ -72,7 +76,8 @@ class Scheduler:
     """`now` is the time since the node's boot, and `wall` its Unix time (us)."""
 
     def __init__(self) -> None:
-        self.now, self.wall = 0, EPOCH
+        self.now = 0
+        self.wall = EPOCH
         self.shown = 0
         """The latest time that a clock has shown, from which timeouts count. Readings put it just ahead of `now`."""
         self.spun = 0
@@ -110,7 +115,10 @@ class Scheduler:
         self._idents = count(1 << 12, 1 << 4)
         self.main = self.current = Strand(next(self._idents))
         self.strands = [self.main]
-        self._steps, self._pause_at, self._pause, self._collect_at = 0, FREE_STEPS, SHORTEST_PAUSE, YOUNG_COLLECTION
+        self._steps = 0
+        self._pause_at = FREE_STEPS
+        self._pause = SHORTEST_PAUSE
+        self._collect_at = YOUNG_COLLECTION
         self._collections = 0
         self._longest_timeouts = [0] * 64
         """By the number of bits of a timeout (us)."""
@@ -148,7 +156,8 @@ class Scheduler:
         if self._steps >= self._collect_at:
             self._collect()
         while True:
-            me.is_ready, me.due = is_ready, due
+            me.is_ready = is_ready
+            me.due = due
             self._pass_on(me)
             found: T = me.found
             if self.on_resume is not None:
@@ -176,7 +185,8 @@ class Scheduler:
     @contextmanager
     def alone(self) -> Iterator[None]:
         """Inside the block, taking a lock or reading a clock lets no other thread run."""
-        was_busy, self._is_busy = self._is_busy, True
+        was_busy = self._is_busy
+        self._is_busy = True
         try:
             yield
         finally:
@@ -219,11 +229,13 @@ class Scheduler:
                 return
             self.on_idle()
             self._rest(me.due)
-            self._pause_at, self._pause = self._steps + FREE_STEPS, SHORTEST_PAUSE
+            self._pause_at = self._steps + FREE_STEPS
+            self._pause = SHORTEST_PAUSE
         while not (able := self._able()):
             self.on_idle()
             self._rest(self._next_due())
-            self._pause_at, self._pause = self._steps + FREE_STEPS, SHORTEST_PAUSE
+            self._pause_at = self._steps + FREE_STEPS
+            self._pause = SHORTEST_PAUSE
         self.current = chosen = able[0] if len(able) == 1 else able[int(self.rng.random() * len(able))]
         if self.on_choice is not None:
             self.on_choice(chosen)
@@ -234,7 +246,8 @@ class Scheduler:
                 me.baton.acquire()
 
     def _able(self) -> list[Strand]:
-        able, now = [], self.now
+        able = []
+        now = self.now
         for each in self.strands:
             each.found = found = each.is_ready()
             if found or (each.due is not None and each.due <= now) or (self.interrupts and each is self.main):
@@ -250,7 +263,8 @@ class Scheduler:
 
     def _take_pause(self) -> None:
         if self.line is not None:
-            began, self.is_pausing = self.now, len(self.strands) > 1
+            began = self.now
+            self.is_pausing = len(self.strands) > 1
             self._rest(min(began + self._pause, self._next_due() or began + self._pause))
             self.is_pausing = False
             self.spun += self.now - began
@@ -258,10 +272,12 @@ class Scheduler:
             self.on_spin()
         only_spins = self._pause == LONGEST_PAUSE and len(self.strands) == 1
         steps = self.spinning_steps if only_spins else PAID_STEPS
-        self._pause_at, self._pause = self._steps + steps, min(2 * self._pause, LONGEST_PAUSE)
+        self._pause_at = self._steps + steps
+        self._pause = min(2 * self._pause, LONGEST_PAUSE)
 
     def _collect(self) -> None:
-        self._collect_at, self._collections = self._steps + YOUNG_COLLECTION, self._collections + 1
+        self._collect_at = self._steps + YOUNG_COLLECTION
+        self._collections = self._collections + 1
         gc.collect(1 if self._collections % (FULL_COLLECTION // YOUNG_COLLECTION) else 2)
 
     # ------------------------------------------------------------ the machine
@@ -281,7 +297,8 @@ class Scheduler:
         now, wall, _ = question = self._question
         # Timeouts that the machine was not told of run out on time. If the turn itself is late, the clock jumps.
         if due is not None and self._told is not None and due < self._told and due < now:
-            self.now, self.wall = due, wall - (now - due)
+            self.now = due
+            self.wall = wall - (now - due)
             self.shown = max(self.shown, due)
         else:
             self._question = None
@@ -348,7 +365,8 @@ class Scheduler:
 
 def _run_and_join(function: Callable[[], object]) -> None:
     """Before Python 3.13, the interpreter releases a thread's sentinel when the thread is gone."""
-    has_begun, sentinels = allocate_lock(), []
+    has_begun = allocate_lock()
+    sentinels = []
 
     def work() -> None:
         sentinels.append(_set_sentinel())

@@ -48,14 +48,16 @@ def _set_handler(number: int, handler: Any) -> Any:
     _must_be_main()
     if not EDITION.is_first and number in UNCATCHABLE:
         raise failure(errno.EINVAL)
-    before, _handlers[number] = _get_handler(number), handler
+    before = _get_handler(number)
+    _handlers[number] = handler
     return before
 
 
 def _set_wakeup(number: int, *, warn_on_full_buffer: bool = True) -> int:
     global _wakeup
     _must_be_main()
-    before, _wakeup = _wakeup, number
+    before = _wakeup
+    _wakeup = number
     return before
 
 
@@ -66,7 +68,8 @@ def _handle(number: int) -> None:
         _pending.add(number)
         return
     _handled += 1
-    handler, name = _get_handler(number), signal.Signals(number).name
+    handler = _get_handler(number)
+    name = signal.Signals(number).name
     if callable(handler):
         if _wakeup >= 0:
             with suppress(OSError):
@@ -127,7 +130,8 @@ def _pause() -> None:
 
 def _set_mask(how: int, mask: Iterable[int]) -> set[int]:
     global _blocked
-    before, given = set(_blocked), set(mask) - UNCATCHABLE
+    before = set(_blocked)
+    given = set(mask) - UNCATCHABLE
     if sys.platform != "win32" and not EDITION.is_first and SCHEDULER.current is SCHEDULER.main:
         _blocked = before | given if how == signal.SIG_BLOCK else before - given if how == signal.SIG_UNBLOCK else given
         for number in sorted(_pending - _blocked):

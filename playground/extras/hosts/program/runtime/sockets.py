@@ -29,7 +29,8 @@ from playground.extras.hosts.program.runtime.switches import at_io
 from playground.extras.hosts.program.runtime.tree import TREE
 
 AF_UNIX = getattr(_socket, "AF_UNIX", 1)
-DONT_WAIT, WAIT_ALL = getattr(_socket, "MSG_DONTWAIT", 0), getattr(_socket, "MSG_WAITALL", 0)
+DONT_WAIT = getattr(_socket, "MSG_DONTWAIT", 0)
+WAIT_ALL = getattr(_socket, "MSG_WAITALL", 0)
 TYPE_BITS = 0xF
 """The other bits of a socket's type are flags."""
 
@@ -52,14 +53,16 @@ class Socket:
 
     def __new__(cls, *arguments: Any, **options: Any) -> Socket:
         self = super().__new__(cls)
-        self._end, self._number = Closed(), -1
+        self._end = Closed()
+        self._number = -1
         self._family = self._type = self._proto = 0
         self._timeout = _socket.getdefaulttimeout()
         return self
 
     def __init__(self, family: int = -1, type: int = -1, proto: int = -1, fileno: int | None = None) -> None:
         if fileno is None:
-            family, kind = AF_INET if family == -1 else family, SOCK_STREAM if type == -1 else type & TYPE_BITS
+            family = AF_INET if family == -1 else family
+            kind = SOCK_STREAM if type == -1 else type & TYPE_BITS
             if family not in (AF_INET, AF_INET6, AF_UNIX) or kind not in (SOCK_STREAM, SOCK_DGRAM):
                 raise unsupported(errno.EAFNOSUPPORT, "opens a socket that is not for TCP, UDP or a Unix path")
             inner = AF_UNIX if family == AF_UNIX else AF_INET
@@ -88,7 +91,9 @@ class Socket:
         return self._number
 
     def detach(self) -> int:
-        number, self._number, self._end = self._number, -1, Closed()
+        number = self._number
+        self._number = -1
+        self._end = Closed()
         return number
 
     def close(self) -> None:
@@ -101,7 +106,8 @@ class Socket:
         if timeout is not None and timeout < 0:
             raise ValueError("Timeout value out of range")
         self._end.is_blocking  # noqa: B018  A closed socket raises.
-        self._timeout, self._end.is_blocking = None if timeout is None else float(timeout), timeout is None
+        self._timeout = None if timeout is None else float(timeout)
+        self._end.is_blocking = timeout is None
 
     def gettimeout(self) -> float | None:
         return self._timeout
@@ -182,7 +188,8 @@ class Socket:
         elif self._is_shared_loopback(address):
             self._end.bind((LOOPBACK, address[1]))
         else:
-            self._end.family, self._end.local = AF_INET6, (ANY, address[1])
+            self._end.family = AF_INET6
+            self._end.local = (ANY, address[1])
 
     # ------------------------------------------------------------ connections
 
@@ -225,7 +232,10 @@ class Socket:
             raise failure(errno.EINPROGRESS if is_new else errno.EALREADY)
         end.until(WRITABLE, self._timeout)
         if not end.is_established:
-            error, end.error, end.peer = end.error, 0, None  # The socket may try again.
+            # The socket may try again.
+            error = end.error
+            end.error = 0
+            end.peer = None
             SCHEDULER.poll(lambda: None)
             raise failure(error)
 
@@ -259,7 +269,9 @@ class Socket:
     def recvfrom(self, size: int, flags: int = 0) -> tuple[bytes, Any]:
         if size < 0:
             raise ValueError("negative buffersize in recv")
-        end, timeout, peeks = self._end, 0 if flags & DONT_WAIT else self._timeout, bool(flags & MSG_PEEK)
+        end = self._end
+        timeout = 0 if flags & DONT_WAIT else self._timeout
+        peeks = bool(flags & MSG_PEEK)
         if end.type == SOCK_DGRAM:
             data, source = self._completing(end.collect, size, timeout, peeks)
             return data, self._shown(source)
@@ -330,12 +342,16 @@ class Socket:
 
 def _pair(type: int = SOCK_STREAM) -> tuple[int, int]:
     if type & TYPE_BITS == SOCK_STREAM:
-        one, other = Stream(AF_UNIX), Stream(AF_UNIX)
+        one = Stream(AF_UNIX)
+        other = Stream(AF_UNIX)
         one.join(other)
         ends: tuple[Stream | Mailbox, ...] = one, other
     else:
-        first, second = Mailbox(AF_UNIX), Mailbox(AF_UNIX)
-        first.twin, second.twin, ends = second, first, (first, second)
+        first = Mailbox(AF_UNIX)
+        second = Mailbox(AF_UNIX)
+        first.twin = second
+        second.twin = first
+        ends = (first, second)
     ends[0].peer = ends[1].peer = ""
     return descriptors.add(ends[0]), descriptors.add(ends[1])
 

@@ -17,7 +17,8 @@ from playground.extras.hosts.program.runtime.stand_ins import replace
 from playground.io.python_sources import is_own
 
 HOOK = "__spin__"
-ROUNDS, NAP = 1_000, 0.01
+ROUNDS = 1_000
+NAP = 0.01
 """After so many rounds at one instant, a loop sleeps for so many seconds."""
 MAY_SPIN = re.compile(rb"\bwhile\b.*:(?:\s|#.*\n)*(?:pass|continue|if)\b")
 """It spares most files the parsing."""

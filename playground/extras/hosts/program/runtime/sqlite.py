@@ -24,10 +24,20 @@ from playground.extras.hosts.program.calls import NOTHING, Resized, Wrote
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 from playground.extras.hosts.program.runtime.tree import REAL_FILE, TREE
 
-OK, BUSY, IO_ERROR, NOT_FOUND, CANNOT_OPEN, SHORT_READ = 0, 5, 10, 12, 14, 522
-OPEN_CREATE, OPEN_DELETE_ON_CLOSE = 4, 8
-SHARED, RESERVED, PENDING, EXCLUSIVE = 1, 2, 3, 4
-SHM_UNLOCK, SHM_EXCLUSIVE = 1, 8
+OK = 0
+BUSY = 5
+IO_ERROR = 10
+NOT_FOUND = 12
+CANNOT_OPEN = 14
+SHORT_READ = 522
+OPEN_CREATE = 4
+OPEN_DELETE_ON_CLOSE = 8
+SHARED = 1
+RESERVED = 2
+PENDING = 3
+EXCLUSIVE = 4
+SHM_UNLOCK = 1
+SHM_EXCLUSIVE = 8
 POWERSAFE_OVERWRITE = 0x1000
 UNIX_EPOCH = 210_866_760_000_000
 """In milliseconds of Julian days."""
@@ -87,7 +97,8 @@ def _sync(file: int, flags: int) -> int:
 
 
 def _lock(file: int, wanted: int) -> int:
-    levels, highest = _databases[_files[file]].levels, max(_others(file), default=0)
+    levels = _databases[_files[file]].levels
+    highest = max(_others(file), default=0)
     if levels.get(file, 0) >= wanted:
         return OK
     if highest >= PENDING or (wanted == RESERVED and highest >= RESERVED):

@@ -18,7 +18,8 @@ from playground.extras.hosts.program.runtime.uncaught import note_uncaught
 
 # `threading` has no public way to tell it of a thread that it has not started itself.
 _threading: Any = threading
-_real_join, _real_is_alive = threading.Thread.join, threading.Thread.is_alive
+_real_join = threading.Thread.join
+_real_is_alive = threading.Thread.is_alive
 
 
 class Lock:
@@ -38,7 +39,8 @@ class Lock:
             SCHEDULER.preempt()
         if self._is_held and not (blocking and SCHEDULER.wait(self._is_free, None if timeout < 0 else timeout)):
             return False
-        self._is_held, self._taker = True, SCHEDULER.current.ident
+        self._is_held = True
+        self._taker = SCHEDULER.current.ident
         return True
 
     def _is_free(self) -> bool:
@@ -62,7 +64,8 @@ class Lock:
         self._is_held = False
 
     __enter__ = acquire_lock = acquire
-    release_lock, locked_lock = release, locked
+    release_lock = release
+    locked_lock = locked
 
 
 def waits_for_itself(strand: Strand) -> bool:
@@ -84,16 +87,22 @@ class Semaphore:
     SEM_VALUE_MAX = (1 << 31) - 1
     RECURSIVE = 0
     """The `kind` of a lock that its holder may take again."""
-    handle, name = 0, None
+    handle = 0
+    name = None
 
     def __init__(self, kind: int, value: int, maxvalue: int, name: str, unlink: bool) -> None:
-        self.kind, self.maxvalue, self._value, self._taken, self._holder = kind, maxvalue, value, 0, 0
+        self.kind = kind
+        self.maxvalue = maxvalue
+        self._value = value
+        self._taken = 0
+        self._holder = 0
 
     def acquire(self, block: bool = True, timeout: float | None = None) -> bool:
         if not (self.kind == self.RECURSIVE and self._is_mine()):
             if not SCHEDULER.wait(self._get_value, timeout if block else 0):
                 return False
-            self._value, self._holder = self._value - 1, get_ident()
+            self._value = self._value - 1
+            self._holder = get_ident()
         self._taken += 1
         return True
 
@@ -210,7 +219,9 @@ def install() -> None:
     _replace_earlier_locks()
     main: Any = threading.main_thread()
     _threading._active.clear()
-    main._strand, main._ident, main._native_id = SCHEDULER.main, get_ident(), get_ident()
+    main._strand = SCHEDULER.main
+    main._ident = get_ident()
+    main._native_id = get_ident()
     _threading._active[get_ident()] = main
     for name in ("allocate_lock", "allocate", "LockType"):
         replace(_thread, name, Lock)

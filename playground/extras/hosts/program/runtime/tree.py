@@ -38,7 +38,8 @@ from playground.extras.hosts.program.runtime.stand_ins import failure
 DATA = os.path.abspath("/node-data")
 """The folder that `{folder}` stands for. Every node has it."""
 LARGEST_FILE = 1 << 28
-REAL_FILE, REAL_FOLDER = -2, -3
+REAL_FILE = -2
+REAL_FOLDER = -3
 """What `Tree.find` returns for a path that only the real file system knows."""
 
 FIRST_FOLDER = 1 << 32
@@ -61,13 +62,16 @@ class Tree:
         """By the number of a file, or the path of a folder as it is stored."""
         self._folder_numbers = count(FIRST_FOLDER + 1)
         self._booted_at = SCHEDULER.wall
-        self._numbers, self._syncs, self._synced = count(1), 0, 0
+        self._numbers = count(1)
+        self._syncs = 0
+        self._synced = 0
 
     def begin(self, files: Files, folder: str) -> None:
         """Start in `folder`, with the files of earlier lives."""
         self.current = self._start = folder
         self._names = {DATA: FOLDER} | {self.absolute(path): file for path, file in files.names.items()}
-        self.contents, self._booted_at = files.contents, SCHEDULER.wall
+        self.contents = files.contents
+        self._booted_at = SCHEDULER.wall
         self._numbers = count(max(files.contents, default=0) + 1)
         self._inodes = dict(files.inodes)
         self._folder_numbers = count(max((FIRST_FOLDER, *(each.number for each in files.inodes.values()))) + 1)
@@ -127,7 +131,8 @@ class Tree:
     def _inode(self, subject: int | str) -> Inode:
         if isinstance(subject, int):
             return self._inodes.get(subject) or Inode(subject, subject, stat.S_IFREG | 0o644, self._booted_at)
-        path, number = self._stored(subject), FOLDER if EDITION.is_first else FIRST_FOLDER
+        path = self._stored(subject)
+        number = FOLDER if EDITION.is_first else FIRST_FOLDER
         return self._inodes.get(path) or Inode(path, number, stat.S_IFDIR | 0o755, self._booted_at)
 
     def status(self, subject: int | str) -> os.stat_result:
@@ -186,7 +191,8 @@ class Tree:
 
     def make_folder(self, path: str, mode: int) -> None:
         self._must_be_new(path)
-        number, mode = next(self._folder_numbers), stat.S_IFDIR | mode & ~UMASK
+        number = next(self._folder_numbers)
+        mode = stat.S_IFDIR | mode & ~UMASK
         self.describe(path, number=number, mode=mode, changed_at=SCHEDULER.wall)
         self._rename({path: FOLDER})
 

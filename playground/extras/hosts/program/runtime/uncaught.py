@@ -45,7 +45,9 @@ BAD_VALUES = (ValueError, LookupError, ArithmeticError, *SLIPS)
 GRACE = 2_000_000
 """Microseconds in which a program may still ask a task or a future that it keeps for any other exception."""
 RUNTIME = ("playground.", "cluster_playground")
-TOLD, READ, FIRST_FRAME = "_playground_told", "_playground_read", "_playground_first_frame"
+TOLD = "_playground_told"
+READ = "_playground_read"
+FIRST_FRAME = "_playground_first_frame"
 """Attributes: of an exception that the machine has heard of, and two of a future."""
 CREATED_AT = "_playground_created_at"
 """An attribute of a task: the file and line in the program."""
@@ -56,7 +58,8 @@ _failed: list[tuple[ref[Any], int]] = []
 """Tasks and futures with an exception, each with the time at which it counts as unread."""
 
 _real_create_task = asyncio.BaseEventLoop.create_task
-_real_set_exception, _real_exception = Future.set_exception, Future.exception
+_real_set_exception = Future.set_exception
+_real_exception = Future.exception
 
 
 def note_uncaught(what: Casualty, error: BaseException, is_handled: bool = False) -> None:

@@ -41,7 +41,9 @@ class Watcher:
     """Finds the object, module or dict that holds the variables, and reads it."""
 
     def __init__(self, hints: Hints, wanted: tuple[str, ...]) -> None:
-        self._hints, self._name, self._wanted = hints, hints.holder, wanted
+        self._hints = hints
+        self._name = hints.holder
+        self._wanted = wanted
         self._reader = Reader({})
         self._holder: Callable[[], object] = lambda: None
         self._title = ""
@@ -73,7 +75,8 @@ class Watcher:
         """Decide whether an update may be half done. A lock that is never free must not switch the checks off."""
         is_interrupted = TREE.is_syncing or switches.is_stalled() or (has_changed and SCHEDULER.is_pausing)
         if not any(lock.locked() for lock in self._locks):
-            self._is_midway, self._locked_at = is_interrupted, None
+            self._is_midway = is_interrupted
+            self._locked_at = None
             return
         if self._locked_at is None:
             self._locked_at = SCHEDULER.now
@@ -84,7 +87,8 @@ class Watcher:
     def _search(self) -> None:
         """Choose the holder with the most variables. Two that are alike may be shards, so neither is chosen."""
         modules = [*{id(module): module for module in sys.modules.values() if is_own_module(module)}.values()]
-        constants, self._size = role_constants(modules), 0
+        constants = role_constants(modules)
+        self._size = 0
         found = []
         for title, holder in self._candidates(modules):
             reader = Reader(constants, self._wanted, self._hints).locate(holder)
@@ -138,7 +142,8 @@ def begin(launch: Launch) -> None:
     global _is_traced
     _is_traced = launch.is_traced
     if launch.holder:
-        earlier, watcher = SCHEDULER.at_each_rest, Watcher(read_hints(launch.holder), launch.wanted)
+        earlier = SCHEDULER.at_each_rest
+        watcher = Watcher(read_hints(launch.holder), launch.wanted)
 
         def at_rest() -> None:
             earlier()

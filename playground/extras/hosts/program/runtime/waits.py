@@ -64,7 +64,8 @@ def _is_in_a_condition(stack: list[FrameType]) -> bool:
 
 
 def _waiting(question: Where) -> Waiting:
-    frames, waiters = sys._current_frames(), []
+    frames = sys._current_frames()
+    waiters = []
     for task in (task for reference in OWN_TASKS if (task := reference()) is not None):
         stack = [*_awaiting(task.get_coro())][::-1]
         waiters.append((_place_in(stack), _awaits_itself(task, stack)))

@@ -72,7 +72,8 @@ def glance(keyspace: Keyspace, key: bytes, members: list[bytes]) -> Glance | Non
     """None if there is no such key."""
     if (item := keyspace.peek(key)) is None:
         return None
-    value, groups = item.value, {}
+    value = item.value
+    groups = {}
     summary: Any = value if isinstance(value, bytes) else len(value)
     if isinstance(value, ZSet):
         summary = summary, [value.get(member) for member in members]
@@ -85,14 +86,19 @@ class Write:
     """One command, which is about to run in the database `db`."""
 
     def __init__(self, keyspaces: dict[int, Keyspace], db: int, name: str, arguments: list[bytes]) -> None:
-        self._keyspaces, self._db, self._name, self._arguments = keyspaces, db, name, arguments
-        self._key, self._event = arguments[0], EVENT_OF.get(name, name)
+        self._keyspaces = keyspaces
+        self._db = db
+        self._name = name
+        self._arguments = arguments
+        self._key = arguments[0]
+        self._event = EVENT_OF.get(name, name)
         self._options = [word[:LONGEST_OPTION].upper() for word in arguments]
         self._touches = keyspaces[db].changes
         self._before = self._after = self._look()
 
     def _look(self) -> dict[bytes, Glance]:
-        keyspace, words = self._keyspaces[self._db], self._arguments
+        keyspace = self._keyspaces[self._db]
+        words = self._arguments
         return {word: found for word in words if (found := glance(keyspace, word, words)) is not None}
 
     @property
@@ -118,7 +124,8 @@ class Write:
 
     def _with_new_and_del(self, events: list[Named]) -> Iterator[Named]:
         """A key's first event follows `new` if it was created. Its last one is followed by `del` if it was emptied."""
-        known, last = set(self._before), dict(events)
+        known = set(self._before)
+        last = dict(events)
         for key, name in events:
             if key not in known and name not in GENERIC:
                 known.add(key)
@@ -132,7 +139,8 @@ class Write:
             if events := [*family(self._name, self._arguments, result)]:
                 yield from events
                 return
-        before, after = self._before.get(self._key), self._after.get(self._key)
+        before = self._before.get(self._key)
+        after = self._after.get(self._key)
         if (self._name in OVERWRITING and (before or after)) or _summary(before) != _summary(after):
             yield self._key, "zincr" if self._name == "zadd" and b"INCR" in self._options[1:-2] else self._event
 
@@ -150,7 +158,8 @@ class Write:
 
     def _of_keys(self, name: str, words: list[bytes], result: Any) -> Iterator[Named]:
         key = self._key
-        before, after = self._before.get(key), self._after.get(key)
+        before = self._before.get(key)
+        after = self._after.get(key)
         match name:
             case "del" | "unlink" | "getdel":
                 yield from ((word, "del") for word in self._before if word not in self._after)
@@ -195,7 +204,8 @@ class Write:
             yield key, self._event if result else "del"
 
     def _of_streams(self, name: str, words: list[bytes], result: Any) -> Iterator[Named]:
-        before, after = self._before.get(self._key), self._after.get(self._key)
+        before = self._before.get(self._key)
+        after = self._after.get(self._key)
         match name:
             case "xadd" if result and after:
                 yield self._key, "xadd"

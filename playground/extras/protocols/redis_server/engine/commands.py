@@ -73,7 +73,8 @@ for _name, _signature in list(SUPPORTED_COMMANDS.items()):
 
 def command(name: str, fixed: Any = (), repeat: Any = (), in_scripts: bool = False) -> Callable[[Any], Any]:
     def register(function: Any) -> Any:
-        OWN[name], flags = function, "" if in_scripts else messages.FLAG_NO_SCRIPT
+        OWN[name] = function
+        flags = "" if in_scripts else messages.FLAG_NO_SCRIPT
         SUPPORTED_COMMANDS[name] = Signature(name, "", fixed, repeat, flags=flags)
         COMMANDS_WITH_SUB.update(name.split()[:-1])
         return function
@@ -91,7 +92,8 @@ def _run(client: Client, chunk: Any, name: bytes, words: tuple[Any, ...], read_o
     if count < 0:
         raise SimpleError(messages.NEGATIVE_KEYS_MSG)
     call = partial(client.call_for_script, read_only)
-    lua, db = client.data.scripts.lua, client._db_num
+    lua = client.data.scripts.lua
+    db = client._db_num
     try:
         return lua.run(chunk, name.decode(errors="replace"), rest[:count], rest[count:], call, function)
     finally:
@@ -190,7 +192,8 @@ def flushall(client: Client, *mode: bytes) -> Any:
 
 @command("client tracking", (bytes,), (bytes,))
 def client_tracking(client: Client, switch: bytes, *options: bytes) -> Any:
-    tracked, clients = read_options(options), client.data.tracking.clients
+    tracked = read_options(options)
+    clients = client.data.tracking.clients
     if switch.upper() == b"OFF":
         clients.pop(client.number, None)
         return OK
@@ -201,7 +204,8 @@ def client_tracking(client: Client, switch: bytes, *options: bytes) -> Any:
     if before := clients.get(client.number):
         if before.flags - {b"NOLOOP"} != tracked.flags - {b"NOLOOP"}:
             raise SimpleError("ERR Tracking must be switched off before it gets another mode")
-        tracked.keys, tracked.prefixes = before.keys, before.prefixes + tracked.prefixes
+        tracked.keys = before.keys
+        tracked.prefixes = before.prefixes + tracked.prefixes
     clients[client.number] = tracked
     return OK
 
@@ -245,7 +249,8 @@ def wait(client: Client, wanted: int, milliseconds: int) -> Any:
 
 @command("role")
 def role(client: Client) -> list[Any]:
-    own, offset = client.data.role, client.data.offset
+    own = client.data.role
+    offset = client.data.offset
     if not own.is_primary:
         return [b"slave", own.primary.encode(), PORT, b"connected", offset]
     return [b"master", offset, [[name.encode(), b"%d" % PORT, b"%d" % each] for name, each in own.replicas.items()]]

@@ -63,7 +63,8 @@ class Connection(FakeSocket):
     def __init__(self, data: Data, number: int, peer: str) -> None:
         facts = {"addr": peer, "laddr": f"{data.role.primary}:{PORT}", "name": "", "flags": "N"}
         super().__init__(data, 0, client_class=redis.Redis, client_info=facts)
-        self.data, self.number = data, number
+        self.data = data
+        self.number = number
         self.requests = deque[list[bytes]]()
         """The first one may be blocked."""
         self.wait: Wait | None = None
@@ -117,7 +118,8 @@ class Connection(FakeSocket):
 
     def described(self) -> bytes:
         """Its line of CLIENT LIST."""
-        data, queued = self.data, self._transaction
+        data = self.data
+        queued = self._transaction
         flags = "P" * bool(self._pubsub) + "x" * (queued is not None) + "b" * (self.wait is not None)
         subscriptions = {"sub": data.subscribers, "psub": data.psubscribers, "ssub": data.ssubscribers}
         self._client_info.update(
@@ -133,8 +135,10 @@ class Connection(FakeSocket):
 
     def attempt(self) -> bool:
         """Carry out the first request. Returns False if it is blocked."""
-        words, was_blocked = self.requests[0], self.wait is not None
-        self._reply, self.active_at = bytearray(), self.data.now
+        words = self.requests[0]
+        was_blocked = self.wait is not None
+        self._reply = bytearray()
+        self.active_at = self.data.now
         if was_blocked and not self.data.role.is_primary and words[0].lower() != b"xread":
             self._reply += encoded(SimpleError(DEMOTED), self.protocol)
             self.wait = None
@@ -145,7 +149,9 @@ class Connection(FakeSocket):
             self.data.tracking.writer = 0
         if (tracked := self.data.tracking.clients.get(self.number)) and self._transaction is None:
             tracked.has_chosen &= [each.upper() for each in words[:2]] == [b"CLIENT", b"CACHING"]
-        reply, self._reply, self._blocked = bytes(self._reply), None, self.wait is not None
+        reply = bytes(self._reply)
+        self._reply = None
+        self._blocked = self.wait is not None
         has_written = self.data.commit()
         if has_written:
             self.written = self.data.offset
@@ -232,8 +238,11 @@ class Connection(FakeSocket):
     ) -> Any:
         if refusal := self._refusal(sig.name):  # The role may have changed since a transaction has queued it.
             return refusal
-        number, keyspace, subscriptions = self._db_num, self.data.keyspaces[self._db_num], self._pubsub
-        changes, is_free = keyspace.changes, self.protocol == 3 and "subscribe" not in sig.name and sig.name != "reset"
+        number = self._db_num
+        keyspace = self.data.keyspaces[self._db_num]
+        subscriptions = self._pubsub
+        changes = keyspace.changes
+        is_free = self.protocol == 3 and "subscribe" not in sig.name and sig.name != "reset"
         if is_free:  # In RESP3 a subscriber may send any command.
             self._pubsub = 0
         tracking = self.data.tracking
@@ -245,7 +254,8 @@ class Connection(FakeSocket):
         try:
             result = super()._run_command(func, sig, args, from_script)
         finally:
-            tracking.reader, keyspace.is_quiet = None, False
+            tracking.reader = None
+            keyspace.is_quiet = False
             self._pubsub = subscriptions if is_free else self._pubsub
         result = as_in_redis(sig.name, result)
         if write is not None:

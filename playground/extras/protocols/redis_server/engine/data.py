@@ -27,7 +27,8 @@ class Keyspace(Database):
 
     def __init__(self, lock: Any, tracking: Tracking) -> None:
         super().__init__(lock)
-        self.changes, self._tracking = 0, tracking
+        self.changes = 0
+        self._tracking = tracking
         self.is_quiet = False
         """Whether the changes that fakeredis reports are only counted, because the command's events will tell them."""
 
@@ -107,13 +108,15 @@ class Data(FakeServer):
             texts |= {name: str(getattr(settings, field)) for name, field in served.OF_THE_SERVICE.items()}
             config = {name.encode(): text.encode() for name, text in texts.items()}
         super().__init__(VERSION, config=config)
-        self.is_exact, self.pause = settings.exact_commands, Pause()
+        self.is_exact = settings.exact_commands
+        self.pause = Pause()
         self.fields_due: int | None = None
         """No field of a hash expires before this Unix time (us)."""
         self.keyspaces: dict[int, Keyspace] = defaultdict(self._new_keyspace)
         self.dbs = self.keyspaces  # type: ignore[assignment]
         self.run_id = random.randbytes(20).hex()
-        self.scripts, self.tracking = Scripts(), Tracking()
+        self.scripts = Scripts()
+        self.tracking = Tracking()
         self.role = Role("", False, True, {})
         self.now = self.offset = 0
         """`offset` is the length of the log."""
@@ -142,7 +145,8 @@ class Data(FakeServer):
 
     def commit(self) -> bool:
         """Make an entry of the pending writes. Returns whether any of them has changed data."""
-        commands, self.pending = tuple(self.pending), []
+        commands = tuple(self.pending)
+        self.pending = []
         if commands:
             self.writes.append(commands)
             self.offset += 1

@@ -23,7 +23,8 @@ KINDS_OF_CLIENTS = (b"normal", b"master", b"replica", b"slave", b"pubsub")
 
 def config_set(client: Client, *words: bytes) -> Any:
     """All settings change, or none."""
-    changes, config = served.settings_in([b"CONFIG", b"SET", *words]), client.data.config
+    changes = served.settings_in([b"CONFIG", b"SET", *words])
+    config = client.data.config
     for name, value in changes.items():
         failed = f"ERR CONFIG SET failed (possibly related to argument '{name}')"
         if (present := config.get(name.encode("latin-1"))) is None:
@@ -46,7 +47,8 @@ def _in_order(flags: str) -> str:
 def client_pause(client: Client, *words: bytes) -> Any:
     """A second pause can only lengthen the first, or widen it."""
     client.client_pause(*words)  # For its errors.
-    data, stops_reads = client.data, [word.upper() for word in words[1:]] != [b"WRITE"]
+    data = client.data
+    stops_reads = [word.upper() for word in words[1:]] != [b"WRITE"]
     before = data.pause if data.pause.until > data.now else Pause()
     data.pause = Pause(max(before.until, data.now + int(words[0]) * 1_000), before.stops_reads or stops_reads)
     return OK
@@ -58,7 +60,8 @@ def client_unpause(client: Client) -> Any:
 
 
 def client_list(client: Client, *words: bytes) -> bytes:
-    listed, option = client.data.sockets, words[0].upper() if words else b""
+    listed = client.data.sockets
+    option = words[0].upper() if words else b""
     if option == b"TYPE" and len(words) == 2:
         if words[1].lower() not in KINDS_OF_CLIENTS:
             raise SimpleError(f"ERR Unknown client type '{words[1].decode(errors='replace')}'")

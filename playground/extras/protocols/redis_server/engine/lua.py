@@ -26,7 +26,9 @@ from playground.extras.protocols.redis_server.script_limits import DEEPEST, MOST
 
 MEMORY_AT_THE_BORDER = 8 * MOST_SCRIPT_MEMORY
 """The limit while Python passes values. It has room for all that `MOST_STEPS` lets one call pass."""
-CALL_STEPS, VALUE_STEPS, BYTES_PER_STEP = 200, 10, 4
+CALL_STEPS = 200
+VALUE_STEPS = 10
+BYTES_PER_STEP = 4
 """What a call of Python costs, and each value that crosses the border."""
 WRITES_REMAIN = "its writes so far remain"
 SOURCE = Path(__file__).with_name("sandbox.lua").read_bytes()
@@ -56,7 +58,8 @@ class Lua:
             SOURCE, self._outside, self._confine, self._null, MOST_STEPS, name="=sandbox"
         )
         self._call: Call | None = None
-        self._protocol, self._steps = 2, 0
+        self._protocol = 2
+        self._steps = 0
         FUNCTIONS[b"math.randomseed"](random.getrandbits(32))
 
     def compile(self, source: bytes, is_library: bool = False) -> Any:
@@ -68,11 +71,15 @@ class Lua:
 
     def run(self, chunk: Any, name: str, keys: list[bytes], rest: list[bytes], call: Call, is_function: bool) -> Any:
         """The reply of a script or a function. Errors call it `name`."""
-        self._call, self._protocol, self._steps = call, 2, 0
+        self._call = call
+        self._protocol = 2
+        self._steps = 0
         try:
             outcome, result, line = self._run(chunk, self._to_lua(keys), self._to_lua(rest), is_function)
         except MemoryError:
-            outcome, result, line = b"error", b"not enough memory", 0
+            outcome = b"error"
+            result = b"not enough memory"
+            line = 0
         finally:
             self._call = None
         place = f" script: {name}, on @user_{'function' if is_function else 'script'}:{line}."

@@ -80,7 +80,8 @@ def _fields(form: bytes) -> Iterator[tuple[bytes, int, str]]:
 
 
 def _pack(form: bytes, *values: Any) -> bytes:
-    packed, rest = bytearray(), list(values)
+    packed = bytearray()
+    rest = list(values)
     for letter, size, order in _fields(form):
         if letter == b"x":
             packed += b"\0"
@@ -102,7 +103,8 @@ def _unpack(form: bytes, data: bytes, position: int = 1) -> tuple[Any, ...]:
             size = data.index(b"\0", at) + 1 - at
         elif letter == b"c" and not size:
             size = values.pop()
-        piece, at = data[at : at + size], at + size
+        piece = data[at : at + size]
+        at = at + size
         if len(piece) < size:
             raise ValueError("data string too short")
         if letter in b"cs":

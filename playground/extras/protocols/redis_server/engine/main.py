@@ -68,7 +68,8 @@ class Engine:
             self._close(each)
             data.outputs.append(Output(each.number, "close"))
         result = Result(data.outputs, data.writes, self._due(), len(self._blocked))
-        data.outputs, data.writes = [], []
+        data.outputs = []
+        data.writes = []
         return result
 
     def _run(self, request: Run) -> None:

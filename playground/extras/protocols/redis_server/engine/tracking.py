@@ -34,7 +34,8 @@ class Tracked:
 
 def read_options(words: Iterable[bytes]) -> Tracked:
     """The options after CLIENT TRACKING ON. Raises SimpleError."""
-    tracked, rest = Tracked(), iter(words)
+    tracked = Tracked()
+    rest = iter(words)
     for word in map(bytes.upper, rest):
         if word in FLAGS:
             tracked.flags.add(word)
@@ -75,5 +76,6 @@ class Tracking:
 
     def take_stale(self) -> Iterator[tuple[int, Tracked, bytes]]:
         """Each connection that has yet to be told of a key."""
-        stale, self._stale = self._stale, {}
+        stale = self._stale
+        self._stale = {}
         return ((number, self.clients[number], key) for number, key in stale if number in self.clients)

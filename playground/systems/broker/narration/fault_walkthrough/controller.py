@@ -44,7 +44,9 @@ class ControllerSteps:
     """Tells each committed decision once, for all partitions together."""
 
     def __init__(self, walk: SparingReaction, replicas: ReplicaSteps) -> None:
-        self._walk, self._trail, self._replicas = walk, walk.trail, replicas
+        self._walk = walk
+        self._trail = walk.trail
+        self._replicas = replicas
         self._image = Image()
         self._is_current = False
         """Whether `_image` is up to date. Brokers that have all restarted apply their whole history again."""
@@ -53,7 +55,8 @@ class ControllerSteps:
 
     def begin_anew(self) -> None:
         """What was decided before an action is no news, even if the walk was over then and has not told it."""
-        world, service = self._trail.world, self._trail.service
+        world = self._trail.world
+        service = self._trail.service
         newest = lookup.newest_image(world, service)
         if newest is not None and newest.offset > self._image.offset:
             self._image = newest.copy()
@@ -67,7 +70,8 @@ class ControllerSteps:
             assert note.words is not None, "It cites a rule."
             self._elections[values(note)["partition"], values(note)["leader"]] = note.words.rule
         if state.image.offset > self._image.offset:
-            before, self._image = self._image, state.image.copy()
+            before = self._image
+            self._image = state.image.copy()
             if self._is_current:
                 fenced = self._tell_brokers(state, before)
                 self._tell_leaders(state, before, fenced)
@@ -75,7 +79,8 @@ class ControllerSteps:
         self._is_current |= bool(state.active.epoch)
 
     def _tell_own_election(self, turn: Turn, state: State) -> None:
-        node, walk = state.name, self._walk
+        node = state.name
+        walk = self._walk
         has_timed_out = type(turn.event) is TimerFired
         if has_timed_out and any(notes(turn, raft.PRE_VOTE, raft.CAMPAIGN)):
             votes = list(sends(turn, MetadataQuorum))
@@ -94,7 +99,8 @@ class ControllerSteps:
                 walk.tell(text, node, rule=note.rule)
 
     def _tell_silence(self, state: State) -> None:
-        silences, timeout = overdue(state), state.settings.broker_session_timeout
+        silences = overdue(state)
+        timeout = state.settings.broker_session_timeout
         if timeout // 2 < max(silences.values(), default=0) <= timeout and self._trail.is_first("silence", state.name):
             silence = self._walk.timeout(state.name, min(silences.values()))
             text = (
@@ -133,7 +139,8 @@ class ControllerSteps:
         """One step for all brokers that come back together."""
 
         def is_complete() -> bool:
-            states, known = lookup.brokers(self._trail.world, self._trail.service), self._image.brokers
+            states = lookup.brokers(self._trail.world, self._trail.service)
+            known = self._image.brokers
             near = [each for each in states.values() if each.is_broker and self._trail.can_talk(name, each.name)]
             return all(each.name in known and is_done(each, known[each.name]) for each in near)
 
@@ -145,7 +152,8 @@ class ControllerSteps:
             any(name in old.in_sync_replicas and name not in now.in_sync_replicas for name in fenced)
             for old, now in lookup.changed_partitions(before, self._image)
         )
-        them, timeout = "them" if fenced[1:] else "it", state.settings.broker_session_timeout
+        them = "them" if fenced[1:] else "it"
+        timeout = state.settings.broker_session_timeout
         text = (
             f"No BrokerHeartbeat has come from {listed(fenced)} for {self._walk.timeout(state.name, timeout)}, "
             f"so the controller fences {them}"

@@ -69,7 +69,8 @@ class RebalanceSteps:
     """Tells each step once in a round, which lasts until the group is stable. A rebalance that fails is repeated."""
 
     def __init__(self, walk: SparingReaction) -> None:
-        self._walk, self._trail = walk, walk.trail
+        self._walk = walk
+        self._trail = walk.trail
         self._rounds: dict[str, int] = {}
         """By group: how often it has become stable since the last action."""
         self._owners: dict[str, dict[TopicPartition, str]] = {}
@@ -96,7 +97,8 @@ class RebalanceSteps:
         return number < MOST_ROUNDS and self._trail.is_first(group, number, *subject)
 
     def _tell_note(self, turn: Turn, group: str, note: Note, carrier: type[Record]) -> None:
-        rule, client = rule_of(note), values(note).get("client", turn.node)
+        rule = rule_of(note)
+        client = values(note).get("client", turn.node)
         is_told = rule in SENTENCES or rule in TOLD_AS_NOTED
         if is_told and self._is_first(group, rule, "" if rule in ONE_FOR_ALL else client, values(note).get("epoch")):
             sent = sends(turn, carrier) if rule in ONE_FOR_ALL else ()
@@ -109,7 +111,8 @@ class RebalanceSteps:
     def take_coordinator(self, turn: Turn) -> None:
         """Take a broker's turn."""
         for note in notes(turn):
-            rule, name = rule_of(note), values(note).get("group", "")
+            rule = rule_of(note)
+            name = values(note).get("group", "")
             group = self._group_at(turn.node, name)
             if rule == rules.COORDINATE:
                 self._tell_note(turn, "", note, Record)
@@ -136,13 +139,16 @@ class RebalanceSteps:
         return found[0] if found is not None and found[1] == node else None
 
     def _end_round(self, group: Group) -> None:
-        before, self._owners[group.name] = self._owners.get(group.name, {}), _owners(group)
+        before = self._owners.get(group.name, {})
+        self._owners[group.name] = _owners(group)
         self._moved[group.name] = [key for key, name in self._owners[group.name].items() if before.get(key) != name]
         self._rounds[group.name] = self._rounds.get(group.name, 0) + 1
 
     def _tell_cause(self, turn: Turn, group: Group, note: Note) -> None:
-        reason, node = values(note)["reason"], turn.node
-        client, start = reason.values["client"], f"starts a rebalance of group {shown(group.name)}"
+        reason = values(note)["reason"]
+        node = turn.node
+        client = reason.values["client"]
+        start = f"starts a rebalance of group {shown(group.name)}"
         request = turn.event.message if type(turn.event) is Received else None
         is_again = isinstance(request, JoinGroupRequest) and bool(request.member_id)
         texts = {
@@ -168,7 +174,8 @@ class RebalanceSteps:
                 self._walk.tell(text, turn.node, sent=[(target, response)])
 
     def _tell_generation(self, turn: Turn, group: Group, note: Note) -> None:
-        clients, leader = values(note)["clients"], group.members.get(group.leader)
+        clients = values(note)["clients"]
+        leader = group.members.get(group.leader)
         answers = [(target, each) for target, each in sends(turn, JoinGroupResponse) if each.error is Error.NONE]
         if leader is not None and self._is_first(group.name, "generation", clients):
             joined = sorted(target for target, _ in answers)
@@ -188,7 +195,8 @@ class RebalanceSteps:
 
     def _tell_refusal(self, turn: Turn, note: Note) -> None:
         given = values(note)
-        client, error = given["client"], given["error"]
+        client = given["client"]
+        error = given["error"]
         if error in FENCING and self._is_first(given["group"], "refused", client):
             number = f"{'generation' if note.rule == rules.REFUSE_COMMIT.id else 'epoch'} {given['generation']}"
             text = f"{client}'s OffsetCommit is from {number}, and its membership is over, so {turn.node} refuses it"
@@ -216,7 +224,8 @@ class RebalanceSteps:
             self._tell_offset(turn.node, client, response)
 
     def _tell_other_coordinator(self, node: str, group: str, target: str, request: Record) -> None:
-        before, self.addressed[node] = self.addressed.get(node, target), target
+        before = self.addressed.get(node, target)
+        self.addressed[node] = target
         if before != target and self._trail.is_first("found", target):
             text = (
                 f"FindCoordinator names {target} for group {shown(group)}, so {node} turns to it instead of {before}."

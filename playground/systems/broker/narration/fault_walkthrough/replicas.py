@@ -36,7 +36,8 @@ class ReplicaSteps:
     """One partition stands for all that go through the same steps. The picture shows its logs."""
 
     def __init__(self, walk: SparingReaction) -> None:
-        self._walk, self._trail = walk, walk.trail
+        self._walk = walk
+        self._trail = walk.trail
         self.failed_over: PartitionRecord | None = None
         """The partition whose new leader and followers are told."""
         self._has_told_fetch = False
@@ -48,13 +49,16 @@ class ReplicaSteps:
     def show(self, record: PartitionRecord, is_fail_over: bool) -> None:
         """Go on with this partition, which has just got another leader."""
         self._draw(record.partition)
-        self.failed_over, self._has_told_fetch = record if is_fail_over else None, False
+        self.failed_over = record if is_fail_over else None
+        self._has_told_fetch = False
 
     def _draw(self, partition: TopicPartition) -> None:
-        self._walk.topic, self._walk.partition = partition.topic, partition.partition
+        self._walk.topic = partition.topic
+        self._walk.partition = partition.partition
 
     def take(self, turn: Turn, state: State) -> None:
-        node, walk = state.name, self._walk
+        node = state.name
+        walk = self._walk
         for note in sorted(notes(turn), key=_users_first):
             rule = rule_of(note)
             if rule in TOLD_AS_NOTED and self._trail.is_first(rule, node):
@@ -74,7 +78,8 @@ class ReplicaSteps:
     # ------------------------------------------------------------ a new leader epoch
 
     def _tell_lead(self, node: str, note: Note) -> None:
-        record, given = self.failed_over, values(note)
+        record = self.failed_over
+        given = values(note)
         if record is not None and (record.partition, record.leader_epoch) == (given["partition"], given["epoch"]):
             text = (
                 f"{node} reads its election in the metadata log, so it leads {named(record.partition)} from offset "
@@ -108,7 +113,8 @@ class ReplicaSteps:
             self._walk.tell(text, node, given["leader"], rule=note.rule)
 
     def _tell_truncation(self, node: str, note: Note) -> None:
-        given, is_loss = values(note), rule_of(note) == rules.TRUNCATE_COMMITTED
+        given = values(note)
+        is_loss = rule_of(note) == rules.TRUNCATE_COMMITTED
         why = TRUNCATIONS[note.rule].format(**given["reason"].values)
         if given["reason"].values.get("epoch", 0) < 0:  # Kafka's UNDEFINED_EPOCH.
             why = rules.NO_COMMON_EPOCH.sentence
@@ -125,13 +131,16 @@ class ReplicaSteps:
         return record is not None and record.leader == node
 
     def _tell_alteration(self, turn: Turn, state: State, note: Note) -> None:
-        node, given = state.name, values(note)
+        node = state.name
+        given = values(note)
         partition = named(given["partition"])
         if "follower" in given:
             followers = (given["follower"],)
-            why, change = f"{followers[0]}'s Fetch shows that it has caught up with {partition}", "add it to"
+            why = f"{followers[0]}'s Fetch shows that it has caught up with {partition}"
+            change = "add it to"
         else:
-            followers, lag = given["followers"], self._walk.timeout(node, state.settings.replica_lag_time_max)
+            followers = given["followers"]
+            lag = self._walk.timeout(node, state.settings.replica_lag_time_max)
             why = f"No Fetch from {listed(followers)} has reached the end of {partition} for {lag}"
             change = f"take {'them' if followers[1:] else 'it'} out of"
         self._draw(given["partition"])
@@ -140,12 +149,14 @@ class ReplicaSteps:
 
     def take_metadata(self, state: State, before: Image) -> None:
         """Tell what newly committed metadata change in the in-sync replicas."""
-        image, small = state.image, []
+        image = state.image
+        small = []
         for old, now in lookup.changed_partitions(before, image):
             if old.leader and old.leader != now.leader and image.brokers[old.leader].is_fenced:
                 self._deposed[now.partition] = old.leader
             for name in now.replicas:
-                was_in, is_in = name in old.in_sync_replicas, name in now.in_sync_replicas
+                was_in = name in old.in_sync_replicas
+                is_in = name in now.in_sync_replicas
                 if was_in and not is_in and image.is_active(name) and self._trail.is_first("dropped"):
                     text = f"The controller takes {name} out of the ISR of {named(now.partition)}, as its leader asks."
                     self._walk.tell(text, state.name, name, tone="waiting")

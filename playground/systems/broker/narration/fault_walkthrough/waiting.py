@@ -29,7 +29,8 @@ def _reach(trail: Trail, state: State) -> int:
 
 def overdue(controller: State) -> dict[str, int]:
     """By active broker that has missed a heartbeat: for how long it has been silent (us)."""
-    now, contact = controller.now, controller.active.contact
+    now = controller.now
+    contact = controller.active.contact
     silences = {name: now - contact.get(name, now) for name in controller.image.active_brokers()}
     return {name: time for name, time in silences.items() if time > 2 * controller.settings.broker_heartbeat_interval}
 
@@ -56,7 +57,8 @@ def of_brokers(trail: Trail, failed_over: PartitionRecord | None) -> Iterator[st
     if controller is None:
         yield _why_no_controller(trail, states)
         return
-    image, near = controller.image, [each for each in states.values() if trail.can_talk(controller.name, each.name)]
+    image = controller.image
+    near = [each for each in states.values() if trail.can_talk(controller.name, each.name)]
     silent = overdue(controller)
     if lost := [name for name in image.active_brokers() if name in silent or not trail.can_talk(controller.name, name)]:
         yield f"Controller {controller.name} fences {listed(lost)} only after a whole session without a heartbeat."
@@ -93,7 +95,8 @@ def _why_no_controller(trail: Trail, states: dict[str, State]) -> str:
     if not states:
         return "No broker is running."
     best = max(states.values(), key=lambda each: _reach(trail, each))
-    reach, voters = _reach(trail, best), len(best.raft.configuration.voters)
+    reach = _reach(trail, best)
+    voters = len(best.raft.configuration.voters)
     if 2 * reach > voters:
         return "No controller is in touch with a majority of the voters, and no election has succeeded yet."
     count = f"no broker reaches more than {reach} of the {voters} voters, and {are_needed(voters // 2 + 1)}"
@@ -115,7 +118,8 @@ def _is_unaware(state: State, record: PartitionRecord) -> bool:
 
 def of_groups(trail: Trail, addressed: Mapping[str, str]) -> Iterator[str]:
     """What is open in a rebalance. `addressed` has the broker that each client takes for its coordinator."""
-    world, service = trail.world, trail.service
+    world = trail.world
+    service = trail.service
     clients = {name: each for name, each in lookup.clients(world, service).items() if trail.is_working(name)}
     wanted = {each.consumer.group for each in clients.values() if each.consumer.group}
     for name in sorted({*wanted, *lookup.groups(world, service)}):
@@ -130,7 +134,8 @@ def of_groups(trail: Trail, addressed: Mapping[str, str]) -> Iterator[str]:
 
 
 def _of_group(trail: Trail, group: Group, coordinator: str, consumers: dict[str, BrokerClient]) -> Iterator[str]:
-    name, members = shown(group.name), group.members.values()
+    name = shown(group.name)
+    members = group.members.values()
     if group.state in REBALANCING and not _can_store(trail.machine(coordinator).state, group):
         yield f"Group {name} cannot finish its rebalance: too few replicas of {OFFSETS_TOPIC} are in sync."
     gone = [each for each in members if _is_gone(trail, each, coordinator)]

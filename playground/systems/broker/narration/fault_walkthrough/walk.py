@@ -32,7 +32,8 @@ class BrokerReaction(SparingReaction):
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
-        self._replicas, self._rebalance = ReplicaSteps(self), RebalanceSteps(self)
+        self._replicas = ReplicaSteps(self)
+        self._rebalance = RebalanceSteps(self)
         self._controller = ControllerSteps(self, self._replicas)
         self.notice_action()
 
@@ -59,8 +60,10 @@ class BrokerReaction(SparingReaction):
         return [each for each in chain(self._of_brokers(), self._of_members()) if self.trail.is_working(each.node)]
 
     def _of_brokers(self) -> Iterator[Remark]:
-        world, service = self.trail.world, self.trail.service
-        image, shown_partition = lookup.newest_image(world, service), TopicPartition(self.topic, self.partition or 0)
+        world = self.trail.world
+        service = self.trail.service
+        image = lookup.newest_image(world, service)
+        shown_partition = TopicPartition(self.topic, self.partition or 0)
         for name, state in lookup.brokers(world, service).items():
             known = image.brokers.get(name) if image is not None else None
             if known is None or known.is_fenced:
@@ -94,7 +97,8 @@ class BrokerReaction(SparingReaction):
         return f"Writes with acks=all to {partitions} are refused (NOT_ENOUGH_REPLICAS): {lacking} out of sync."
 
     def conclusion(self) -> str:
-        world, service = self.trail.world, self.trail.service
+        world = self.trail.world
+        service = self.trail.service
         image = lookup.newest_image(world, service)
         if image is None:
             return ""

@@ -51,7 +51,8 @@ class GroupNarrator:
     """The part of a `BrokerNarrator` that follows the groups."""
 
     def __init__(self, narrator: Narrator) -> None:
-        self._narrator, self._say = narrator, narrator.say
+        self._narrator = narrator
+        self._say = narrator.say
         self._known: dict[str, GroupAccount] = {}
 
     def is_ready(self, state: BrokerState) -> bool:
@@ -61,7 +62,8 @@ class GroupNarrator:
 
     def narrate(self, state: BrokerState, turn: Turn | None) -> None:
         for each in state.groups.values():
-            group, coordinator = each.group, each.coordinator
+            group = each.group
+            coordinator = each.coordinator
             if not state.servers.runs(coordinator):
                 continue  # Nobody hears of what it decides.
             is_new = group.name not in self._known
@@ -72,8 +74,10 @@ class GroupNarrator:
                 self._say(f'{coordinator} takes over as the coordinator of "{group.name}".', (coordinator,))
             if known.epoch != each.home.leader_epoch:
                 # It has them from its log, so nobody has joined or left.
-                known.members, known.lives = _sessions(group), Counter(each.members)
-            known.coordinator, known.epoch = coordinator, each.home.leader_epoch
+                known.members = _sessions(group)
+                known.lives = Counter(each.members)
+            known.coordinator = coordinator
+            known.epoch = each.home.leader_epoch
             self._tell_lag(state, each, known)
             self._tell_absent(state, group, known)
             self._tell_members(state, group, known, turn)
@@ -107,12 +111,15 @@ class GroupNarrator:
         known.absent = absent
 
     def _tell_members(self, state: BrokerState, group: Group, known: GroupAccount, turn: Turn | None) -> None:
-        members, lives = _sessions(group), Counter(each.client for each in group.members.values())
-        joined, known.lives = sorted(lives - known.lives), lives
+        members = _sessions(group)
+        lives = Counter(each.client for each in group.members.values())
+        joined = sorted(lives - known.lives)
+        known.lives = lives
         left = [name for name in known.members if name not in members]
         # A session that ends during a rebalance leaves no note.
         silent = [name for name in left if known.members[name] <= state.states[known.coordinator].now]
-        known.members, by = members, (known.coordinator,)
+        known.members = members
+        by = (known.coordinator,)
         then = "is empty" if group.state == EMPTY else "rebalances"
         kind = LineKind.OTHER if group.state == EMPTY else LineKind.REBALANCING
         if left and turn and (cites(turn, rules.NOT_REVOKED) or cites(turn, rules.NOT_JOINED)):
@@ -143,18 +150,21 @@ class GroupNarrator:
                 names = state.names(sorted(it.partition for partitions in moving.values() for it in partitions))
                 self._say(f"{known.coordinator} plans to move {names} to {listed(takers, 3)}.", (*by, *takers))
         known.target = group.assignment_epoch
-        before, known.revoking = known.revoking, {each.client: partitions_of(each.revoking) for each in group.members}
+        before = known.revoking
+        known.revoking = {each.client: partitions_of(each.revoking) for each in group.members}
         for each in group.members:
             if (gone := before.get(each.client)) and gone != known.revoking[each.client]:
                 rest = ", and keeps the rest" if each.assigned else ""
                 self._say(f"{each.client} has given up {state.names(gone)}{rest}.", (*by, each.client))
 
     def _tell_assignment(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
-        by, known.owners = (known.coordinator,), [each for each in known.owners if each in group.members]
+        by = (known.coordinator,)
+        known.owners = [each for each in known.owners if each in group.members]
         if group.state == STABLE:
             known.owners = [each.member_id for each in group.members.values() if each.assignment]
         elif group.state in (PREPARING, COMPLETING) and (owners := _given_up(state, group, known.owners)):
-            known.owners, pause = [], _pause(state, owners)
+            known.owners = []
+            pause = _pause(state, owners)
             text = f"{they(owners, 'has', 'have')} given up all partitions (an eager rebalance){pause}."
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=not pause)  # A pause gives time to read it.
         is_new = group.state == STABLE and group.generation > known.generation
@@ -174,7 +184,8 @@ class GroupNarrator:
 
 def _given_up(state: BrokerState, group: Group, ids: list[str]) -> list[str]:
     """The members that have dropped their partitions to join again; none while another one may still read."""
-    servers, called = state.servers, state.groups[group.name].called
+    servers = state.servers
+    called = state.groups[group.name].called
     owners = [each for each in group.members.values() if each.member_id in ids and called(each) == each.client]
     awaited = [each.client for each in owners if group.state == PREPARING and each.joining is None]
     clients = {name: client_of(state.world, name, state.service) for name in awaited}
@@ -209,7 +220,8 @@ def _assignment(state: BrokerState, group: Group) -> tuple[str, LineKind]:
 
 def _shares(state: BrokerState, group: Group) -> str:
     """Who reads what; only counts if that would not fit into a line."""
-    known, members = state.groups[group.name], sorted(group.members.values(), key=lambda each: each.client)
+    known = state.groups[group.name]
+    members = sorted(group.members.values(), key=lambda each: each.client)
     verb = "get" if known.absent or known.former else "read"  # A member can go between joining and its share.
     shares = [f"{known.called(each)} {verb}s {state.names(each.assignment) or 'nothing'}" for each in members]
     if len(text := "; ".join(shares)) <= 60 and " partitions" not in text:

@@ -115,12 +115,14 @@ class BrokerNarrator(Narrator):
         is_frozen = not state.leader and not any(map(state.reaches_majority, state.states))
         if is_frozen and not self._is_frozen:
             self.say(frozen, (), Health.DOWN)
-        self._epoch, self._is_frozen = max(self._epoch, epoch), is_frozen
+        self._epoch = max(self._epoch, epoch)
+        self._is_frozen = is_frozen
         self._fencing = self._fencing and bool(state.leader and state.states[state.leader].active.deciding)
 
     def _tell_decision(self, state: BrokerState, turn: Turn) -> None:
         if cites(turn, rules.FENCE) and turn.node == state.leader:
-            controller, patience = state.states[turn.node], self.settings.broker_session_timeout
+            controller = state.states[turn.node]
+            patience = self.settings.broker_session_timeout
             silent = [
                 name
                 for name, broker in sorted(state.image.brokers.items())
@@ -194,13 +196,15 @@ class BrokerNarrator(Narrator):
             self._lagging = []
 
     def _tell_reassignment(self, state: BrokerState, by: tuple[str, ...]) -> None:
-        moving, now = state.moving(), self.world.now
+        moving = state.moving()
+        now = self.world.now
         self._untold |= {each.partition: now for each in moving if each.partition not in self._moved}
         self._moved |= {each.partition: each for each in moving}
         moved = list(self._moved.values())
         if self._untold and (not moving or now - min(self._untold.values()) >= GATHERING):
             new = [self._moved[key] for key in self._untold]
-            self._untold, takers = {}, _takers(new)
+            self._untold = {}
+            takers = _takers(new)
             what = state.listed([each for each in new if each.adding] or new)
             task = f"copy {what} to {listed(takers)}" if takers else f"take replicas away from {what}"
             text = f"A reassignment asks the brokers to {task}."

@@ -84,7 +84,9 @@ class KeeperReaction(ZabSteps):
 
     def _silent_clients(self, leader: State) -> list[str]:
         """The clients of the sessions that nothing keeps alive."""
-        trail, servers, found = self.trail, self._reach(leader), []
+        trail = self.trail
+        servers = self._reach(leader)
+        found = []
         for number, session in trail.machine(leader.name).state.tree.sessions.items():
             client = trail.machine(session.client) if session.client in trail.world.nodes else None
             is_replaced = isinstance(client, KeeperClient) and client.state.session_id not in (0, number)
@@ -111,10 +113,12 @@ class KeeperReaction(ZabSteps):
         return all(each.role == "looking" for each in self.working().values()) and not self._able_to_win()
 
     def unfinished(self) -> str:
-        servers, leader = self.working(), self._leader()
+        servers = self.working()
+        leader = self._leader()
         if leader is None:
             return self._why_no_leader([each for each in servers.values() if each.votes])
-        name, reached = leader.name, self._reach(leader)
+        name = leader.name
+        reached = self._reach(leader)
         for server in (each for each in servers.values() if each.name not in reached and each.role != "looking"):
             belief = "leads" if server.leader == server.name else f"follows {server.leader}"
             return f"{server.name} is cut off from the leader {name}, and still thinks that it {belief}."
@@ -139,7 +143,8 @@ class KeeperReaction(ZabSteps):
         leader = self._leader()
         if leader is None or (self._ended and not self.attempts):
             return ""
-        reached, leads = self._reach(leader), f"{leader.name} leads epoch {leader.current_epoch}"
+        reached = self._reach(leader)
+        leads = f"{leader.name} leads epoch {leader.current_epoch}"
         if missing := [each for each in leader.voters if each not in reached]:
             count = f"{len(leader.voters) - len(missing)} of the {len(leader.voters)} voters"
             return f"{leads}: without {listed(missing)} it has {count}, which is a quorum."

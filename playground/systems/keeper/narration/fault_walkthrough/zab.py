@@ -64,7 +64,8 @@ class ZabSteps(QuorumReaction):
     # ------------------------------------------------------------ losing a leader
 
     def _tell_start(self, turn: Turn, state: State) -> None:
-        history, votes = _history(state.last_logged), state.votes
+        history = _history(state.last_logged)
+        votes = state.votes
 
         def sentence(nodes: Sequence[str]) -> str:
             each = "each" if nodes[1:] else "it"
@@ -76,7 +77,9 @@ class ZabSteps(QuorumReaction):
         self.merge(turn, (Started, history, votes), sentence)
 
     def _tell_leaving(self, turn: Turn, state: State, note: Note) -> None:
-        leader, reason, votes = values(note)["leader"], values(note)["reason"], state.votes
+        leader = values(note)["leader"]
+        reason = values(note)["reason"]
+        votes = state.votes
         is_leader = leader == turn.node
 
         def sentence(nodes: Sequence[str]) -> str:
@@ -137,7 +140,8 @@ class ZabSteps(QuorumReaction):
         return state.leader is not None and self.trail.can_talk(state.name, state.leader)
 
     def _tell_elected(self, turn: Turn, state: State, note: Note) -> None:
-        name, electing = turn.node, state.electing
+        name = turn.node
+        electing = state.electing
         backers = {voter for voter, vote in electing.received.items() if vote.leader == name}
         backers |= {voter for voter, each in electing.settled.items() if each.vote and each.vote.leader == name}
         votes = f"{name} has the votes of {listed(sorted(backers), 5)}, a quorum"
@@ -172,7 +176,8 @@ class ZabSteps(QuorumReaction):
         self.merge(turn, (note.words, turn.node), lambda _: text, rule=note.rule)
 
     def _tell_promise(self, turn: Turn, state: State, promise: zab.AckEpoch) -> None:
-        epoch, leader = state.accepted_epoch, self.working().get(state.leader or "")
+        epoch = state.accepted_epoch
+        leader = self.working().get(state.leader or "")
         if not promise.counts or (leader is not None and leader.phase != "discovery"):
             return  # The leader does not wait for this one.
 
@@ -185,7 +190,9 @@ class ZabSteps(QuorumReaction):
     # ------------------------------------------------------------ synchronisation
 
     def _tell_diff(self, turn: Turn, state: State, note: Note) -> None:
-        leader, epoch, follower = turn.node, state.current_epoch, values(note)["follower"]
+        leader = turn.node
+        epoch = state.current_epoch
+        follower = values(note)["follower"]
         subject = (zab.Diff, epoch, follower in self._latecomers)
         if self.trail.has_told(subject) and follower not in self._latecomers:
             return  # It gets what the others of its election have got.
@@ -198,7 +205,8 @@ class ZabSteps(QuorumReaction):
             lacking = [name for name in nodes if missing[epoch, name]]
             counts = {missing[epoch, name] for name in lacking}
             if not lacking:
-                lack, sent = f"{they(nodes, 'already has', 'already have', 5)} all", "an empty DIFF"
+                lack = f"{they(nodes, 'already has', 'already have', 5)} all"
+                sent = "an empty DIFF"
             else:
                 amount = counted(max(counts), "transaction")
                 lack = f"{they(lacking, 'lacks', 'lack', 5)} {'up to ' if len(counts) > 1 else ''}{amount}"
@@ -211,8 +219,10 @@ class ZabSteps(QuorumReaction):
         self.merge(turn, subject, sentence, actor=follower, awaits=awaits, rule=note.rule)
 
     def _tell_trunc(self, turn: Turn, state: State, note: Note) -> None:
-        facts, leader = values(note), turn.node
-        theirs, common = zxid_words(facts["theirs"]), facts["zxid"]
+        facts = values(note)
+        leader = turn.node
+        theirs = zxid_words(facts["theirs"])
+        common = facts["zxid"]
         self._latecomers.add(facts["follower"])
 
         def sentence(nodes: Sequence[str]) -> str:
@@ -224,7 +234,8 @@ class ZabSteps(QuorumReaction):
         self.merge(turn, (zab.Trunc, leader, theirs), sentence, actor=facts["follower"], rule=note.rule)
 
     def _tell_snap(self, turn: Turn, state: State, note: Note) -> None:
-        facts, leader = values(note), turn.node
+        facts = values(note)
+        leader = turn.node
         follower = facts["follower"]
         self._latecomers.add(follower)
         reason = f"{leader}'s log no longer reaches back to the end of {follower}'s history"
@@ -235,7 +246,9 @@ class ZabSteps(QuorumReaction):
         self.merge(turn, (zab.Snap, state.current_epoch), lambda _: text, actor=follower, rule=note.rule)
 
     def _tell_established(self, turn: Turn, state: State, note: Note) -> None:
-        name, epoch, zxid = turn.node, values(note)["epoch"], values(note)["zxid"]
+        name = turn.node
+        epoch = values(note)["epoch"]
+        zxid = values(note)["zxid"]
         assert state.leading is not None, "It has just begun to lead."
         quorum = listed(sorted(state.leading.voters_acked(name, state.voters)), 5)
         commits = "" if zxid == ZERO else f" commits all up to {zxid_words(zxid)}, and"

@@ -16,7 +16,8 @@ from playground.session.plugin.following import Trail, notes, rule_of, said, val
 from playground.status.words import listed, they
 from playground.systems.raft.narration.fault_walkthrough.servers import Servers
 
-MOST_PRE_VOTES, MOST_TERMS = 3, 3
+MOST_PRE_VOTES = 3
+MOST_TERMS = 3
 """How many pre-votes and elections are told until somebody wins. Under some faults they never end."""
 A_MOMENT = 1_000
 
@@ -36,7 +37,8 @@ class ElectionSteps:
     """Tells each attempt to lead with its answers. Of the attempts that no majority can hear, it tells one a side."""
 
     def __init__(self, trail: Trail, servers: Servers) -> None:
-        self._trail, self._servers = trail, servers
+        self._trail = trail
+        self._servers = servers
         self._attempts: dict[str, Attempt] = {}
         """The latest attempt of each server, if it is told."""
         self._candidates: dict[int, set[str]] = {}
@@ -130,7 +132,8 @@ class ElectionSteps:
         return self._trail.world.now - self._acted_at < A_MOMENT
 
     def _tell_candidacy(self, turn: Turn, state: State, note: Note) -> None:
-        name, term = state.name, values(note)["term"]
+        name = state.name
+        term = values(note)["term"]
         rivals = self._candidates.get(term - 1, set())
         self._candidates.setdefault(term, set()).add(name)
         if not self._admit(state, Attempt(term, is_pre_vote=False, voters={name})):
@@ -161,7 +164,9 @@ class ElectionSteps:
         self._trail.gather((note.words, type(message)), name, sentence, all_have_asked, rule=note.rule)
 
     def _tell_retreat(self, turn: Turn, note: Note, is_leader: bool) -> None:
-        node, event, text = turn.node, turn.event, said(note, [turn.node])
+        node = turn.node
+        event = turn.event
+        text = said(note, [turn.node])
         had_a_chance = self._attempts.pop(node, None) and self._servers.reaches_majority(self._servers.state(node))
         if not (had_a_chance or is_leader):
             return
@@ -188,7 +193,8 @@ class ElectionSteps:
         return is_complete and all(map(self._trail.has_sent, attempt.voters - {candidate}))
 
     def _tell_vote(self, node: str, note: Note) -> None:
-        candidate, term = values(note)["candidate"], values(note)["term"]
+        candidate = values(note)["candidate"]
+        term = values(note)["term"]
         if (attempt := self._open_attempt(candidate, term, is_pre_vote=False)) is None:
             return
         attempt.voters.add(node)
@@ -211,7 +217,8 @@ class ElectionSteps:
         request = turn.event.message if type(turn.event) is Received else None
         if not isinstance(request, RequestVote):
             return
-        candidate, term = request.candidate_id, request.term
+        candidate = request.candidate_id
+        term = request.term
         if (attempt := self._open_attempt(candidate, term, request.pre_vote)) is None:
             return
         if note.rule == rules.ONE_VOTE.id and not request.pre_vote:
@@ -236,7 +243,8 @@ class ElectionSteps:
     # ------------------------------------------------------------ the winner
 
     def _tell_win(self, state: State, note: Note) -> None:
-        name, term = state.name, values(note)["term"]
+        name = state.name
+        term = values(note)["term"]
         votes = values(note)["votes"].sentence(name)
         news = ", and announces it with AppendEntries" if state.leading is not None and state.leading.peers else ""
         text = f"{name} has {votes} votes, a majority, so it becomes the leader of term {term}{news}."
@@ -244,12 +252,16 @@ class ElectionSteps:
             text += f" {counted(left_out, 'more election')} had failed before."
         self._trail.tell(text, name, tone="good", rule=note.rule)
         self._attempts.pop(name, None)
-        self._winner, self.has_told_win = (name, term), True
-        self._pre_votes, self._terms, self._candidates = 0, set(), {}
+        self._winner = (name, term)
+        self.has_told_win = True
+        self._pre_votes = 0
+        self._terms = set()
+        self._candidates = {}
 
     def _tell_following(self, turn: Turn, note: Note) -> None:
         """Servers that hear of the new leader after the step about it are left out: they do the same."""
-        leader, term = values(note)["leader"], values(note)["term"]
+        leader = values(note)["leader"]
+        term = values(note)["term"]
         subject = note.words
         if self._trail.has_told(subject) and self._trail.steps[-1].at < self._trail.world.now:
             return
@@ -269,7 +281,8 @@ class ElectionSteps:
         self._trail.gather(subject, turn.node, sentence, all_have_heard, rule=note.rule)
 
     def _tell_first_commit(self, state: State, note: Note) -> None:
-        name, index = state.name, state.commit_index
+        name = state.name
+        index = state.commit_index
         self._winner = ("", 0)
         if state.leading is None:
             return
@@ -288,8 +301,10 @@ class ElectionSteps:
         self._trail.tell(text, name, tone="good", rule=note.rule)
 
     def _tell_stale_leader(self, node: str, note: Note) -> None:
-        old, old_term = values(note)["leader"], values(note)["old_term"]
-        sender, subject = self._servers.find(old), ("stale", old, old_term)
+        old = values(note)["leader"]
+        old_term = values(note)["old_term"]
+        sender = self._servers.find(old)
+        subject = ("stale", old, old_term)
         if sender is None or sender.leading is None or sender.current_term != old_term:
             return
         reason = f"it is from term {old_term}, and {node} is in term {values(note)['term']} already"

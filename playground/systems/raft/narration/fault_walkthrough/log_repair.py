@@ -35,7 +35,8 @@ class RepairSteps:
     """Tells one repair of each follower after each action. On links that lose packets, further ones are routine."""
 
     def __init__(self, trail: Trail, servers: Servers) -> None:
-        self._trail, self._servers = trail, servers
+        self._trail = trail
+        self._servers = servers
         self._repairs: dict[str, Repair] = {}
         self._rejected: dict[str, int] = {}
         """For each follower, the term that it has where the logs differ, or its last index if it has no entry there."""
@@ -95,14 +96,17 @@ class RepairSteps:
         return link is not None and link.loss_share > 0 and not self._trail.is_first("repair after a loss")
 
     def _tell_rejection(self, node: str, note: Note) -> None:
-        told, term = values(note), self._servers.state(node).current_term
-        leader, index = told["leader"], told["index"]
+        told = values(note)
+        term = self._servers.state(node).current_term
+        leader = told["leader"]
+        index = told["index"]
         if (repair := self._current(node, leader, term)) is None:
             if self._is_routine(leader, node):
                 return
             repair = self._repairs[node] = Repair(leader, term, goal=index)
         elif repair.phase == "retried" and index < self._next_indexes[node]:
-            repair.phase, repair.tries = "rejected", repair.tries + 1
+            repair.phase = "rejected"
+            repair.tries = repair.tries + 1
         else:
             return  # It answers a message that was sent before the leader went back.
         if repair.tries > MOST_TRIES:
@@ -125,11 +129,13 @@ class RepairSteps:
     # ------------------------------------------------------------ the leader goes back
 
     def _tell_retry(self, leader: str, note: Note) -> None:
-        follower, term = values(note)["follower"], self._servers.state(leader).current_term
+        follower = values(note)["follower"]
+        term = self._servers.state(leader).current_term
         repair = self._current(follower, leader, term)
         if repair is None or repair.phase == "accepted":
             return
-        repair.phase, self._next_indexes[follower] = "retried", values(note)["next_index"]
+        repair.phase = "retried"
+        self._next_indexes[follower] = values(note)["next_index"]
         if repair.tries > MOST_TRIES:
             return
 
@@ -152,7 +158,8 @@ class RepairSteps:
         self._trail.gather(("retries", leader, term), follower, sentence, all_are_answered, rule=note.rule)
 
     def _tell_snapshot(self, follower: str, note: Note) -> None:
-        leader, index = values(note)["leader"], values(note)["index"]
+        leader = values(note)["leader"]
+        index = values(note)["index"]
         reason = f"{leader} has discarded entries that {follower} needs"
         text = f"{reason}, so it sends its snapshot up to index {index} with InstallSnapshot."
         self._trail.tell_once((follower, note.words), text, leader, follower, rule=note.rule)
@@ -160,7 +167,8 @@ class RepairSteps:
     # ------------------------------------------------------------ the follower accepts
 
     def _tell_acceptance(self, turn: Turn, request: AppendEntries) -> None:
-        node, leader = turn.node, request.leader_id
+        node = turn.node
+        leader = request.leader_id
         repair = self._current(node, leader, request.term)
         skipped = 0 if repair is None else max(0, repair.tries - MOST_TRIES)
         after = f"After {skipped} more {'tries' if skipped > 1 else 'try'}, " if skipped else ""
@@ -184,7 +192,8 @@ class RepairSteps:
         )
 
     def _tell_truncation(self, node: str, note: Note, after: str, is_committed: bool) -> None:
-        leader, index = values(note)["leader"], values(note)["index"]
+        leader = values(note)["leader"]
+        index = values(note)["index"]
         self._accept(node)
 
         def sentence(nodes: Sequence[str]) -> str:

@@ -43,7 +43,8 @@ class Servers:
         """The most voters that any server reaches, and all voters: in joint consensus, of the half that lacks some."""
         counts = []
         for server in self.working():
-            reached, configuration = set(self.within_reach(server)), server.configuration
+            reached = set(self.within_reach(server))
+            configuration = server.configuration
             halves = [(len(reached & {*each}), each) for each in (configuration.voters, configuration.old_voters)]
             counts += [(count, voters) for count, voters in halves if voters and count <= len(voters) // 2][:1]
         return max(counts, default=(0, ()))

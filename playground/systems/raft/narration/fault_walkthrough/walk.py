@@ -34,7 +34,8 @@ class RaftReaction(Reaction):
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
         self._servers = Servers(trail)
-        self._election, self._repair = ElectionSteps(trail, self._servers), RepairSteps(trail, self._servers)
+        self._election = ElectionSteps(trail, self._servers)
+        self._repair = RepairSteps(trail, self._servers)
         self._goal = (0, 0)
         """A leader's term, and the index up to which its followers' logs must match for the walk to end."""
 
@@ -96,7 +97,8 @@ class RaftReaction(Reaction):
     def _has_caught_up(self, leader: State, name: str) -> bool:
         if name == leader.name:
             return True
-        follower, goal = self._servers.state(name), max(self._goal[1], self._repair.goal(name))
+        follower = self._servers.state(name)
+        goal = max(self._goal[1], self._repair.goal(name))
         is_following = (follower.leader, follower.current_term) == (leader.name, leader.current_term)
         confirmed = leader.leading.progress[name].match_index if leader.leading is not None else 0
         return is_following and min(confirmed, follower.log.last_index) >= goal
@@ -116,10 +118,12 @@ class RaftReaction(Reaction):
 
     def before_outcome(self) -> str:
         """A leader that has not heard of its successor, or the end of a repair."""
-        servers, leader = self._servers, self._servers.leader()
+        servers = self._servers
+        leader = self._servers.leader()
         if leader is None:
             return ""
-        name, term = leader.name, leader.current_term
+        name = leader.name
+        term = leader.current_term
         reached = servers.within_reach(leader)
         if stale := [each for each in servers.leaders() if each is not leader]:
             old = f"{stale[0].name} still takes itself for the leader of term {stale[0].current_term}"
@@ -136,7 +140,8 @@ class RaftReaction(Reaction):
         news = self.before_outcome()
         if leader is None or news or self._election.has_told_win:
             return news
-        name, term = leader.name, leader.current_term
+        name = leader.name
+        term = leader.current_term
         reached = self._servers.within_reach(leader)
         everyone = members(leader.configuration)
         missing = [each for each in everyone if each not in reached]

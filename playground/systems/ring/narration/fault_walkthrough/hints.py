@@ -20,7 +20,8 @@ class HintSteps:
     """Tells the first hint that is stored, the first ones that are handed over, and when a node has got them all."""
 
     def __init__(self, walk: SparingReaction) -> None:
-        self._walk, self._trail = walk, walk.trail
+        self._walk = walk
+        self._trail = walk.trail
         self._served: set[str] = set()
         """The nodes to which some node has handed over all its hints, since the last step about that."""
 
@@ -44,7 +45,9 @@ class HintSteps:
         return sum(len(each.hints.of(values(note)["owner"])) for each in states) <= (note.rule == rules.HINT.id)
 
     def _tell_hint(self, turn: Turn, state: State, note: Note) -> None:
-        node, key, owner = state.name, values(note)["key"], values(note)["owner"]
+        node = state.name
+        key = values(note)["key"]
+        owner = values(note)["owner"]
         keeper = node if note.rule == rules.HINT.id else values(note)["stand_in"]
         if state.is_alive(owner) and self._is_full(owner):
             why = f"{owner}'s disk is full, and it has not confirmed the write of {shown(key)} in time, so {node}"
@@ -57,7 +60,8 @@ class HintSteps:
         else:
             text = f"{why} asks {keeper} to stand in and keep the write as a hint (Store)."
         stores = [(target, each) for target, each in sends(turn, Store) if (each.key, each.hint_for) == (key, owner)]
-        self._walk.key, self._walk.label = key, shown(key)
+        self._walk.key = key
+        self._walk.label = shown(key)
         self._walk.tell(text, node, owner, sent=stores, tone="waiting", rule=note.rule)
 
     def _tell_handoff(self, turn: Turn, state: State) -> None:
@@ -66,7 +70,8 @@ class HintSteps:
         if stores and self._can_hand_over(node, target := stores[0][0]) and self._trail.is_first("handoff"):
             hints = counted(len(state.hints.of(target)), "hint")
             text = f"{node} keeps {hints} for {target} and takes it for alive, so the hinted handoff begins (Store)."
-            self._walk.key, self._walk.label = stores[0][1].key, shown(stores[0][1].key)
+            self._walk.key = stores[0][1].key
+            self._walk.label = shown(stores[0][1].key)
             self._walk.tell(text, node, sent=stores[:1])
 
     def _tell_former_member(self, turn: Turn, state: State) -> None:
@@ -79,7 +84,8 @@ class HintSteps:
 
     def _tell_delivery(self) -> None:
         if not self._owed() and self._trail.is_first("delivered"):
-            targets, self._served = [name for name in self._trail.world.names if name in self._served], set()
+            targets = [name for name in self._trail.world.names if name in self._served]
+            self._served = set()
             confirmed = f"{they(targets, 'has', 'have', 6)} confirmed every hint from the nodes within reach (Stored)"
             text = f"{confirmed}, so these have deleted them."
             self._walk.tell(text, *targets, tone="good", rule=rules.HINTS_DELIVERED.id)

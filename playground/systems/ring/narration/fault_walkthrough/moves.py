@@ -31,7 +31,8 @@ class MoveSteps:
     """Tells each ring once, at the node that decides on it. The Paxos rounds in between are left out."""
 
     def __init__(self, walk: SparingReaction) -> None:
-        self._walk, self._trail = walk, walk.trail
+        self._walk = walk
+        self._trail = walk.trail
         self._rings: dict[str, Ring] = {}
         """By node: its ring after its last turn."""
         self._known: set[Hashable] = set()
@@ -51,7 +52,8 @@ class MoveSteps:
 
     def take(self, turn: Turn, state: State) -> None:
         self._tell_proposal(turn, state)
-        before, self._rings[state.name] = self._rings.get(state.name, state.ring), state.ring
+        before = self._rings.get(state.name, state.ring)
+        self._rings[state.name] = state.ring
         if any(notes(turn, rules.EPOCH)):
             self._tell_ring(turn, state, before)
         for note in notes(turn, rules.LOST_RANGE, rules.EXPELLED):
@@ -67,7 +69,8 @@ class MoveSteps:
     # ------------------------------------------------------------ the proposal
 
     def _tell_proposal(self, turn: Turn, state: State) -> None:
-        node, walk = state.name, self._walk
+        node = state.name
+        walk = self._walk
         request = turn.event.message if type(turn.event) is Received else None
         prepares = list(sends(turn, Prepare))
         how = " (Prepare)" if prepares else ""
@@ -87,7 +90,10 @@ class MoveSteps:
     # ------------------------------------------------------------ a new ring
 
     def _tell_ring(self, turn: Turn, state: State, before: Ring) -> None:
-        node, ring, event, rule = state.name, state.ring, turn.event, rules.EPOCH.id
+        node = state.name
+        ring = state.ring
+        event = turn.event
+        rule = rules.EPOCH.id
         if type(event) is Received and isinstance(event.message, RingIs):
             if node in names_of(ring.evicted) and node in names_of(before.goal):
                 text = f"{node} learns from {event.source} (RingIs) that it was taken for dead, and lost its place."
@@ -99,7 +105,8 @@ class MoveSteps:
         self._known.add(_content(ring))
 
     def _decision(self, state: State, before: Ring) -> str:
-        ring, settings = state.ring, state.settings
+        ring = state.ring
+        settings = state.settings
         is_agreed = settings.membership == "agreed"
         decider = "a majority accepts" if is_agreed else f"{state.name} announces"
         decision = f"{decider} ring epoch {ring.epoch}"
@@ -116,7 +123,9 @@ class MoveSteps:
         return f"{opening}: {owners}."
 
     def _copies_to_make(self, state: State) -> str:
-        world, ring, settings = self._trail.world, state.ring, state.settings
+        world = self._trail.world
+        ring = state.ring
+        settings = state.settings
         names = {*self._states(), *ring.everyone}
         stores = [store_of(world, self._trail.service, name) for name in world.names if name in names]
         moved = movement(live_keys(stores, settings), ring.members, ring.coming, settings)
@@ -142,7 +151,8 @@ class MoveSteps:
                 f"{target} asks for the keys of a range that it gains (FetchKeys), so {state.name} sends it {keys}, "
                 "and keeps its own copy for now."
             )
-            self._walk.key, self._walk.label = message.keys[0], names[0]
+            self._walk.key = message.keys[0]
+            self._walk.label = names[0]
             self._walk.tell(text, state.name, sent=[(target, message)])
 
     def _tell_deletion(self, state: State) -> None:
@@ -152,7 +162,8 @@ class MoveSteps:
         if has_old_hints or any(each.ownership.strays for each in working):
             return
         names = [name for name in self._trail.world.names if name in self._deleted]
-        copies, self._deleted = copies_of(self._deleted.total()), Counter()
+        copies = copies_of(self._deleted.total())
+        self._deleted = Counter()
         if self._trail.is_first("deleted", state.ring.epoch):
             deleted = f"{they(names, 'has', 'have')} deleted {copies} of other nodes' keys"
             text = f"{deleted}, now that every owner has confirmed them (KeysFetched)."
@@ -174,7 +185,8 @@ class MoveSteps:
         return ""
 
     def unfinished(self, members: Mapping[str, State], newest: State) -> str:
-        ring, trail = newest.ring, self._trail
+        ring = newest.ring
+        trail = self._trail
         if ring.coming:
             return f"The move of ring epoch {ring.epoch} ends once all new owners have their copies."
         if any(each.proposal is not None for each in members.values()):

@@ -28,10 +28,12 @@ class RepairSteps:
         self._away.update(names)
 
     def take(self, turn: Turn, state: State) -> None:
-        event, node = turn.event, state.name
+        event = turn.event
+        node = state.name
         if type(event) is not Received or not isinstance(event.message, Differ):
             return
-        exchange, peer = state.exchanges.get(event.message.exchange), event.source
+        exchange = state.exchanges.get(event.message.exchange)
+        peer = event.source
         if not self._away & {node, peer} or (exchange is not None and not isinstance(exchange.purpose, Repair)):
             return
         fetches = [(target, each) for target, each in sends(turn, FetchKeys) if exchange and target == peer]

@@ -20,7 +20,8 @@ class SuspicionSteps:
     """Tells what a node finds out by itself before any other on its side. What it hears by gossip is left out."""
 
     def __init__(self, walk: SparingReaction) -> None:
-        self._walk, self._trail = walk, walk.trail
+        self._walk = walk
+        self._trail = walk.trail
         self.acted_at = 0
         """When the last action took effect."""
         self._probe = ("", 0)
@@ -63,11 +64,13 @@ class SuspicionSteps:
         requests = list(sends(turn, PingRequest))
         if not requests:
             return
-        node, (_, request) = state.name, requests[0]
+        node = state.name
+        (_, request) = requests[0]
         is_known = not state.is_alive(request.target) or {SUSPECTED, DEAD} & {*self._beliefs(state, request.target)}
         if not is_known and not self._is_outdated(state, request.target, 1) and self._trail.is_first("probe"):
             self._probe = node, request.sequence
-            waited, helpers = self._walk.timeout(node, state.settings.probe_timeout), [name for name, _ in requests]
+            waited = self._walk.timeout(node, state.settings.probe_timeout)
+            helpers = [name for name, _ in requests]
             text = (
                 f"{node}'s Ping to {request.target} has had no Ack for {waited}, so it asks {listed(sorted(helpers))} "
                 "to try as well (PingRequest): only its own link may be at fault."
@@ -75,7 +78,8 @@ class SuspicionSteps:
             self._walk.tell(text, node, request.target, sent=requests, tone="waiting")
 
     def _tell_relayed_ack(self, state: State, event: Received) -> None:
-        ack, node = event.message, state.name
+        ack = event.message
+        node = state.name
         if isinstance(ack, Ack) and (node, ack.sequence) == self._probe:
             self._probe = ("", 0)
             if self._trail.has_told("probe") and not self._trail.has_told("suspected", ack.node):
@@ -110,7 +114,8 @@ class SuspicionSteps:
 
     def _tell_return(self, state: State, peer: str, event: Received, was_dead: bool) -> None:
         """Each node that a step has doubted is cleared by name. Of other nodes that are back, the first one is."""
-        node, walk = state.name, self._walk
+        node = state.name
+        walk = self._walk
         is_named = self._trail.has_told("dead", peer) if was_dead else self._trail.has_told("suspected", peer)
         is_back = was_dead or not self._trail.has_told("suspicion")
         if not (

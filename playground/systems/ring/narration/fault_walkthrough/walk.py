@@ -32,7 +32,9 @@ class RingReaction(SparingReaction):
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
-        self._suspicion, self._hints, self._moves = SuspicionSteps(self), HintSteps(self), MoveSteps(self)
+        self._suspicion = SuspicionSteps(self)
+        self._hints = HintSteps(self)
+        self._moves = MoveSteps(self)
         self._repair = RepairSteps(self)
         self.notice_action()
 
@@ -63,7 +65,8 @@ class RingReaction(SparingReaction):
     # ------------------------------------------------------------ how things stand
 
     def unfinished(self) -> str:
-        working, newest = self._working(), lookup.newest(self.trail.world, self.trail.service)
+        working = self._working()
+        newest = lookup.newest(self.trail.world, self.trail.service)
         if newest is None or not any(name in working for name in newest.everyone):
             return "No member of the ring is running."
         everyone = newest.ring.everyone
@@ -121,7 +124,8 @@ class RingReaction(SparingReaction):
 
 def _remark(state: State) -> Remark | None:
     """What the node is busy with, or else what it thinks of the others."""
-    node, members = state.name, state.membership
+    node = state.name
+    members = state.membership
     if (moving := state.moving) is not None:
         return Remark(node, f"has {sum(moving.held)} of {counted(len(moving.units), 'range')}", "waiting")
     if strays := len(state.ownership.strays):

@@ -105,8 +105,10 @@ class AioRpcError(RpcError):
         debug_error_string: str | None = None,
     ) -> None:
         super().__init__(describe(type(self), code, details))
-        self._code, self._details = code, details
-        self._initial_metadata, self._trailing_metadata = initial_metadata, trailing_metadata
+        self._code = code
+        self._details = details
+        self._initial_metadata = initial_metadata
+        self._trailing_metadata = trailing_metadata
 
     def code(self) -> StatusCode:
         return self._code
@@ -133,7 +135,9 @@ class Call(StandIn):
         self._response: asyncio.Future[Response] = asyncio.get_event_loop().create_future()
         body = method.written(request) or b""  # grpcio sends an empty message for one that it cannot serialize.
         call = channel.begin(method.name, body, CallOptions(**options), _in_this_loop(self._finish))
-        self._channel, self._number, self._deadline = channel, call.request.call, call.deadline
+        self._channel = channel
+        self._number = call.request.call
+        self._deadline = call.deadline
         self._is_cancelled_here = False
         channel.calls[self._number] = self
 
@@ -274,7 +278,8 @@ class ServicerContext(BaseContext):
 
 async def _handle(call: Incoming, handler: RpcMethodHandler, pool: Executor | None) -> None:
     """The task is cancelled at its current `await` when the caller gives up, as in grpcio."""
-    task, reply = asyncio.current_task(), Reply(call)
+    task = asyncio.current_task()
+    reply = Reply(call)
     if task is None or not call.is_active:
         return
     call.on_end.append(cancel := _in_this_loop(task.cancel))

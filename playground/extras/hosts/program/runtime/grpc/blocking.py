@@ -104,7 +104,8 @@ class Future(StandIn):
             raise FutureTimeoutError
 
     def _complete(self) -> None:
-        channel, self._channel = self._channel, None
+        channel = self._channel
+        self._channel = None
         while channel is not None and self._callbacks:
             channel.callbacks.add(self._callbacks.pop(0))
 
@@ -132,14 +133,17 @@ class Call(Future, RpcError):
 
     def __init__(self, channel: Channel, method: Method, request: Any, options: CallOptions) -> None:
         super().__init__(channel)
-        self.args, self._method, self._deadline = (), method, None
+        self.args = ()
+        self._method = method
+        self._deadline = None
         if (body := method.written(request)) is None:
             self._finish(Response(0, StatusCode.INTERNAL.name, "Exception serializing request!"))
             raise self
         if channel.is_closed:
             raise ValueError("Cannot invoke RPC on closed channel!")
         call = channel.begin(method.name, body, options, partial(_finish_if_kept, ref(self), self._callbacks))
-        self._number, self._deadline = call.request.call, call.deadline
+        self._number = call.request.call
+        self._deadline = call.deadline
 
     def __del__(self) -> None:
         if self._number and self._channel is not None:
@@ -214,7 +218,8 @@ class _MultiThreadedRendezvous(Call):
 
 class UnaryUnaryMultiCallable(StandIn):
     def __init__(self, channel: Channel, method: Method) -> None:
-        self._channel, self._method = channel, method
+        self._channel = channel
+        self._method = method
 
     def __call__(self, request: Any, *options: Any, **named: Any) -> Any:
         return self.with_call(request, *options, **named)[0]

@@ -78,7 +78,8 @@ class BaseChannel(StandIn):
             missing('the option "grpc.service_config"')
         pairs = tuple(sorted(settings.items()))
         self._key = next(_numbers) if settings.get("grpc.use_local_subchannel_pool") else (target, pairs)
-        self._name, self._options = target if isinstance(target, str) else target.decode(), pairs
+        self._name = target if isinstance(target, str) else target.decode()
+        self._options = pairs
         self._subchannel: Subchannel | None = None
         self._unfinished: dict[int, Outgoing] = {}
         self.is_closed = False

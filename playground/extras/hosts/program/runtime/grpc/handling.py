@@ -57,7 +57,9 @@ class Router:
 
     def __init__(self, most_calls: int | None, start: Callable[[Incoming, RpcMethodHandler], None]) -> None:
         self.services: list[GenericRpcHandler] = []
-        self._most_calls, self._start, self._running = most_calls, start, 0
+        self._most_calls = most_calls
+        self._start = start
+        self._running = 0
 
     def serve(self, call: Incoming) -> None:
         details = HandlerCallDetails(call.request.method, metadata_of(call.request.metadata))
@@ -84,7 +86,8 @@ class BaseServer(StandIn):
     ) -> None:
         if interceptors:
             missing("interceptors")
-        self._router, self._listener = router, Listener(options, router.serve)
+        self._router = router
+        self._listener = Listener(options, router.serve)
         self.add_generic_rpc_handlers(handlers or ())
 
     def __del__(self) -> None:
@@ -139,7 +142,8 @@ class BaseContext(StandIn):
     """A handler's second argument."""
 
     def __init__(self, reply: Reply) -> None:
-        self._reply, self._call = reply, reply.call
+        self._reply = reply
+        self._call = reply.call
 
     def peer(self) -> str:
         host, port = self._call.client.peer

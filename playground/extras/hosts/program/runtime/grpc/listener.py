@@ -27,9 +27,11 @@ class Incoming:
     """A call that a server has received. It is active until it is answered, cancelled or past its deadline."""
 
     def __init__(self, request: Request, client: Client) -> None:
-        self.request, self.client = request, client
+        self.request = request
+        self.client = client
         self.deadline = None if request.timeout is None else time_after(request.timeout)
-        self.is_active, self.is_cancelled = True, False
+        self.is_active = True
+        self.is_cancelled = False
         self.on_end: list[Work] = []
         self._timer = POLLER.at(self.deadline, self.end)
 
@@ -39,7 +41,8 @@ class Incoming:
     def end(self, response: Response | None = None) -> None:
         if not self.is_active:
             return
-        self.is_active, self.is_cancelled = False, response is None
+        self.is_active = False
+        self.is_cancelled = response is None
         self._timer.cancel()
         self.client.finish(self.request.call, response)
         while self.on_end:
@@ -50,7 +53,8 @@ class Client:
     """One connection to a server."""
 
     def __init__(self, link: socket.socket, peer: Address, listener: Listener) -> None:
-        self.peer, self._listener = peer, listener
+        self.peer = peer
+        self._listener = listener
         self.calls: dict[int, Incoming] = {}
         self.connection = Connection(link, self._on_frame, self._on_close)
         self.connection.send(Hello())
@@ -83,7 +87,8 @@ class Listener:
     """The program's threads call `bind`, `start` and `stop`. The rest runs in the poller's, and so does `serve`."""
 
     def __init__(self, options: Pairs | None, serve: Callable[[Incoming], None]) -> None:
-        self.options, self._serve = dict(options or ()), serve
+        self.options = dict(options or ())
+        self._serve = serve
         self.has_started = self.is_stopping = False
         self.on_stop: list[Work] = []
         self._ports: list[socket.socket] = []

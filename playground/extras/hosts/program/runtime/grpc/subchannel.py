@@ -27,7 +27,8 @@ from playground.extras.hosts.program.runtime.grpc.wire import (
 )
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 
-MULTIPLIER, JITTER = 1.6, 0.2
+MULTIPLIER = 1.6
+JITTER = 0.2
 SHORTEST_BACKOFF = 0.1
 DEFAULTS = {
     "grpc.initial_reconnect_backoff_ms": 1_000,
@@ -56,12 +57,15 @@ class Subchannel:
         self.watchers: list[Work] = []
         """Each is called after a change of `state`."""
         self.channels = 0
-        self._target, self._options = target, DEFAULTS | dict(options)
+        self._target = target
+        self._options = DEFAULTS | dict(options)
         self._calls: dict[int, Outgoing] = {}
         self._connection: Connection | None = None
         self._timer = Timer()
         """Ends an attempt, begins the next one, or keeps a connection alive."""
-        self._backoff, self._next_attempt, self._failure = 0.0, 0, ""
+        self._backoff = 0.0
+        self._next_attempt = 0
+        self._failure = ""
 
     # ------------------------------------------------------------ calls
 
@@ -123,7 +127,8 @@ class Subchannel:
         """After a failure, the state stays TRANSIENT_FAILURE until an attempt succeeds."""
         longest = max(SHORTEST_BACKOFF, self._seconds("grpc.max_reconnect_backoff_ms"))
         delay = min(self._backoff, longest) * SCHEDULER.rng.uniform(1 - JITTER, 1 + JITTER)
-        self._next_attempt, self._backoff = time_after(delay), min(self._backoff * MULTIPLIER, longest)
+        self._next_attempt = time_after(delay)
+        self._backoff = min(self._backoff * MULTIPLIER, longest)
         gives_up = max(self._next_attempt, time_after(self._seconds("grpc.min_reconnect_backoff_ms")))
         self._set_timer(gives_up, lambda: self._hang_up("Timeout occurred"))
         link = socket.socket()

@@ -103,8 +103,11 @@ class Connection:
     """`on_frame` gets each frame that arrives, and `on_close` the reason why no more will."""
 
     def __init__(self, link: socket.socket, on_frame: Callable[[Frame], None], on_close: Callable[[str], None]) -> None:
-        self._link, self._on_frame, self._on_close = link, on_frame, on_close
-        self._unread, self._unsent = bytearray(), bytearray()
+        self._link = link
+        self._on_frame = on_frame
+        self._on_close = on_close
+        self._unread = bytearray()
+        self._unsent = bytearray()
         self._events = EVENT_READ
         self._is_open = True
         link.setblocking(False)
