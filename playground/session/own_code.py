@@ -129,9 +129,16 @@ class NodeOptions(NamedTuple):
 
     def __str__(self) -> str:
         """As they are typed, with a space before each."""
-        node = self.node and f" --node {as_argument(self.node)}"
-        timing = " --real-time" * self.real_time + " --lockstep" * self.lockstep
-        return f"{node}{timing}{self.changes and f' --with {as_argument(self.changes)}'}"
+        flags = ""
+        if self.node:
+            flags += f" --node {as_argument(self.node)}"
+        if self.real_time:
+            flags += " --real-time"
+        if self.lockstep:
+            flags += " --lockstep"
+        if self.changes:
+            flags += f" --with {as_argument(self.changes)}"
+        return flags
 
 
 NO_OPTIONS = NodeOptions()

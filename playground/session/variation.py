@@ -202,7 +202,8 @@ def _refuse_several_values(spec: Spec, setting: str, where: str) -> None:
     if re.fullmatch(r"[^=]+=[\w.% ]+(,[\w.% ]+)+", setting) and not _works(spec, setting):
         key, _, values = setting.partition("=")
         as_list = f"{key}={write_list([value.strip() for value in values.split(',')])}"
-        remedy = as_list if _works(spec, as_list) else f"{'--' * where.startswith('--')}compare {setting}"
+        compare = "--compare" if where.startswith("--") else "compare"
+        remedy = as_list if _works(spec, as_list) else f"{compare} {setting}"
         raise BadInput(f"{where}: a setting has one value; did you mean: {brief(remedy, LONGEST_REMEDY)}")
 
 

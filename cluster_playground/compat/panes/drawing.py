@@ -52,13 +52,14 @@ def bar(width: int, share: float, color: str, ground: str, look: Look) -> tuple[
     glyphs = look.glyphs
     exact = max(0.0, min(1.0, share)) * width
     full = int(exact)
-    half = full < width and exact - full > 0.4
+    has_half = full < width and exact - full > 0.4
+    halves = 1 if has_half else 0
     strong = ink(mix(ground, color, 0.85), ground)
     weak = ink(mix(ground, color, 0.28), ground)
     return (
         (glyphs.bar_full * full, strong),
-        (glyphs.bar_half * half, strong),
-        (glyphs.bar_rest * (width - full - half), weak),
+        (glyphs.bar_half * halves, strong),
+        (glyphs.bar_rest * (width - full - halves), weak),
     )
 
 

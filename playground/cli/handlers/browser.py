@@ -26,9 +26,9 @@ def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str |
         for number, (run, name) in enumerate(zip(runs, names, strict=True), 1)
     ]
     follows = "The page shows the saved run in words, and plays today's run from the same seed and commands."
+    prefixes = [f"{name}: " for name in names] if len(runs) > 1 else [""]
     found = {
-        name: opened(run, seed, None, f"{name}: " * (len(runs) > 1), follows)
-        for run, name in zip(runs, names, strict=True)
+        name: opened(run, seed, None, prefix, follows) for run, name, prefix in zip(runs, names, prefixes, strict=True)
     }
     diverged = {name: each.saved_run() for name, each in found.items() if each.divergence}
     first = found[names[0]]

@@ -182,7 +182,8 @@ class Comparison:
         if len(table.seeds) == 1 and not table.has_one_design:
             notes.insert(0, "One seed only; the differences may be chance.")
         question = wrap(self._question, width_of_tables(), break_on_hyphens=False)
-        lines = [headline, *question, *[""] * bool(question), *table.lines(width_of_tables()), *notes]
+        gap = [""] if question else []
+        lines = [headline, *question, *gap, *table.lines(width_of_tables()), *notes]
         return Presentation(headline, lines, partial(as_page, table, notes=[*filter(None, [self._question]), *notes]))
 
     def _assumed(self) -> list[str]:

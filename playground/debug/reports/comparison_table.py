@@ -159,7 +159,9 @@ class ComparisonTable:
 
     def cells(self, row: Row) -> list[str]:
         """With one seed any difference may be chance, which a sentence says once."""
-        return [cell.text + f" {CHANCE}" * (cell.may_be_chance and len(self.seeds) > 1) for cell in row.cells]
+        if len(self.seeds) <= 1:
+            return [cell.text for cell in row.cells]
+        return [f"{cell.text} {CHANCE}" if cell.may_be_chance else cell.text for cell in row.cells]
 
     def grid(self) -> list[tuple[str, ...]]:
         """The headings and the rows as text."""

@@ -234,7 +234,7 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str]) -> Iterator
         return
     for name, value in numbers_of(figures).items():
         is_open = name in figures.at_least
-        when = " at start" * (name == OUTAGE and service in run.starting)
+        when = " at start" if name == OUTAGE and service in run.starting else ""
         yield name, Reading(value, written(name, value, is_open) + when, measure_of(name).label, is_open)
     for each in balance_of(figures):
         yield each.name, Reading(each.number, each.text, each.label, figures.is_lower_bound(each.name))

@@ -99,4 +99,6 @@ def _outcome(lab: Lab, solution: Solution) -> Outcome:
 
 def _catch(mark: Mark) -> str:
     catcher = f"search of {mark.part}" if mark.name == SEARCH else f"test {mark.part}/{mark.name}"
-    return brief(f"{catcher}{' (unsafe)' * mark.is_unsafe}: {mark.complaint.splitlines()[0]}", reports.WIDTH)
+    if mark.is_unsafe:
+        catcher += " (unsafe)"
+    return brief(f"{catcher}: {mark.complaint.splitlines()[0]}", reports.WIDTH)

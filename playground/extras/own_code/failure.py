@@ -129,7 +129,8 @@ class Failure(NamedTuple):
         """For a file of this name."""
         if self.suffix_for(path) == ".toml":
             is_of_a_test = self.recipe.tested is not None
-            return (self._as_scenario() + self.recipe.as_comments * is_of_a_test).encode()
+            comments = self.recipe.as_comments if is_of_a_test else ""
+            return (self._as_scenario() + comments).encode()
         if isinstance(self.trace, Counterexample):
             return save_with_story(self.recording, self.trace.told, self.recipe.packed)
         return save(self.recording, replace(origin_of(self.recording), recipe=self.recipe.packed))

@@ -108,9 +108,11 @@ def _with_faults(plan: Plan, stated: Mapping[str, str], seen: NodeObservations, 
     widest = f"--with faults={faults}+crash"
     if seen.has_goals:  # Other faults would excuse it from them. And no partition can hit a single server.
         faults = "partition" if seen.servers > 1 and seen.must_be_available else "none"
-        kinds = " and ".join(["partitions"] * (faults == "partition") + ["restarts"] * saves)
+        kinds = ["partitions"] if faults == "partition" else []
+        if saves:
+            kinds.append("restarts")
         reason = "the code must stay available" if seen.must_be_available else "the code has performance goals"
-        what = f"it gets only {kinds}" if kinds else "it gets no faults"
+        what = f"it gets only {' and '.join(kinds)}" if kinds else "it gets no faults"
         plan = plan.choosing(Choice("faults", reason, what, widest, narrows=True), faults=faults)
         # The schedule search checks no goals, so it can have the restarts.
         return replace(plan.choosing(_crashes(faults)), search_faults=f"{faults}+crash") if saves else plan

@@ -48,7 +48,10 @@ def retrial_rows(retrial: Retrial | None) -> list[Row]:
     if retrial is None or (retrial.was_gone and retrial.outcome != "still-fails"):
         return []
     sign, style = SIGNS[retrial.outcome]
-    return [Row(visible(sign * retrial.is_alone + Remark("earlier", retrial.fact).sentence), style)]
+    text = Remark("earlier", retrial.fact).sentence
+    if retrial.is_alone:
+        text = sign + text
+    return [Row(visible(text), style)]
 
 
 def search_text(examination: Examination, verbose: bool = False) -> str:

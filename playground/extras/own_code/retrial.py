@@ -174,7 +174,7 @@ class Retrial:
     @property
     def decision(self) -> Decision:
         """On this failure alone."""
-        doubts = (Remark("unfollowed", self.fact),) * (self.outcome == "unknown")
+        doubts = (Remark("unfollowed", self.fact),) if self.outcome == "unknown" else ()
         return decide(["fail"] if self.outcome == "still-fails" else [], Evidence(doubts=doubts))
 
     @property

@@ -132,7 +132,8 @@ class Examination:
         self.seconds += self._progress.elapsed
         if self.retrial is not None and self.retrial.awaits_search:
             has_worked = self._has_failed or self.decision.outcome == "pass"
-            self.retrial.learn([*self.failures, *self.lesser_failures], self.sweep.tried * has_worked)
+            seeds_tried = self.sweep.tried if has_worked else 0
+            self.retrial.learn([*self.failures, *self.lesser_failures], seeds_tried)
         if self._wider is None or self._is_over:
             return self
         added = (choice for choice in self._wider.plan.choices if choice not in self.experiment.plan.choices)
@@ -373,7 +374,8 @@ class Examination:
             doubts = (doubt for doubt in doubts if doubt.kind != NO_CRASH)  # That excuses the dry run's crash too.
         is_empty = not evidence.steps and not self.sweep.tried and not self._has_failed
         remarks = (*self._given_up(), *self._thinness(evidence), *evidence.remarks)
-        return replace(evidence, doubts=tuple(doubts) or (NO_RUN,) * is_empty, remarks=remarks)
+        fallback = (NO_RUN,) if is_empty else ()
+        return replace(evidence, doubts=tuple(doubts) or fallback, remarks=remarks)
 
     def _given_up(self) -> Iterator[Remark]:
         """The run that does not end may be the one that shows the bug. If none has ended, `_lack_of_time` says so."""

@@ -76,7 +76,8 @@ class Profile:
         self._since = now
         spent = sum(self._seconds.values()) - self._seconds.get(STARTING, 0)
         turns = self._world.turns
-        if self.streaks.is_certain or spent > self._allowed + PER_TURN * turns * (turns < MOST_TURNS):
+        earned = PER_TURN * turns if turns < MOST_TURNS else 0
+        if self.streaks.is_certain or spent > self._allowed + earned:
             raise TimeIsUp
 
     def cause(self) -> tuple[str, str]:
@@ -128,7 +129,8 @@ def where_the_time_goes(scenario: Scenario, seed: int | None, time_of_test: floa
         stated = (getattr(service.settings, "ends", ()) for service in scenario.spec.services)
         profile = Profile(world, seconds, [node for ends in stated for node in ends])
         world.add_observer(profile.observe)
-        with deadline(monotonic() + seconds + EXTRA_LOOK * has_programs):
+        extra_seconds = EXTRA_LOOK if has_programs else 0
+        with deadline(monotonic() + seconds + extra_seconds):
             running.play()
             if has_programs and seed is None:
                 running.play_to(SLOWEST)

@@ -178,7 +178,10 @@ class Rounds:
         keeps = [NETWORK] if way in (self._partition, self._bridge) else []
         if picker.sometimes(self._restarts):
             yield from injector.restart((picker.any((actor, actor, picker.any(servers))),))
-        yield from injector.end_all_but([*keeps, ECHO, *[LATE] * picker.sometimes(0.4)])
+        keeps.append(ECHO)
+        if picker.sometimes(0.4):
+            keeps.append(LATE)
+        yield from injector.end_all_but(keeps)
         yield from way(apart)
         if picker.sometimes(self._late_messages) and (sent := self.steps.sent(self.steps.latest)):
             yield from injector.hold(LATE, (actor,), servers, picker.any(sent))

@@ -136,7 +136,10 @@ def behind_the_wall(session: Session, new: str, beside: str = "") -> Iterator[st
     anchor = next((side for side in sides if beside in (*side.servers, *side.clients)), sides[0]).servers[0]
     if parted := frozenset((link.source, link.target) for link in world.network.links() if link.parted):
         topology = arrange(servers, clients, parted)
-        groups = [(*side.servers, *[new] * (anchor in side.servers), *side.clients) for side in topology.sides]
+        groups = []
+        for side in topology.sides:
+            members = (*side.servers, new) if anchor in side.servers else side.servers
+            groups.append((*members, *side.clients))
         yield "partition " + " | ".join(" ".join(group) for group in (*groups, topology.stranded) if group)
     if cut := [link.target for link in world.network.links_from[anchor].values() if link.cut]:
         yield f"cut {new} -- {' '.join(cut)}"

@@ -226,7 +226,7 @@ class Shortfalls:
         left = {name: each for name, each in troubles.items() if trouble_of(self.session.world.node(name)) is each}
         down = [name for name, trouble in left.items() if trouble is Trouble.DOWN]
         others = [f"{name} {trouble}" for name, trouble in left.items() if trouble is not Trouble.DOWN]
-        clauses = [f"{they(down, 'is', 'are', MOST_NAMED)} still down"] * bool(down) + others
+        clauses = [f"{they(down, 'is', 'are', MOST_NAMED)} still down", *others] if down else others
         way = (f"start {'them' if down[1:] else 'it'}", f"restart {' '.join(down)}")
         if left:
             text = f"healing mends only links: {listed(clauses, MOST_NAMED)}"

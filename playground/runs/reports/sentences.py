@@ -163,7 +163,10 @@ def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:
     found = [each for each in result.shortfalls if not each.is_assumption]
     shown = found if verbose else found[:MOST_SHORTFALLS]
     more = len(found) - len(shown)
-    return [visible(str(each)) for each in shown] + [f"-v shows {counted(more, 'more such remark')}."] * bool(more)
+    lines = [visible(str(shortfall)) for shortfall in shown]
+    if more:
+        lines.append(f"-v shows {counted(more, 'more such remark')}.")
+    return lines
 
 
 def check_lines(check: CheckResult, verbose: bool = False, with_expectation: bool = True) -> list[str]:

@@ -150,7 +150,8 @@ def unusual(choices: Choices, value: str, logs_in: bool) -> Record:
     change = c.SetData(path, value, version)
     delete = c.Delete(path, version)
     recursive = c.AddWatch(parent, WatchMode.PERSISTENT_RECURSIVE)
-    special = (c.AddWatch(path), recursive, c.RemoveWatches(path), *[c.AddAuth("digest", LOGIN)] * (3 * logs_in))
+    logins = [c.AddAuth("digest", LOGIN)] * 3 if logs_in else []
+    special = (c.AddWatch(path), recursive, c.RemoveWatches(path), *logins)
     return choices.of((
         create, create, create, c.Create(child, value, Mode.EPHEMERAL), delete, delete, c.Delete(child), change,
         c.Create(f"{parent}/n-", value, Mode.PERSISTENT_SEQUENTIAL_WITH_TTL, ttl=100 * MS),

@@ -93,7 +93,8 @@ class PrimaryBackupState(ServiceState):
             sentence = f"{primary} is the primary, and has not heard {listed(silent)} lately."
             return Status(Health.DEGRADED, f"{counted(len(silent), 'backup')} silent", sentence)
         others = members[primary].others
-        rest = f" and copies its state to the backup{'s' * (len(others) > 1)}" if others else ", without backups"
+        backups = "backups" if len(others) > 1 else "backup"
+        rest = f" and copies its state to the {backups}" if others else ", without backups"
         return Status(Health.OK, "healthy", f"{primary} is the primary{rest}.")
 
 

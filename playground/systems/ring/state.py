@@ -343,7 +343,8 @@ class RingState(ServiceState):
         if any({*running} - {*self.states[name].everyone} for name in running):  # Nobody probes a stranger.
             return Status(Health.DEGRADED, SPLIT, "The nodes go by different lists of members.")
         if not self.is_estranged:
-            sentence = f"Some nodes have yet to declare the other side{'s' * (len(self.sides) > 2)} dead."
+            other_sides = "other sides" if len(self.sides) > 2 else "other side"
+            sentence = f"Some nodes have yet to declare the {other_sides} dead."
             return Status(Health.DEGRADED, SPLIT, sentence, DETECTING, due=due)
         kept = [sum(count for (holder, _), count in self.hints.items() if holder in side) for side in self.sides]
         shares = ", ".join(f"{count} on {'+'.join(side)}" for count, side in zip(kept, self.sides, strict=True))

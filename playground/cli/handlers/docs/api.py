@@ -80,7 +80,9 @@ def _signature(name: str, function: Callable[..., Any]) -> str:
     if inner is not function and (given := re.fullmatch(r"(?:Async)?Iterator\[(.*)\]", result)):
         keyword = "async with" if inspect.isasyncgenfunction(inner) else "with"
         return f"{keyword} {call} -> {given[1]}"
-    return f"{'await ' * inspect.iscoroutinefunction(function)}{call} -> {result}"
+    if inspect.iscoroutinefunction(function):
+        return f"await {call} -> {result}"
+    return f"{call} -> {result}"
 
 
 class _Source(str):

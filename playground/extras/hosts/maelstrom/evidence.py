@@ -24,7 +24,8 @@ NO_TERM = Remark(
 def of_elections(runs: int, lacks_terms: bool) -> Evidence:
     """A pass needs a leader. It need have no term, as in the bully algorithm."""
     seen = Seen(ELECTED, "runs with a leader", runs, if_never=NO_TERM if lacks_terms else NO_LEADER)
-    return Evidence(seen=(seen,), remarks=(NO_TERM,) * lacks_terms)
+    remarks = (NO_TERM,) if lacks_terms else ()
+    return Evidence(seen=(seen,), remarks=remarks)
 
 
 def of_servers(lives: Sequence[Lives]) -> Evidence:

@@ -221,7 +221,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
         found: dict[str, str] = {}
         for stem, line in zip(stems, self.programs, strict=True):
             is_free = stems.count(stem) == 1 and is_bare(stem) and stem not in (IT, OPERATOR, PROGRAM, *names())
-            numbered = (f"{stem}{'_' * stem[-1].isdigit()}{number}" for number in range(1, 2 * len(stems) + 1))
+            separator = "_" if stem[-1].isdigit() else ""
+            numbered = (f"{stem}{separator}{number}" for number in range(1, 2 * len(stems) + 1))
             node = stem if is_free else next(name for name in numbered if name not in (*found, *stems))
             found[node] = line
         return found
@@ -299,9 +300,11 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
         **setup.promises,
     }
     # Raft's checks exist only once the dry run has found its variables.
-    absent = (
-        () if setup.promises.get("commit_index") else (*OF_LOGS, *[ONE_VOTE] * (not setup.promises.get("consensus")))
-    )
+    absent: list[str] = []
+    if not setup.promises.get("commit_index"):
+        absent += OF_LOGS
+        if not setup.promises.get("consensus"):
+            absent.append(ONE_VOTE)
     allowed = (
         *(check for check in setup.allow if check not in absent),
         *(LOSSES if setup.lossy else ()),
@@ -366,7 +369,7 @@ def _server_names(cluster: dict[str, Any], wanted: int) -> list[str]:
 def _workload(setup: Setup) -> dict[str, Any]:
     """The requests for the `client`. Few keys make it likely that a read meets a write that a fault has hit."""
     times = {"think": write_duration(setup.pace // 2), "start": write_duration(setup.start + setup.warm_up // 2)}
-    shares = {function: share * (function in setup.functions) for function, share in SHARES.items()}
+    shares = {function: share if function in setup.functions else 0 for function, share in SHARES.items()}
     return {"service": PROGRAM, "clients": CLIENTS, "keys": KEYS_OF_CLIENTS, **times, **shares}
 
 

@@ -78,7 +78,8 @@ class Trace:
         if changed := changes(before, now):
             is_election = reading.leads and LEADER not in before.values()
             text = f"{'sets' if before else 'starts with'} {', '.join(changed)}"
-            text += f" (term {reading.term})" * is_election
+            if is_election:
+                text += f" (term {reading.term})"
             self.happenings.append(Happening(at, node, text, is_change=True, is_election=is_election))
         if step.is_elected and settled.leads:
             text = f"goes on leading, now in term {reading.term} instead of {settled.term}"

@@ -370,7 +370,7 @@ def _addressed(request: Request, call: Call[Any], correlation_id: int) -> Reques
 
 def _reply(key: int, version: int, correlation_id: int, fields: Fields) -> bytes:
     schema = _response_schema(key, version)
-    no_tags = b"\0" * schema.__header_schema__.__flexible__
+    no_tags = b"\0" if schema.__header_schema__.__flexible__ else b""
     return framed(correlation_id.to_bytes(4, signed=True) + no_tags + encode(schema, fields))
 
 

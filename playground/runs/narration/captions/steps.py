@@ -88,7 +88,8 @@ def captions(
         used = [each for name, each in names.items() if re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", text)]
         is_alone = not used[1:] and not any(concerned(each.command)[1:] for each in actions)
         for name in used:
-            name.used_in = name.used_in or number * is_alone  # "The machine of step 3" must be the only one there.
+            if is_alone and not name.used_in:  # "The machine of step 3" must be the only one there.
+                name.used_in = number
             name.is_struck |= any(_ends_a_role(each.command) for each in actions)
     return found
 

@@ -169,7 +169,8 @@ class Monitor:
         elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
             self.episode.note_action(seen.at)
             is_cut = any(link.blocked for link in self._world.network.links())
-            text = f"Added the node {seen.node}{', with links to all' * is_cut}."
+            links = ", with links to all" if is_cut else ""
+            text = f"Added the node {seen.node}{links}."
             self.tell(Line(seen.at, "", text, (seen.node,), kind=LineKind.MACHINE_ADDED))
 
     def _why_halted(self, fault: StopService) -> str:

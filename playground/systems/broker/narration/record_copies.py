@@ -170,7 +170,8 @@ class Copies:
                 self._trail.tell(text + self._how_confirmed(node), node, replica.leader)
         elif len(offsets) > 1:
             text = f"{node} gets the record again, and appends a duplicate at offset {offsets[-1]}."
-            text += " Idempotence would have prevented that." * (replica.log.batches[-1].producer_id < 0)
+            if replica.log.batches[-1].producer_id < 0:
+                text += " Idempotence would have prevented that."
             self._trail.tell(text, node, tone="bad")
         else:
             if self.is_deleted:  # A retry has reached a new topic of the same name.

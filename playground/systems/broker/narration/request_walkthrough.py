@@ -263,7 +263,8 @@ class ProduceTracer(Tracer):
             synced = sum(copies.synced[name] for name in having)
             disks = f"{synced} synced to disk" if synced else "but no broker waited for its disk"
             return f"offset {outcome.offset}", f"It is on {len(having)} in-sync replicas, {disks}."
-        risk = " A new leader without it would lose it." * any(name not in copies.offsets for name in self.replicas)
+        lacks_copies = any(name not in copies.offsets for name in self.replicas)
+        risk = " A new leader without it would lose it." if lacks_copies else ""
         return f"offset {outcome.offset}", f"It is on {listed(self.holders(), 5)}.{risk}" if copies.offsets else ""
 
     def assurance(self) -> Tone:

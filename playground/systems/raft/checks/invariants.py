@@ -73,7 +73,8 @@ class RaftProtocolInvariants(ReadInvariants[State]):
 
     def timers(self, state: State) -> Iterator[str]:
         if (leading := state.leading) is None:
-            yield from ["election"] * _may_be_needed(state)
+            if _may_be_needed(state):
+                yield "election"
             return
         yield from ("heartbeat", "check_quorum")
         if leading.transfer is not None:
@@ -191,9 +192,9 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         elif tenure is not None:
             tenure.hear(follower, response.round)
             if isinstance(response, AppendEntriesResponse):
-                index = response.success * response.match_index
+                index = response.match_index if response.success else 0
             else:
-                index = response.installed * response.last_included_index
+                index = response.last_included_index if response.installed else 0
             index = tenure.acknowledged[follower] = max(index, tenure.acknowledged.get(follower, 0))
             if leading is not None and follower in leading.progress and leading.progress[follower].match_index > index:
                 what = f"counts entries after index {index} as stored on {follower}, which has not acknowledged them"

@@ -47,15 +47,16 @@ def races(stage: Stage, service: ServiceSpec) -> list[Race]:
         return []  # The races' own requests would not be linearizable.
     # A retried request can change the leader after the last write. Without a no-op, the new one never applies it.
     changes = "members" in stage.picker.own_kinds() and settings.no_op_on_election
+    takes_snapshots = 0 < settings.snapshot_after <= MOST_WRITES - settings.keep_entries
     weights: dict[Story, int] = {
         _figure_8: 2 if settings.max_batch <= LONG_TAIL else 0,
         _return_with_a_long_log: 1,
         _campaign_in_a_decided_term: 1 + settings.pre_vote,
         _deliver_old_votes: 1,
         _deliver_old_heartbeats: 2 if settings.reads != "log" else 0,
-        _cut_off_the_joint_entry: 2 * changes,
-        _rejoin_by_snapshot: 4 * (changes and 0 < settings.snapshot_after <= MOST_WRITES - settings.keep_entries),
-        _let_two_voters_drift_apart: 5 * (changes and settings.pre_vote),
+        _cut_off_the_joint_entry: 2 if changes else 0,
+        _rejoin_by_snapshot: 4 if changes and takes_snapshots else 0,
+        _let_two_voters_drift_apart: 5 if changes and settings.pre_vote else 0,
     }
     raft = RaftStage(stage, service.name, settings)
     return [partial(_play, raft, story) for story, weight in weights.items() for _ in range(weight)]

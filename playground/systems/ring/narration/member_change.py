@@ -43,9 +43,13 @@ class Beats(NamedTuple):
         """The second beat. An arc whose owner stays may still get another second or third replica."""
         node = self.subject[0]
         is_one = self._tokens == 1
-        tokens = f"{node}'s token{'s' * (not is_one)}" if node else "that token" if is_one else "those tokens"
+        if node:
+            tokens = f"{node}'s token" if is_one else f"{node}'s tokens"
+        else:
+            tokens = "that token" if is_one else "those tokens"
         arcs = f"thick arcs, before {tokens}," if are_thick else f"arcs just before {tokens}"
-        return f"Only keys on the {arcs} move{' a copy' * self._counts_copies}."
+        verb = "move a copy" if self._counts_copies else "move"
+        return f"Only keys on the {arcs} {verb}."
 
     def travel(self, is_done: bool, keys_now: int) -> str:
         """The third beat. It is the only one of hash mod n, which has no tokens."""
@@ -54,8 +58,9 @@ class Beats(NamedTuple):
         total = self._keys
         if not keys:
             return "No key moved." if is_done else "No key has to move."
-        names = listed([visible(key[:NAMED]) + "…" * (len(key) > NAMED) for key in keys], NAMED)
-        who = names if total <= NAMED else f"{len(keys):,} of {'the first ' * (keys_now > total)}{total:,} keys"
+        names = listed([_shortened(key) for key in keys], NAMED)
+        the_first = "the first " if keys_now > total else ""
+        who = names if total <= NAMED else f"{len(keys):,} of {the_first}{total:,} keys"
         if total > max(NAMED, keys_now):  # Some have been deleted since.
             who = f"{len(keys):,} of the {total:,} keys of that time"
         goal = {"joins": f"to {node}", "leaves": f"away from {node}", "": "to other nodes"}
@@ -115,3 +120,8 @@ class Beats(NamedTuple):
 def _percent(part: int, whole: int) -> str:
     share = part / max(1, whole)
     return "<1%" if 0 < share < 0.01 else f"{share:.0%}"
+
+
+def _shortened(key: str) -> str:
+    beginning = visible(key[:NAMED])
+    return f"{beginning}…" if len(key) > NAMED else beginning

@@ -108,7 +108,9 @@ class RingTracer(Tracer):
         if rounds := self._asked.get((node, operation.number)):
             if more := tuple(name for name in operation.asked if not any(name in each for each in rounds)):
                 rounds.append(more)
-                whom = listed(["itself"] * (node in more) + [name for name in more if name != node], 5)
+                others = [name for name in more if name != node]
+                addressees = ["itself", *others] if node in more else others
+                whom = listed(addressees, 5)
                 self.trail.tell(f"{node} has too few answers in time, so it turns to {whom}.", node, *more)
             return
         self._operation = (node, operation.number)
@@ -178,7 +180,8 @@ class RingTracer(Tracer):
         if response.error == UNAVAILABLE:
             settings = self._state(node).settings
             is_sloppy = settings.sloppy_quorum and (settings.hinted_handoff or not self.is_write)
-            text = f"{node} sees too few replicas{' and stand-ins' * is_sloppy} alive, and refuses the {self.noun}."
+            replicas = "replicas and stand-ins" if is_sloppy else "replicas"
+            text = f"{node} sees too few {replicas} alive, and refuses the {self.noun}."
         elif response.error in (READ_TIMEOUT, WRITE_TIMEOUT):
             text = f"{node} stops waiting: too few of the replicas that it needs have answered."
         else:

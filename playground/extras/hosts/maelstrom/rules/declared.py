@@ -64,7 +64,8 @@ class Declared(Struct, frozen=True, omit_defaults=True):
     @property
     def checks(self) -> tuple[str, ...]:
         """The checks that a run has in addition to the usual ones."""
-        return (*[ASSERTIONS] * self.has_assertions, *(rule.check for rule in self.rules))
+        rule_checks = tuple(rule.check for rule in self.rules)
+        return (ASSERTIONS, *rule_checks) if self.has_assertions else rule_checks
 
     @property
     def text(self) -> str:

@@ -42,7 +42,8 @@ def results_of(referee: Referee, findings: Findings, end: int | None) -> Iterato
 
 def of_rules(settings: MaelstromSettings, referee: Referee) -> Evidence:
     is_unchecked = settings.workload == OWN and not _checks_anything(referee.declared)
-    return Evidence(seen=seen_by(referee), doubts=(UNCHECKED,) * is_unchecked)
+    doubts = (UNCHECKED,) if is_unchecked else ()
+    return Evidence(seen=seen_by(referee), doubts=doubts)
 
 
 def seen_by(referee: Referee) -> tuple[Seen, ...]:

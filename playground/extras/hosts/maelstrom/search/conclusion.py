@@ -110,7 +110,8 @@ class Conclusion:
         ends = [part.ended_at for part in self._finding.evidence if isinstance(part, Operation)]
         for number, scene in enumerate(self._trace.scenes, 1):
             if scene.step.kind == ASK and scene.step.at in ends and scene.overdue and scene.to_itself is None:
-                timers = f"timer{'s' * (len(scene.overdue) > 1)} {listed(scene.overdue)}"
+                noun = "timers" if len(scene.overdue) > 1 else "timer"
+                timers = f"{noun} {listed(scene.overdue)}"
                 text = f"Step {number}: {scene.node}'s {timers} had not fired yet."
                 text += " Timers may be late, as after a pause."
                 yield Fact(text, number, number, scene.node)

@@ -93,7 +93,11 @@ class Driver:
         counts = (2, 3, 4) if self.changes else KEYS.get(self.workload, (1,))
         self.keys = rng.sample(range(16 if self.changes else 4), rng.choice(counts))
         has_cas = self.workload == "kafka" or (self.workload == "lin-kv" and cluster.plan.has_cas)
-        self._kinds = [WRITE, WRITE, *[READ] * rng.choice((1, 1, 2)), *[CAS] * rng.choice((0, 0, 2)) * has_cas]
+        read_weight = rng.choice((1, 1, 2))
+        cas_weight = rng.choice((0, 0, 2))
+        self._kinds = [WRITE, WRITE, *[READ] * read_weight]
+        if has_cas:
+            self._kinds += [CAS] * cas_weight
         self._types = [*requests_of(cluster.plan.settings)]
         if self.workload == OWN:
             self._kinds = [kind for kind in self._types for _ in range(rng.choice((1, 1, 3)))]

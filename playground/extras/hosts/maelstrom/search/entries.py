@@ -58,14 +58,19 @@ class Entry:
     def clauses(self) -> list[str]:
         head = f"{listed(self.nodes)} {self.what}".strip()
         if self.sources:
-            head = f"{listed(self.nodes)} get{'s' * (len(self.nodes) == 1)} {self.what} from {listed(self.sources)}"
+            verb = "gets" if len(self.nodes) == 1 else "get"
+            head = f"{listed(self.nodes)} {verb} {self.what} from {listed(self.sources)}"
         parts = list(self.effects)
         if self.lost:
             lost = ", ".join(f"{kind} to {' '.join(targets)}" for kind, targets in self.lost.items())
             parts.append(f"{self.fate}: {lost}")
         if self.paused:
             parts.append(f"PAUSE: timers are overdue on {listed(self.paused)}")
-        clauses = [f"{head}{self.mark and f' {self.mark}'}{':' * bool(parts)}", *(f"{part}," for part in parts[:-1])]
+        if self.mark:
+            head += f" {self.mark}"
+        if parts:
+            head += ":"
+        clauses = [head, *(f"{part}," for part in parts[:-1])]
         return [*clauses, *parts[-1:]]
 
 

@@ -138,7 +138,8 @@ class Progress:
         call = self._clients.last_call
         assert call is not None, "A client has asked."
         others = any(other != key for _, other in self._clients.worked) and self._workload not in ("lock", OWN)
-        return f"no {call.request}{f' of the key {key}' * others} succeeded at any server"
+        of_key = f" of the key {key}" if others else ""
+        return f"no {call.request}{of_key} succeeded at any server"
 
     def _serve(self, kind: str, key: int) -> bool:
         """Whether a request of this kind succeeds in time. With none, a server must lead."""

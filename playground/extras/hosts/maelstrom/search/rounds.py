@@ -90,7 +90,10 @@ class Rounds:
         allows = driver.allows
         rate = driver.rate
         themes = [CHANGES] * 3 + [CONFLICT] + [NO_MAJORITIES] * (4 if driver.majority > 2 else 0)
-        themes += [AMNESIA] * 3 * allows.restarts + [ECHOES] * allows.delays
+        if allows.restarts:
+            themes += [AMNESIA] * 3
+        if allows.delays:
+            themes.append(ECHOES)
         self._theme = theme = self._rng.choice(themes)
         self._rivals = self._rng.sample(driver.names, 2) if driver.chance(0.85) else []
         """Two servers that take turns, since most bugs need one that comes back."""
@@ -184,7 +187,7 @@ class Rounds:
             self._cluster.fresh = deque(earlier)
             driver.talk(audience, 2)
         else:
-            driver.loss = self._loss * driver.chance(0.5)
+            driver.loss = self._loss if driver.chance(0.5) else 0
             driver.talk(audience)
             for _ in range(rng.choice((0, 1, 1, 1, 2)) if audience[1:] else 0):
                 driver.time_out(actor)

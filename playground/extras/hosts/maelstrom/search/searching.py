@@ -130,7 +130,10 @@ def follow(scenario: Scenario, faults: str | None, earlier: Schedule) -> tuple[S
     findings.take(result)
     searched = findings.so_far()
     doubts = [doubt.fact for doubt in searched.evidence.doubts]
-    doubts += ["the time ran out"] * result.is_cut_short + ["the cluster is slow to recover"] * bool(result.lead)
+    if result.is_cut_short:
+        doubts.append("the time ran out")
+    if result.lead:
+        doubts.append("the cluster is slow to recover")
     return searched, visible(next(iter(doubts), result.obstacle))
 
 
@@ -190,7 +193,8 @@ class Findings:
         """The simulator must repeat the moves, and the same check must fail there."""
         check = lead.told.check
         # Further requests could hide any other failure.
-        plan = replace(self._plan, settings=replace(self._plan.settings, lasting=LASTING * (check == LIVENESS)))
+        lasting = LASTING if check == LIVENESS else 0
+        plan = replace(self._plan, settings=replace(self._plan.settings, lasting=lasting))
         forget()
         try:
             run = realized(self._spec, plan, lead.setting, lead.moves)

@@ -92,6 +92,8 @@ class Story:
             message = scene.to_itself or (packet and packet.message)
             request_or_timer = step.call.request if step.call else step.timer
             lost = [*trace.never_delivered(entry.first, scene)] if trace.may_need("loses") else []
+            fates = ["lost" if send in lost else "" for send in scene.sent]
+            sent = tuple((send.target, type_of(send), fate) for send, fate in zip(scene.sent, fates, strict=True))
             yield ToldStep(
                 number=entry.first,
                 at=step.at,
@@ -105,7 +107,7 @@ class Story:
                 sent_in=sent_in,
                 changes=tuple(changes(scene.before, scene.after, with_old=step.kind == RESTART)),
                 printed=tuple(compress(scene.printed, outside_libraries(scene.printed))),
-                sent=tuple((send.target, type_of(send), "lost" * (send in lost)) for send in scene.sent),
+                sent=sent,
                 attributes=as_json(state.after),
                 timers=state.timers,
                 role=state.status.role,

@@ -209,7 +209,8 @@ class Trace:
     def effects(self, scene: Scene) -> list[str]:
         found = changes(scene.before, scene.after, with_old=scene.step.kind == RESTART)
         if scene.saved and self._shows_saves:
-            found.append(f"saves {listed([*dict.fromkeys(scene.saved)])}{' (not synced)' * scene.is_stalled}")
+            unsynced = " (not synced)" if scene.is_stalled else ""
+            found.append(f"saves {listed([*dict.fromkeys(scene.saved)])}{unsynced}")
         operations = self.cluster.clients.history.operations
         for send in scene.sent:
             if send.target in self.cluster.clients.callers and send.target != SERVICES_NODE:

@@ -82,7 +82,8 @@ class Writer:
             return f"txn {transaction(values['txn'])}"
         key = f"k{text(values.pop('key')).strip(QUOTE)}" if "key" in values else ""
         arguments = ("→" if kind == "cas" else " ").join(map(text, values.values()))
-        return " ".join(filter(None, (kind, key * self._shows_keys, arguments)))
+        shown_key = key if self._shows_keys else ""
+        return " ".join(filter(None, (kind, shown_key, arguments)))
 
     def message(self, body: Mapping[str, Any]) -> str:
         """`vote(term=1 last=[0, 0])`."""
@@ -202,4 +203,9 @@ def _differing(whole: str, other: str) -> str:
     same = _in_common(whole, other)
     start = max(0, same - CONTEXT)
     tail = max(0, _in_common(whole[same:][::-1], other[same:][::-1]) - CONTEXT)
-    return f"{'…' * bool(start)}{short(whole[start : len(whole) - tail], LONGEST_CHANGE)}{'…' * bool(tail)}"
+    excerpt = short(whole[start : len(whole) - tail], LONGEST_CHANGE)
+    if start:
+        excerpt = f"…{excerpt}"
+    if tail:
+        excerpt += "…"
+    return excerpt

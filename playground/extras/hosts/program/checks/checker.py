@@ -480,6 +480,7 @@ class PromiseChecker:
             unmatched = Remark("unmatched", fact, "compare it with what the programs print")
             return Seen(kind, name, times, if_never=unmatched if getattr(settings, key) else None)
 
+        comparisons = self._applied.seen() if settings.applied else ()
         seen: tuple[Seen, ...] = (
             *self._calls.seen(),
             counted_by("leader", "terms with a leader", len(self._leaders.terms), LEADER),
@@ -487,7 +488,7 @@ class PromiseChecker:
             counted_by("processed", RECORDS_PROCESSED, len(self.records.processed)),
             counted_by("acquired", "locks taken", self._locks.acquisitions),
             Seen(PROMISE, "signs of progress", self._signs.lines),
-            *self._applied.seen() * bool(settings.applied),
+            *comparisons,
             *(self._rules.seen() if self._rules else ()),
         )
         if settings.in_order:

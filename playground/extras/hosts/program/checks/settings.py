@@ -80,12 +80,14 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
 
     @property
     def raft_checks(self) -> tuple[str, ...]:
-        return (ONE_VOTE, *OF_LOGS * bool(self.commit_index)) if self.consensus else ()
+        if not self.consensus:
+            return ()
+        return (ONE_VOTE, *OF_LOGS) if self.commit_index else (ONE_VOTE,)
 
     @property
     def requested_checks(self) -> tuple[str, ...]:
         """The checks of `ON_REQUEST` that these settings ask for."""
-        return *[SAME_APPLIED] * bool(self.applied), *self.raft_checks
+        return (SAME_APPLIED, *self.raft_checks) if self.applied else self.raft_checks
 
     @property
     def rules_path(self) -> str:

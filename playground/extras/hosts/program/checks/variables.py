@@ -86,8 +86,9 @@ class RaftChecks:
         has_snapshots = self._logs.has_snapshots
         shown = Seen("snapshot", "runs with a snapshot", int(has_snapshots))
         if doubt is None or any(map(self._findings.count, OF_LOGS)):
-            return Evidence(seen=(shown,) * has_snapshots)
+            return Evidence(seen=(shown,)) if has_snapshots else Evidence()
         advice = "if one has cut the log, keep the last index that it covers in a variable snapshot_index"
         unexplained = Remark("lost-entries", f"{doubt.sentence}, and nothing shows a snapshot", advice)
         seen = replace(shown, if_never=unexplained), Seen(CUT_SHORT, "runs whose logs were checked in part", 1)
-        return Evidence(seen=seen, remarks=(COMPACTED,) * has_snapshots)
+        remarks = (COMPACTED,) if has_snapshots else ()
+        return Evidence(seen=seen, remarks=remarks)

@@ -120,12 +120,18 @@ class Connection(FakeSocket):
         """Its line of CLIENT LIST."""
         data = self.data
         queued = self._transaction
-        flags = "P" * bool(self._pubsub) + "x" * (queued is not None) + "b" * (self.wait is not None)
+        states = {
+            "P": bool(self._pubsub),
+            "x": queued is not None,
+            "b": self.wait is not None,
+            "t": self.number in data.tracking.clients,
+        }
+        flags = "".join(letter for letter, holds in states.items() if holds)
         subscriptions = {"sub": data.subscribers, "psub": data.psubscribers, "ssub": data.ssubscribers}
         self._client_info.update(
             {kind: sum(self in clients for clients in channels.values()) for kind, channels in subscriptions.items()},
             db=self._db_num,
-            flags=flags + "t" * (self.number in data.tracking.clients) or "N",
+            flags=flags or "N",
             idle=data.now // SECOND - self.active_at // SECOND,
             multi=-1 if queued is None else len(queued),
         )
@@ -349,7 +355,8 @@ class Connection(FakeSocket):
     def notify(self, db: int, key: bytes, event: bytes, classes: bytes) -> None:
         """Publish an event of the keyspace, if one of its `classes` is switched on."""
         flags = self.data.config[b"notify-keyspace-events"]
-        if any(each in flags for each in classes + b"A" * (classes != b"n")):
+        letters = classes if classes == b"n" else classes + b"A"
+        if any(each in flags for each in letters):
             patterns = {each: compile_pattern(each) for each in self.data.psubscribers}
             if b"K" in flags:
                 self._publish_to_channel(b"__keyspace@%d__:%b" % (db, key), event, patterns)

@@ -41,7 +41,8 @@ def config_set(client: Client, *words: bytes) -> Any:
 def _in_order(flags: str) -> str:
     """As CONFIG GET returns them."""
     has_all = "A" in flags or all(letter in flags for letter in EVENT_CLASSES)
-    return "A" * has_all + "".join(letter for letter in EVENT_CLASSES * (not has_all) + "nKE" if letter in flags)
+    classes = "A" if has_all else "".join(letter for letter in EVENT_CLASSES if letter in flags)
+    return classes + "".join(letter for letter in "nKE" if letter in flags)
 
 
 def client_pause(client: Client, *words: bytes) -> Any:

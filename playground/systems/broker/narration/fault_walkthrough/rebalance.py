@@ -151,8 +151,9 @@ class RebalanceSteps:
         start = f"starts a rebalance of group {shown(group.name)}"
         request = turn.event.message if type(turn.event) is Received else None
         is_again = isinstance(request, JoinGroupRequest) and bool(request.member_id)
+        again = " again" if is_again else ""
         texts = {
-            rules.MEMBER_JOINS: f"{client} sends JoinGroup{' again' * is_again}, so coordinator {node} {start}.",
+            rules.MEMBER_JOINS: f"{client} sends JoinGroup{again}, so coordinator {node} {start}.",
             rules.MEMBER_LEAVES: f"{client} sends LeaveGroup, so coordinator {node} {start}.",
             rules.MEMBER_EXPIRED: f"Coordinator {node} has had no Heartbeat from {client} for a whole session, so it "
             f"removes {client}, and {start}.",
@@ -280,4 +281,7 @@ def _owners(group: Group) -> dict[TopicPartition, str]:
 
 def _joined(parts: list[str]) -> str:
     """Semicolons, since a part has commas of its own."""
-    return "; ".join(parts[:MOST_SHARES]) + "; and so on" * (len(parts) > MOST_SHARES)
+    text = "; ".join(parts[:MOST_SHARES])
+    if len(parts) > MOST_SHARES:
+        text += "; and so on"
+    return text

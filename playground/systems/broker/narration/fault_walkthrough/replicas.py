@@ -120,7 +120,9 @@ class ReplicaSteps:
             why = rules.NO_COMMON_EPOCH.sentence
         cut = f"{node} truncates {named(given['partition'])} from offset {given['before']} back to {given['offset']}"
         self._draw(given["partition"])
-        text = f"{cut}{', which is below its high watermark' * is_loss}, because {why}."
+        if is_loss:
+            cut += ", which is below its high watermark"
+        text = f"{cut}, because {why}."
         self._walk.tell(text, node, tone="bad" if is_loss else "waiting", rule=note.rule)
 
     # ------------------------------------------------------------ the in-sync replicas

@@ -130,7 +130,9 @@ class BrokerNarrator(Narrator):
             ]
             if silent:
                 why = f"no heartbeat for over {lasting(patience)}{state.servers.by_clock(turn.node)}"
-                names = [name for name in silent if name != turn.node] + ["its own broker"] * (turn.node in silent)
+                names = [name for name in silent if name != turn.node]
+                if turn.node in silent:
+                    names.append("its own broker")
                 text = f"The controller {turn.node} declares {listed(names, 5)} dead: {why}."
                 self.say(text, (turn.node, *silent), Health.DEGRADED, kind=LineKind.DECLARED_DEAD, subjects=silent)
             self._fencing = True
@@ -165,7 +167,8 @@ class BrokerNarrator(Narrator):
             is_return = all(
                 it.leader == it.replicas[0] and self._leaders[it.partition] in it.in_sync_replicas for it in led
             )
-            text = f"The controller picks {_leaderships(state, led)}{': a switch to preferred leaders' * is_return}."
+            switch = ": a switch to preferred leaders" if is_return else ""
+            text = f"The controller picks {_leaderships(state, led)}{switch}."
             leaders = [each.leader for each in led]
             self.say(text, (*by, *leaders), is_outcome=True, kind=LineKind.PARTITION_LEADER, subjects=leaders)
         if unaware := [each.partition for each in changed if each.partition in state.zombies]:

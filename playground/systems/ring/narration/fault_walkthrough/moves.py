@@ -216,5 +216,9 @@ def _wording(change: Record) -> str:
 def _difference(ring: Ring) -> str:
     joining = [name for name in ring.everyone if name not in ring.names]
     leaving = [name for name in ring.names if name not in names_of(ring.coming)]
-    parts = [they(joining, "joins", "join")] * bool(joining) + [they(leaving, "leaves", "leave")] * bool(leaving)
+    parts = []
+    if joining:
+        parts.append(they(joining, "joins", "join"))
+    if leaving:
+        parts.append(they(leaving, "leaves", "leave"))
     return " and ".join(parts) or "the weights change"
