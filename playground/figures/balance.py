@@ -158,15 +158,17 @@ class BalanceMeter:
         has_data = any(each.kind.is_data and each.total for each in holdings) or bool(shortages)
         spread = next((each for each in holdings if each.kind.has_imbalance), None)
         busiest = max(sorted(self._work), key=self._work.__getitem__, default="")
+        busiest_share = 100 * self._work[busiest] / self._requests if busiest else None
+        imbalance = spread.imbalance if spread else None
         return {
             "holdings": holdings,
             "moves": tuple(moves),
             "shortages": shortages,
             "moved_share": moved_share if has_data else None,
-            "imbalance": spread.imbalance if spread else None,
+            "imbalance": imbalance,
             "under_replicated_for": longest if has_data else None,
             "busiest": busiest,
-            "busiest_share": 100 * self._work[busiest] / self._requests if busiest else None,
+            "busiest_share": busiest_share,
         }
 
     def _among_members(self, move: Move) -> Move:

@@ -30,19 +30,23 @@ def with_released_fields(figures: ServiceFigures, log: OutageLog) -> ServiceFigu
     is_late = bool(figures.slow or figures.waiting)
     overload = in_words(main_cause(overloads, length=0))
     why = next((own.cause for own in cut_off.values() if own.cause), overload)
+    further_outages = tuple(with_causes(outage, log) for outage in further)
+    client_outages = {client: own and with_causes(own, log, client) for client, own in figures.client_outages.items()}
+    hindered_for = sum(phase.length for phase in overloads)
+    hindrance = overload if is_late else ""
+    why_slow = why if is_late else ""
+    why_failed = why if figures.failed else ""
     return replace(
         figures,
         outage=figures.outage and with_causes(figures.outage, log),
         wider_outage=wider and with_causes(wider, log),
-        further_outages=tuple(with_causes(each, log) for each in further),
+        further_outages=further_outages,
         cut_off=cut_off,
-        client_outages={
-            client: own and with_causes(own, log, client) for client, own in figures.client_outages.items()
-        },
-        hindrance=overload if is_late else "",
-        hindered_for=sum(phase.length for phase in overloads),
-        why_slow=why if is_late else "",
-        why_failed=why if figures.failed else "",
+        client_outages=client_outages,
+        hindrance=hindrance,
+        hindered_for=hindered_for,
+        why_slow=why_slow,
+        why_failed=why_failed,
     )
 
 

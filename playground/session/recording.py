@@ -311,30 +311,50 @@ def must_be_possible(spec: Spec, where: str) -> None:
 def cluster_table(spec: Spec) -> dict[str, Any]:
     """The table [cluster] of a scenario with this cluster."""
     services = [each.name for each in spec.services]
-    return {
-        "nodes": list(spec.nodes),
-        "clients": list(spec.clients),
-        **({"gateways": list(spec.gateways), "protocol_edition": spec.protocol_edition} if spec.gateways else {}),
+    table: dict[str, Any] = {"nodes": list(spec.nodes), "clients": list(spec.clients)}
+    if spec.gateways:
+        table["gateways"] = list(spec.gateways)
+        table["protocol_edition"] = spec.protocol_edition
+    table |= {
         "services": services,
         "network": _network(spec.network),
         "disk": {"sync": write_duration(spec.disk.sync)},
         "service_time": write_duration(spec.service_time),
         "shuffle_ties": spec.shuffle_ties,
-        **({"script_rules": True} if spec.script_rules else {}),
-        **({"production": True} if spec.production else {}),
-        **({"production_edition": spec.production_edition} if spec.production or spec.has_tcp else {}),
-        **({"start_time": write_duration(spec.start_time)} if spec.start_time else {}),
-        **({"head_start": write_duration(spec.head_start)} if spec.head_start else {}),
-        **({"zones": list(spec.zones)} if spec.zones else {}),
-        **({} if spec.zone_aware else {"zone_aware": False}),
-        **({"client_zones": list(spec.client_zones)} if spec.client_zones else {}),
-        **({} if spec.zone_edition == editions.LATEST_ZONES else {"zone_edition": spec.zone_edition}),
-        **({} if spec.fault_edition == editions.LATEST_FAULTS else {"fault_edition": spec.fault_edition}),
-        **({"quiet": True} if spec.quiet else {}),
-        **({"draws": [write_draw(each, services) for each in spec.draws]} if spec.draws else {}),
-        "preset": {each.node: _preset(each) for each in spec.presets},
-        **{each.name: _service(each) for each in spec.services},
     }
+    table.update(_optional_settings(spec))
+    if spec.draws:
+        table["draws"] = [write_draw(draw, services) for draw in spec.draws]
+    table["preset"] = {preset.node: _preset(preset) for preset in spec.presets}
+    for service in spec.services:
+        table[service.name] = _service(service)
+    return table
+
+
+def _optional_settings(spec: Spec) -> Iterator[tuple[str, Any]]:
+    """The keys and values of [cluster] that are written only if this cluster needs them."""
+    if spec.script_rules:
+        yield "script_rules", True
+    if spec.production:
+        yield "production", True
+    if spec.production or spec.has_tcp:
+        yield "production_edition", spec.production_edition
+    if spec.start_time:
+        yield "start_time", write_duration(spec.start_time)
+    if spec.head_start:
+        yield "head_start", write_duration(spec.head_start)
+    if spec.zones:
+        yield "zones", list(spec.zones)
+    if not spec.zone_aware:
+        yield "zone_aware", False
+    if spec.client_zones:
+        yield "client_zones", list(spec.client_zones)
+    if spec.zone_edition != editions.LATEST_ZONES:
+        yield "zone_edition", spec.zone_edition
+    if spec.fault_edition != editions.LATEST_FAULTS:
+        yield "fault_edition", spec.fault_edition
+    if spec.quiet:
+        yield "quiet", True
 
 
 def workload_table(spec: Spec) -> dict[str, Any]:

@@ -184,14 +184,17 @@ def check_file(path: str, options: Options) -> FileVerdict:
 
 
 def _results(history: History, options: Options, own: OwnModel | None) -> dict[str, HistoryResult]:
+    initial = msgspec.UNSET if options.initial is None else _typed_value(options.initial)
+    assumed = tuple(name for option in options.assume for name in option.split(","))
+    steps = None if options.timeout is None else math.inf
     terms = Terms(
-        initial=msgspec.UNSET if options.initial is None else _typed_value(options.initial),
+        initial=initial,
         is_from_jepsen=history.format != JSON_LINES and history.stated.workload != "lin-kv",
         ignore_nil_reads=options.ignore_nil_reads,
         consistency=options.consistency,
-        assume=tuple(name for each in options.assume for name in each.split(",")),
+        assume=assumed,
         expired=deadline(options.timeout),
-        steps=None if options.timeout is None else math.inf,
+        steps=steps,
         fail_fast=options.fail_fast or options.quiet,
         explain=not options.quiet,
         total_amount=options.total_amount,
@@ -297,12 +300,15 @@ def _answer(result: HistoryResult) -> dict[str, Any]:
 
 
 def _proof(proof: Proof) -> dict[str, Any]:
+    lines = [line for operation in proof.operations for line in (operation.began, operation.ended) if line is not None]
+    history = [msgspec.Raw(line.encode()) for line in write_lines(proof.operations)]
+    cycle = [{"line": operation.began, "edge": kind} for operation, kind in proof.cycle]
     return {
         "anomaly": proof.anomaly,
         "explanation": [proof.sentence, *proof.reasons],
         "key": proof.culprit.key,
-        "lines": [line for each in proof.operations for line in (each.began, each.ended) if line is not None],
-        "history": [msgspec.Raw(line.encode()) for line in write_lines(proof.operations)],
+        "lines": lines,
+        "history": history,
         "cannot_be_placed": {"line": proof.culprit.began, "operation": words(proof.culprit)},
-        "cycle": [{"line": each.began, "edge": kind} for each, kind in proof.cycle],
+        "cycle": cycle,
     }

@@ -81,18 +81,23 @@ def explore_class(name: str, options: Options) -> int:
 def _facts(examination: Examination) -> dict[str, Any]:
     searched = examination.searched
     failure = searched.failure if searched else None
+    steps = searched.steps if searched else 0
+    seconds = round(searched.cpu_seconds, 3) if searched else 0
+    tried = dict(searched.counts) if searched else {}
+    troubles = [doubt.fact for doubt in examination.evidence.doubts]
+    story = failure.unfolded if failure else ()
     return {
         "node": examination.experiment.name,
         "seed": examination.limits.seed,
         **examination.decision.facts(),
-        "searched": searched.steps if searched else 0,
-        "seconds": round(searched.cpu_seconds, 3) if searched else 0,
-        "tried": dict(searched.counts) if searched else {},
+        "searched": steps,
+        "seconds": seconds,
+        "tried": tried,
         "evidence": examination.evidence.facts(),
-        "troubles": [doubt.fact for doubt in examination.evidence.doubts],
+        "troubles": troubles,
         "check": failure and failure.check,
         "violation": failure and failure.sentence,
-        "story": failure.unfolded if failure else (),
+        "story": story,
     }
 
 

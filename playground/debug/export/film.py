@@ -214,24 +214,29 @@ def film(
     marks = [since, *(each.at for each in events if each.loud)]
     kept_events = _nearest(events, lambda each: each.at, marks, MOST_EVENTS)
     kept_messages = _nearest(messages, lambda each: each.sent, marks, MOST_MESSAGES)
+    servers = [node for node in camera.session.world.names if node not in recording.spec.clients]
+    services = [_service(camera, service, kept_messages) for service in camera.machines]
     return {
         "since": since,
         "until": until,
-        "servers": [node for node in camera.session.world.names if node not in recording.spec.clients],
+        "servers": servers,
         "clients": recording.spec.clients,
         "links": camera.links.packed(),
-        "services": [
-            {
-                "name": service,
-                "leader": camera.leaders[service].packed(),
-                "machines": [(node, track.packed()) for node, track in tracks.items()],
-                "messages": _columns([each for each in kept_messages if each.route[0] == service]),
-            }
-            for service, tracks in camera.machines.items()
-        ],
+        "services": services,
         "board": camera.tiles.packed(),
         "events": [_event(each) for each in kept_events],
         "omitted": {"messages": len(messages) - len(kept_messages), "events": len(events) - len(kept_events)},
+    }
+
+
+def _service(camera: _Camera, service: str, messages: list[_Message]) -> dict[str, Any]:
+    machines = [(node, track.packed()) for node, track in camera.machines[service].items()]
+    own_messages = [message for message in messages if message.route[0] == service]
+    return {
+        "name": service,
+        "leader": camera.leaders[service].packed(),
+        "machines": machines,
+        "messages": _columns(own_messages),
     }
 
 

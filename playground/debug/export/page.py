@@ -56,12 +56,13 @@ def page(
             continue
         first = first or recording
         line = as_line(recording, origin)
-        branch = {
-            "name": visible(name) + (" (not the saved run)" if name in diverged else ""),
-            "about": _difference(first, recording) if branches else f"seed {recording.seed}",
-            "checks": [(each.name, _verdict(each), visible_lines(each.detail)) for each in checks],
-            "open": f"playground open {line}" if len(line) <= LONGEST_LINE else "",
-        }
+        label = visible(name)
+        if name in diverged:
+            label += " (not the saved run)"
+        about = _difference(first, recording) if branches else f"seed {recording.seed}"
+        verdicts = [(check.name, _verdict(check), visible_lines(check.detail)) for check in checks]
+        command = f"playground open {line}" if len(line) <= LONGEST_LINE else ""
+        branch = {"name": label, "about": about, "checks": verdicts, "open": command}
         branches.append(branch | played_film)
         origins.append(_origin(name, StoredRun(recording, origin)))
     player = _player(title, branches) if branches else ""

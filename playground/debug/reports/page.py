@@ -89,33 +89,43 @@ def chapter(
     active = {flight.sender.node for flight in graph.flights.values() if flight.sender.service == service}
     idle = [client for client in recording.spec.clients if client not in active]
     diagram = _diagram(graph, service, focus, idle)
+    rows = as_texts(run_rows(overview)) if overview and overview.has_load else ()
+    latency_plot = LatencyPlot(overview).svg() if overview and overview.has_load else ""
+    moves_plot = holdings_plot(moved, overview.until) if overview and moved else ""
+    by_verdict = sorted(result.checks, key=lambda checked: checked.verdict)
+    checks = [(checked, *_worded(checked)) for checked in by_verdict]
+    promise = guarantee_words(check) if check else ""
+    moment = focus.at if focus else None
+    reasons = answer.reasons if answer else ()
+    short_reasons = answer.story if answer else ()
+    explaining = explanation(trace.log.lines, focus or finding, check.service or service) if check else ()
+    events = [(event.at, sentence(event), event.source) for event in explaining]
+    lanes = {node: _from_zero(trace.roles.bands(node, service, recording.until)) for node in diagram.rows}
+    excerpt = (max(0, graph.since), graph.recording.until) if isinstance(trace, Excerpt) else None
     html = _render(
         "run.html",
         result=result,
         caveat=caveat(result),
         headline=" ".join((*own_words(result), headline(result))).strip(),
         timeline=timeline_of_run(result, verbose=False),
-        rows=as_texts(run_rows(overview)) if overview and overview.has_load else (),
+        rows=rows,
         remarks=_remarks(result),
-        plot=LatencyPlot(overview).svg() if overview and overview.has_load else "",
+        plot=latency_plot,
         holdings=list(holdings_tables(changed, WIDEST)),
-        holdings_plot=holdings_plot(moved, overview.until) if overview and moved else "",
+        holdings_plot=moves_plot,
         token_notes=token_notes(changed),
         story=running.scenario.story,
         summary=summary_lines(replace(result, drawn=())),
-        checks=[(each, *_worded(each)) for each in sorted(result.checks, key=lambda each: each.verdict)],
+        checks=checks,
         check=check,
-        promise=guarantee_words(check) if check else "",
+        promise=promise,
         finding=finding,
-        moment=focus.at if focus else None,
-        reasons=answer.reasons if answer else (),
-        short_reasons=answer.story if answer else (),
-        events=[
-            (each.at, sentence(each), each.source)
-            for each in (explanation(trace.log.lines, focus or finding, check.service or service) if check else ())
-        ],
+        moment=moment,
+        reasons=reasons,
+        short_reasons=short_reasons,
+        events=events,
         service=service,
-        lanes={node: _from_zero(trace.roles.bands(node, service, recording.until)) for node in diagram.rows},
+        lanes=lanes,
         faults=fault_lanes(spans, recording.until),
         served=_served(running.histories[service], recording.until),
         whole=Diagram(graph, 0, recording.until),
@@ -127,7 +137,7 @@ def chapter(
         settings=tomli_w.dumps(settings_tables(recording.spec)),
         repeat=repeat or result.repeat,
         line=line,
-        excerpt=(max(0, graph.since), graph.recording.until) if isinstance(trace, Excerpt) else None,
+        excerpt=excerpt,
     )
     return Chapter(result.scenario, result.outcome, html)
 

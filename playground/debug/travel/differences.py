@@ -94,21 +94,26 @@ class RunFigures(NamedTuple):
 
     @classmethod
     def of(cls, result: RunResult) -> RunFigures:
+        broken = tuple(check.name for check in result.checks if check.holds is False and check.name != STEPS)
+        repeat = result.repeat if result.typed else ""
+        complaints = tuple(complaint_of(check) for check in result.checks if check.verdict != "pass")
+        idle_checks = tuple(check.name for check in result.checks if check.saw_nothing)
+        shows_holdings = any(block.is_of_holdings for block in result.shown)
         return cls(
             result.figures,
             result.stats.messages_sent,
             result.stats.messages_lost,
-            tuple(check.name for check in result.checks if check.holds is False and check.name != STEPS),
+            broken,
             result.seed,
-            result.repeat if result.typed else "",
+            repeat,
             result.outcome,
-            tuple(complaint_of(check) for check in result.checks if check.verdict != "pass"),
+            complaints,
             result.by_design,
             result.shortfalls,
             _down_at_start(result),
-            idle_checks=tuple(check.name for check in result.checks if check.saw_nothing),
+            idle_checks=idle_checks,
             shown=_answers(result),
-            shows_holdings=any(block.is_of_holdings for block in result.shown),
+            shows_holdings=shows_holdings,
         )
 
 

@@ -114,6 +114,8 @@ def diagnose(state: ServiceState) -> Diagnosis:
     transport = state.world.transport
     contacts = state.contacts
     out_of_reach = {key: state.out_of_reach(*key) for key in product(unreached, (False, True))}
+    isolated = tuple(client for client, beyond in unreached.items() if len(beyond) == len(running))
+    stranded = {client: cause for client in servers.clients if (cause := state.why_stranded(client))}
     return Diagnosis(
         shards=tuple(state.shards),
         down_for_writes=state.causes[False],
@@ -125,12 +127,12 @@ def diagnose(state: ServiceState) -> Diagnosis:
         missing=missing_among(servers, missing),
         refusing=tuple(filter(servers.refuses, missing)),
         unreached=unreached,
-        isolated=tuple(client for client, beyond in unreached.items() if len(beyond) == len(running)),
+        isolated=isolated,
         disconnected=tuple(disconnected),
         is_backing_off=transport is not None and transport.is_backing_off(servers.service),
         out_of_reach={key: shards for key, shards in out_of_reach.items() if shards},
         held_up=state.held_up(state.timeline, contacts, state.causes[False]),
-        stranded={client: cause for client in servers.clients if (cause := state.why_stranded(client))},
+        stranded=stranded,
     )
 
 

@@ -48,16 +48,22 @@ class MoveFinder:
 
     def _difference(self, now: Holding, holders: Placed, at: int, source: Holders) -> Move:
         gained = gains(self._last_holders, holders)
+        since = at if self._since is None else self._since
+        gained_by_node = Counter(node for _, node in gained)
+        total = sum(len(nodes) or 1 for item, nodes in holders.items() if item in self._last_holders)
+        pending = sum(pair in now.absent for pair in gained)
+        hand_overs = () if now.shares.kind is Held.COPIES else tuple(self._hand_overs(holders))
+        by_modulo = source.by_modulo(self.holding, now) if gained else None
         return Move(
-            since=at if self._since is None else self._since,
+            since=since,
             until=at,
             before=self._before,
             after=now.shares,
-            gained=dict(Counter(node for _, node in gained)),
-            total=sum(len(nodes) or 1 for item, nodes in holders.items() if item in self._last_holders),
-            pending=sum(pair in now.absent for pair in gained),
-            hand_overs=() if now.shares.kind is Held.COPIES else tuple(self._hand_overs(holders)),
-            by_modulo=source.by_modulo(self.holding, now) if gained else None,
+            gained=dict(gained_by_node),
+            total=total,
+            pending=pending,
+            hand_overs=hand_overs,
+            by_modulo=by_modulo,
         )
 
     def _hand_overs(self, holders: Placed) -> Iterator[HandOver]:
@@ -93,6 +99,8 @@ def added_up(moves: Sequence[Move]) -> Move:
     for move in moves:
         gained.update(move.gained)
     rivals = [move.by_modulo for move in moves if move.gained]
+    by_modulo = sum(filter(None, rivals)) if rivals and None not in rivals else None
+    hand_overs = tuple(hand_over for move in moves for hand_over in move.hand_overs)
     return Move(
         since=moves[0].since,
         until=moves[-1].until,
@@ -101,8 +109,8 @@ def added_up(moves: Sequence[Move]) -> Move:
         gained=dict(gained),
         total=max(move.total for move in moves),
         pending=moves[-1].pending,
-        hand_overs=tuple(each for move in moves for each in move.hand_overs),
-        by_modulo=sum(filter(None, rivals)) if rivals and None not in rivals else None,
+        hand_overs=hand_overs,
+        by_modulo=by_modulo,
         is_open=moves[-1].is_open,
     )
 

@@ -65,11 +65,17 @@ def summary(log: OutageLog, since: int, until: int, ends: Counter[End], slow: in
     longest = outage.length if outage else 0
     times = log.times(max(since, log.ready_at), until)
     apart = {client: longest_of(within(own, since, until), log) for client, own in log.of_clients.items()}
+    cut_off = {client: own for client, own in apart.items() if own}
+    peak = peak_of(within(intervals, outage.since, outage.until), log) if outage else None
+    availability = 100 * served / requests if requests else None
+    longest_outage = longest if requests else None
+    outage_count = len(times) if requests else None
+    total_outage = sum(map(len, times)) if requests else None
     return ServiceFigures(
         requests=requests,
         served=served,
-        availability=100 * served / requests if requests else None,
-        longest_outage=longest if requests else None,
+        availability=availability,
+        longest_outage=longest_outage,
         latency_p50=None,
         latency_p99=None,
         failed=ends[End.FAILED] + ends[End.UNKNOWN],
@@ -77,11 +83,11 @@ def summary(log: OutageLog, since: int, until: int, ends: Counter[End], slow: in
         waiting=ends[End.WAITING],
         slow=slow,
         outage=outage,
-        peak=peak_of(within(intervals, outage.since, outage.until), log) if outage else None,
+        peak=peak,
         shard_noun=log.shard_noun,
-        cut_off={client: own for client, own in apart.items() if own},
-        outage_count=len(times) if requests else None,
-        total_outage=sum(map(len, times)) if requests else None,
+        cut_off=cut_off,
+        outage_count=outage_count,
+        total_outage=total_outage,
     )
 
 

@@ -266,10 +266,13 @@ def _expiry(moves: Sequence[Move]) -> str:
 
 def _lost(belongings: Sequence[Belongings]) -> str:
     """`the lock /a and the ephemeral znode /b`; empty without any."""
+    locks = {path for owned in belongings for path in owned.locks}
+    queues = {path for owned in belongings for path in owned.queues}
+    ephemerals = {path for owned in belongings for path in owned.ephemerals}
     kinds = {
-        ("the lock", "the locks"): {path for each in belongings for path in each.locks},
-        ("the wait for", "the waits for"): {path for each in belongings for path in each.queues},
-        ("the ephemeral znode", "the ephemeral znodes"): {path for each in belongings for path in each.ephemerals},
+        ("the lock", "the locks"): locks,
+        ("the wait for", "the waits for"): queues,
+        ("the ephemeral znode", "the ephemeral znodes"): ephemerals,
     }
     parts = [f"{many if len(own) > 1 else one} {listed(sorted(own))}" for (one, many), own in kinds.items() if own]
     return wording.listed(parts) if parts else ""

@@ -62,14 +62,15 @@ def assumptions(played: Played, figures: Mapping[str, ServiceFigures]) -> tuple[
     runs = [(part, played.circumstances(each, part, figures.get(each.name))) for each, part in parts_of(played.spec)]
     if not runs:
         return ()
-    found = (
-        *_instant_start(played),
-        *(remark for part, run in runs for remark in _remarks(ASSUMED, part.assumptions, run)),
-        *(remark for _, run in runs for remark in _remarks(ASSUMED, SHARED, run)),
-        *(remark for part, run in runs for remark in _differences(part, run)),
-        *untested(played),
-    )
-    return tuple(first_of_each_topic(found))
+    remarks = list(_instant_start(played))
+    for part, run in runs:
+        remarks += _remarks(ASSUMED, part.assumptions, run)
+    for _, run in runs:
+        remarks += _remarks(ASSUMED, SHARED, run)
+    for part, run in runs:
+        remarks += _differences(part, run)
+    remarks += untested(played)
+    return tuple(first_of_each_topic(remarks))
 
 
 def first_of_each_topic(remarks: Iterable[Shortfall]) -> list[Shortfall]:

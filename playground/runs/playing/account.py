@@ -93,11 +93,14 @@ def account_of(scenario: Scenario, script: Script, commands: Sequence[Given], en
     session = script.session
     # The sort is stable, so a reading stays before the command that was recorded next.
     placed = [*_readings(script), *_commands(script, commands, end, is_random=scenario.chaos is not None)]
+    story = "" if scenario.is_edited else scenario.story
+    points = [line for block in script.shown if GAP in block.label for line in block.lines]
+    moments = [moment for _, moment in sorted(placed, key=lambda pair: pair[0])]
     return Account(
-        story="" if scenario.is_edited else scenario.story,
-        points=[line for block in script.shown if GAP in block.label for line in block.lines],
+        story=story,
+        points=points,
         names=(*session.world.names, *session.timelines),
-        moments=[moment for _, moment in sorted(placed, key=lambda pair: pair[0])],
+        moments=moments,
         shown_checks=scenario.expect.shows,
     )
 

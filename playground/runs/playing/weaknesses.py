@@ -148,15 +148,19 @@ def design_findings(
             yield DesignFinding(service, (), weakness.explanation, "", True, counts)
     for (service, suspects), checks in explained.items():
         is_certain = len(suspects) == 1
+        names = tuple(check.name for check in checks)
+        prevention = suspects[0].prevention if is_certain else ""
+        first_cause = _first_cause(checks) if is_certain else ""
+        open_suspects = () if is_certain else suspects
         yield DesignFinding(
             service=service,
-            checks=tuple(check.name for check in checks),
+            checks=names,
             explanation=explanation_of(suspects, ", or "),
-            prevention=suspects[0].prevention if is_certain else "",
-            is_accepted=all(check.name in accepted for check in checks),
+            prevention=prevention,
+            is_accepted=accepted.issuperset(names),
             harm=_harm_of(checks, _counted_harm(figures.get(service))),
-            suspects=() if is_certain else suspects,
-            first_cause=_first_cause(checks) if is_certain else "",
+            suspects=open_suspects,
+            first_cause=first_cause,
         )
 
 

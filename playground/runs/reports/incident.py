@@ -111,17 +111,22 @@ def steps_of(
         own = _apart_from_start(experience, commands[0].since) if commands else experience
         reactions[name] = _reactions(own, times, _windows(boundaries, times), (lost_at or {}).get(name, ()))
     events = [(_step_of(span, starts), span) for span in overview.faults if not span.is_command]
-    return [
-        Step(
-            time=time,
-            faults=boundary.faults,
-            ended=boundary.ended,
-            earlier=[it for it in commands if it.since < time.start < it.until and it not in boundary.ended],
-            events=[span for step, span in events if step == number],
-            reactions={name: own[number] for name, own in reactions.items()},
+    steps = []
+    for number, (time, boundary) in enumerate(zip(times, boundaries, strict=True)):
+        lasting = [span for span in commands if span.since < time.start < span.until and span not in boundary.ended]
+        own_events = [span for step, span in events if step == number]
+        own_reactions = {name: by_step[number] for name, by_step in reactions.items()}
+        steps.append(
+            Step(
+                time=time,
+                faults=boundary.faults,
+                ended=boundary.ended,
+                earlier=lasting,
+                events=own_events,
+                reactions=own_reactions,
+            )
         )
-        for number, (time, boundary) in enumerate(zip(times, boundaries, strict=True))
-    ]
+    return steps
 
 
 # ---------------------------------------------------------------- where steps begin
@@ -217,22 +222,30 @@ def _reactions(
         (inside if request.is_troubled(patience) and _meets(request, outages) else outside).append(request)
     waits = [range(it.began + patience, it.ended - patience) for it in experience.requests if it.is_troubled(patience)]
     without_outages = experience._replace(requests=outside)
-    reactions = [
-        Reaction(
+
+    def reaction_in(time: range, window: range) -> Reaction:
+        # A command follows the turns of its instant.
+        lost = [at for at in lost_at if time.start < at <= time.stop]
+        elected = [leadership for leadership in experience.elected if time.start < leadership.since <= time.stop]
+        new_stoppages = [stoppage for stoppage in stoppages if stoppage.since in time]
+        newly_behind = [unread for unread in behind if _onset(unread, times, patience) in time]
+        newly_held_back = [unread for unread in held_back if unread.since in time]
+        is_harmed_already = any(time.start + patience in harm for harm in harmed)
+        has_older_waits = any(time.start in wait for wait in waits)
+        return Reaction(
             figures=without_outages.summary(window.start, window.stop),
             failed_in_outages=[],
-            # A command follows the turns of its instant.
-            lost=[at for at in lost_at if time.start < at <= time.stop],
-            elected=[each for each in experience.elected if time.start < each.since <= time.stop],
-            stoppages=[each for each in stoppages if each.since in time],
-            behind=[each for each in behind if _onset(each, times, patience) in time],
-            held_back=[each for each in held_back if each.since in time],
+            lost=lost,
+            elected=elected,
+            stoppages=new_stoppages,
+            behind=newly_behind,
+            held_back=newly_held_back,
             has_requests=time.start >= experience.forgotten_until,
-            is_harmed_already=any(time.start + patience in each for each in harmed),
-            has_older_waits=any(time.start in each for each in waits),
+            is_harmed_already=is_harmed_already,
+            has_older_waits=has_older_waits,
         )
-        for time, window in zip(times, windows, strict=True)
-    ]
+
+    reactions = [reaction_in(time, window) for time, window in zip(times, windows, strict=True)]
     begun = [(period, each) for each in reactions for period in each.figures.periods if not period.is_earlier]
     for request in inside:
         if begun and not request.is_served and request.end is not End.WAITING:

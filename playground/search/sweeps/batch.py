@@ -153,14 +153,18 @@ def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> Se
         return _checked(msgspec.structs.replace(scenario, is_lean=False, brief_fault=None), seed, observers)
     causes = tuple(map(cause_of, failed_checks(failed)))
     evidence = evidence_of(running, result, programs)
+    failed_names = " ".join(check.name for check in failed)
+    missed = "\n".join(step for step, held in result.sometimes if not held)
+    figures = result.overview.figures if result.overview else {}
+    exceptions = tuple(finding.exception for check in failed for finding in check.findings if finding.exception)
     return SeedResult(
         scenario.typed,
         seed,
         "fail" if failed else "pass",
         result.digest,
-        " ".join(each.name for each in failed),
+        failed_names,
         visible_lines("\n  ".join(map(complaint_of, failed))),
-        missed="\n".join(step for step, held in result.sometimes if not held),
+        missed=missed,
         details=Details(
             causes=causes,
             evidence=evidence,
@@ -168,10 +172,10 @@ def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> Se
             sometimes=result.sometimes,
             gap=programs.gap(result),
             is_undecided=result.is_undecided,
-            figures=result.overview.figures if result.overview else {},
+            figures=figures,
             by_design=result.by_design,
             run=RunFigures.of(result),
-            exceptions=tuple(each.exception for check in failed for each in check.findings if each.exception),
+            exceptions=exceptions,
         ),
     )
 

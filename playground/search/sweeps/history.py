@@ -105,16 +105,26 @@ def sweeps_text(summaries: Sequence[Summary]) -> str:
 
 def _row(summary: Summary) -> tuple[str, ...]:
     totals = summary.totals
+    scenarios = brief(totals[0].scenario, 48) if len(totals) == 1 else counted(len(totals), "scenario")
+    seeds = ""
+    if totals:
+        first_seed = min(total.first_seed for total in totals)
+        last_seed = max(total.last_seed for total in totals)
+        seeds = f"{first_seed}..{last_seed}"
+    runs = sum(total.runs for total in totals)
+    not_passed = sum(total.runs - total.passed for total in totals)
+    cpu_seconds = sum(total.cpu_seconds for total in totals)
+    state = "" if summary.state == "complete" else summary.state
     return (
         str(summary.id),
         f"{datetime.fromisoformat(summary.began).astimezone():%Y-%m-%d %H:%M}",
-        brief(totals[0].scenario, 48) if len(totals) == 1 else counted(len(totals), "scenario"),
-        f"{min(each.first_seed for each in totals)}..{max(each.last_seed for each in totals)}" if totals else "",
-        f"{sum(each.runs for each in totals):,}",
-        f"{sum(each.runs - each.passed for each in totals):,}",
-        span(sum(each.cpu_seconds for each in totals)),
+        scenarios,
+        seeds,
+        f"{runs:,}",
+        f"{not_passed:,}",
+        span(cpu_seconds),
         summary.version,
-        "" if summary.state == "complete" else summary.state,
+        state,
     )
 
 

@@ -164,13 +164,16 @@ class BrokerInspection(Inspection):
     section = staticmethod(section_of)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
-        return tuple(
-            f"{name}: leads {sum(each.leading is not None for each in state.replicas.values())} of "
-            f"{len(state.replicas)} partitions{', fenced' if state.is_fenced else ''}"
-            if state.is_broker
-            else f"{name}: {'active' if state.active.epoch else 'standby'} controller"
-            for name, state in brokers(world, service).items()
-        )
+        lines = []
+        for name, state in brokers(world, service).items():
+            if state.is_broker:
+                led = sum(replica.leading is not None for replica in state.replicas.values())
+                fenced = ", fenced" if state.is_fenced else ""
+                lines.append(f"{name}: leads {led} of {len(state.replicas)} partitions{fenced}")
+            else:
+                role = "active" if state.active.epoch else "standby"
+                lines.append(f"{name}: {role} controller")
+        return tuple(lines)
 
     def completions(self, world: World, service: str, what: str) -> Iterable[str]:
         if what == "GROUP":

@@ -169,17 +169,14 @@ def _parts(call: Call, naming: Naming) -> tuple[list[str], str]:
 
 def _filled(template: str, call: Call, naming: Naming, number: str = "") -> str:
     arguments, service = _parts(call, naming)
-    filled = template.format(
-        *arguments,
-        *("it",) * 2,
-        number=number,
-        all=listed(arguments),
-        of=f" of {arguments[0]}" if arguments else "",
-        on=f" on {arguments[1]}" if arguments[1:] else "",
-        known_to=f", as far as {arguments[0]} knows" if arguments else "",
-        within=f" in {arguments[1]}" if arguments[1:] else "",
-        on_first=f" on {arguments[0]}" if arguments else "",
-    )
+    phrases = dict.fromkeys(("of", "known_to", "on_first", "on", "within"), "")
+    if arguments:
+        first = arguments[0]
+        phrases.update(of=f" of {first}", known_to=f", as far as {first} knows", on_first=f" on {first}")
+    if len(arguments) > 1:
+        second = arguments[1]
+        phrases.update(on=f" on {second}", within=f" in {second}")
+    filled = template.format(*arguments, *("it",) * 2, number=number, all=listed(arguments), **phrases)
     return filled + naming.of_service(service, "in")
 
 

@@ -260,6 +260,12 @@ class BaseFollower:
         tracer = self._tracer
         told = tuple(trail.steps[:steps])
         is_whole = len(told) == len(trail.steps)
+        if is_whole:
+            latest = self._latest()
+            next_step_at = None
+        else:
+            latest = told[-1] if told else None
+            next_step_at = trail.steps[len(told)].at
         return Followed(
             service=trail.service,
             client=trail.client,
@@ -267,9 +273,9 @@ class BaseFollower:
             label=tracer.label,
             is_write=tracer.is_write,
             steps=told,
-            latest=self._latest() if is_whole else told[-1] if told else None,
+            latest=latest,
             remarks=tuple(_fitting(each, tracer.label) for each in remarks),
-            carriers=self.carriers(None if is_whole else trail.steps[len(told)].at),
+            carriers=self.carriers(next_step_at),
             holders=tracer.holders(),
             is_over=self.is_over and is_whole,
             key=tracer.key,

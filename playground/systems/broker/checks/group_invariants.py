@@ -228,14 +228,17 @@ def _spare(state: State) -> State:
 
 def _summary(group: Group) -> dict[str, Any]:
     members = {name: (each.instance_id, each.assignment) for name, each in group.members.items()}
+    offsets = {str(partition): committed.offset for partition, committed in group.offsets.items()}
+    pending_offsets = {
+        f"{partition} of producer {producer}": commit.committed.offset
+        for producer, pending in group.pending.items()
+        for partition, commit in pending.items()
+    }
+    committers = {str(partition): committer for partition, committer in group.written_by.items()}
     return {
-        "offsets": {str(partition): each.offset for partition, each in group.offsets.items()},
-        "pending offsets": {
-            f"{partition} of producer {producer}": each.committed.offset
-            for producer, pending in group.pending.items()
-            for partition, each in pending.items()
-        },
-        "last committers": {str(partition): each for partition, each in group.written_by.items()},
+        "offsets": offsets,
+        "pending offsets": pending_offsets,
+        "last committers": committers,
         "membership": {"state": group.state, "generation": group.generation, "leader": group.leader, **members},
         "epochs and targets": group.consumer,
     }

@@ -365,16 +365,16 @@ def section_of(world: World, service: str, ledger: BrokerLedger) -> Section | No
     states = {name: state for name, state in lookup.brokers(world, service).items() if state.is_broker}
     now = BrokerState(Timeline.of(world, service))
     active = now.leaders
-    facts = BrokerFacts(
-        active[0].node if active else "",
-        active[0].term if active else 0,
-        len(image.brokers),
-        sum(each.is_fenced for each in image.brokers.values()),
-        sum(each.consumed_records for each in lookup.client_views(world, service).values()),
-        tuple(_topic(now, topic, ledger) for topic in lookup.topics(world, service)),
-        tuple(_group(now, each, ledger) for each in lookup.groups(world, service).values() if each.exists),
-        tuple(sum(r.leading is not None for r in state.replicas.values()) for state in states.values()),
-    )
+    controller = active[0].node if active else ""
+    epoch = active[0].term if active else 0
+    fenced = sum(broker.is_fenced for broker in image.brokers.values())
+    consumed = sum(client.consumed_records for client in lookup.client_views(world, service).values())
+    topics = tuple(_topic(now, topic, ledger) for topic in lookup.topics(world, service))
+    groups = tuple(_group(now, group, ledger) for group in lookup.groups(world, service).values() if group.exists)
+    leading = []
+    for state in states.values():
+        leading.append(sum(replica.leading is not None for replica in state.replicas.values()))
+    facts = BrokerFacts(controller, epoch, len(image.brokers), fenced, consumed, topics, groups, tuple(leading))
     brief = (*map(_topic_in_brief, facts.topics[:FEW]), *map(_of_group, facts.groups[:FEW_GROUPS]))
     return Section(service, _lines(facts, world.now), facts, brief)
 
@@ -395,18 +395,27 @@ def _topic(state: BrokerState, topic: str, ledger: BrokerLedger) -> TopicFacts:
     records = image.of_topic(topic)
     batches = [batch for record in records for batch in state.batches(record.partition, state.keeper_of(record))]
     seats = [each for key, each in Timeline.of(world, service).shards.items() if key.topic == topic]
+    replicas = max(len(record.replicas) for record in records)
+    offline = sum(not record.leader for record in records)
+    under_replicated = sum(len(record.in_sync_replicas) < len(record.replicas) for record in records)
+    highest_epoch = max(record.leader_epoch for record in records)
+    stored = sum(len(batch.records) for batch in batches if not batch.control)
+    size = sum(map(batch_size, batches))
+    acknowledged = sum(write.partition.topic == topic for write in ledger.acknowledged)
+    leader_changes = sum(seat.changes for seat in seats)
+    offline_time = sum(seat.time_vacant(world.now) for seat in seats)
     return TopicFacts(
         topic,
         len(records),
-        max(len(each.replicas) for each in records),
-        sum(not each.leader for each in records),
-        sum(len(each.in_sync_replicas) < len(each.replicas) for each in records),
-        max(each.leader_epoch for each in records),
-        sum(len(batch.records) for batch in batches if not batch.control),
-        sum(map(batch_size, batches)),
-        sum(each.partition.topic == topic for each in ledger.acknowledged),
-        sum(each.changes for each in seats),
-        sum(each.time_vacant(world.now) for each in seats),
+        replicas,
+        offline,
+        under_replicated,
+        highest_epoch,
+        stored,
+        size,
+        acknowledged,
+        leader_changes,
+        offline_time,
     )
 
 

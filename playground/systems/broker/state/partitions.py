@@ -290,14 +290,23 @@ class PartitionState(ServiceState):
     @cached_property
     def zombies(self) -> dict[TopicPartition, str]:
         """By partition without a leader in the metadata: a fenced one that still commits, with its own followers."""
+        leaderless = [record for record in self.partitions if not record.leader]
         return {
-            each.partition: name
-            for each in self.partitions
-            for name in (() if each.leader else each.replicas)
-            if name in self.states and (own := self.states[name].leading(each.partition)) and own.leading
-            if len(in_sync := own.leading.in_sync_replicas) >= self.needed(each)
-            and len(self.servers.reached(name, in_sync)) == len(in_sync)
+            record.partition: name
+            for record in leaderless
+            for name in record.replicas
+            if self._still_commits(name, record)
         }
+
+    def _still_commits(self, name: str, record: PartitionRecord) -> bool:
+        """Whether this broker takes itself for the leader, has enough in-sync replicas, and reaches them all."""
+        if name not in self.states:
+            return False
+        replica = self.states[name].leading(record.partition)
+        if not replica or not replica.leading:
+            return False
+        in_sync = replica.leading.in_sync_replicas
+        return len(in_sync) >= self.needed(record) and len(self.servers.reached(name, in_sync)) == len(in_sync)
 
     def zombie_sentence(self, keys: Sequence[TopicPartition]) -> str:
         """It names the first of these `zombies`."""

@@ -68,15 +68,13 @@ def section_of(world: World, service: str, ledger: None = None) -> Section | Non
     weights = {member.name: member.weight for member in ring.members}
     views = [view for name in world.names if isinstance(view := world.view(name, service), RingView)]
     nodes = tuple(_facts(view, weights) for view in views)
+    members = [node for node in nodes if node.member]
+    keys = [node.keys for node in members]
+    sizes = [node.bytes for node in members]
+    requests = [node.reads + node.writes for node in members]
+    bytes_taken = sum(node.bytes_taken for node in nodes)
     facts = RingFacts(
-        ring.epoch,
-        len(weights),
-        peak([each.keys for each in nodes if each.member]),
-        peak([each.bytes for each in nodes if each.member]),
-        peak([each.reads + each.writes for each in nodes if each.member]),
-        sum(each.bytes_taken for each in nodes),
-        _hottest(views),
-        nodes,
+        ring.epoch, len(weights), peak(keys), peak(sizes), peak(requests), bytes_taken, _hottest(views), nodes
     )
     tombstones = sum(len(each.tombstones.since) for each in servers(world, service).values())
     return Section(service, _lines(facts, tombstones), facts, brief=())
