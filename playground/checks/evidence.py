@@ -14,10 +14,11 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
 
+# The kinds of `Seen` that every way of testing shares.
 REQUEST = "request"
 LEADER = "leader"
 PEER_MESSAGE = "peer-message"
-"""The kinds of `Seen` that every way of testing shares."""
+
 MOST_REMARKS = 5
 """Of one sum. A program can make up new ones without end."""
 

@@ -22,12 +22,13 @@ from playground.io.svg import Svg, element, picture
 
 MOST = 150
 """The most operations in a picture, apart from those that are marked."""
+
+# Sizes in pixels.
 CHARACTER = 7.3
 ROW = 38
 BAR = 22
 GAP = 12
 MARGIN = 14
-"""Pixels."""
 
 COLOURS = {
     "paper": ("#fff", "#151a21"),

@@ -20,8 +20,9 @@ from playground.io.escaping import visible
 from playground.io.own_files import is_written_by
 
 ATTEMPTS = 10
+"""How often a file that is open elsewhere is tried on Windows."""
 PAUSE = 0.1
-"""How often a file that is open elsewhere is tried on Windows, and the seconds in between."""
+"""The seconds between two attempts."""
 
 
 class Output:

@@ -22,8 +22,9 @@ from typing import Any
 import algorithms
 
 SECONDS = 10
+"""The processor time of one life of one server."""
 MEMORY = 512 * 2**20
-"""The processor time and the bytes of one life of one server."""
+"""The bytes of one life of one server."""
 LIMITS: dict[int, int] = {}
 """As `setrlimit` takes them, without the processor time."""
 if sys.platform != "win32" and sys.platform != "emscripten":  # The browser version imports the lists of events.

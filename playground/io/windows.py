@@ -26,10 +26,12 @@ _THIS_PROCESS = HANDLE(-1)
 
 _EXTENDED_LIMITS = 9
 """JobObjectExtendedLimitInformation."""
+
+# The flags JOB_OBJECT_LIMIT_*.
 _PROCESS_TIME = 0x2
 _ACTIVE_PROCESS = 0x8
 _PROCESS_MEMORY = 0x100
-"""The flags JOB_OBJECT_LIMIT_*."""
+
 _TICKS = 10_000_000
 """In a second."""
 

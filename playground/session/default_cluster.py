@@ -25,9 +25,11 @@ from playground.session.workload import WorkloadSpec
 APPLICATION = ("app1", "app2")
 """The client machines of `showcase` that run the workloads. There are two, so each side of a partition can have one."""
 SLOW = 3
+"""Each client's requests per second, for a system without a `Showing`."""
 START = 200_000
+"""When those requests begin (us)."""
 LAST = 1_000
-"""For a system without a `Showing`: each client's requests per second, when they begin (us), and its place."""
+"""The place of such a system."""
 
 FOR_SCRIPTS, DASHBOARD, PRODUCTION, SCREEN = CLUSTERS = ("side-by-side", "dashboard", "production", "screen")
 """The clusters that `use` names: the dashboard's first `TILES` services, all of them, the first with real defaults, and

@@ -83,9 +83,9 @@ class Backlog(Protocol):
         """By group: the most records that were unread at one moment."""
 
 
+# The kinds of `Misread`, by the names of their figures.
 NEVER_READ = "never_read"
 READ_TWICE = "read_twice"
-"""The kinds of `Misread`, by the names of their figures."""
 
 
 class Misread(Record, frozen=True):

@@ -23,10 +23,11 @@ Quorums = tuple[tuple[tuple[str, ...], int], ...]
 
 FOLLOWER = "follower"
 ASKING = "asking"
+"""Before a campaign, as in a pre-vote."""
 CANDIDATE = "candidate"
 ELECTED = "elected"
+"""After a campaign, while the leader cannot serve yet."""
 LEADER = "leader"
-"""`ASKING` is before a campaign, as in a pre-vote. `ELECTED` is after it, while the leader cannot serve yet."""
 
 FAR_OFF = 60_000_000
 """A timer that is further off (us) was set so by a lesson in which the reader calls the elections."""

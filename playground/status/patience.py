@@ -12,8 +12,9 @@ HOPS = 15
 """On a slower network, it is one that takes as long as this many messages in a row."""
 
 LONG = 3
+"""Trouble that lasts so many times the patience is worth a sentence."""
 VERY_LONG = 10
-"""So many times the patience: trouble that is worth a sentence, and a wait that no retry explains."""
+"""No retry explains a wait of so many times the patience."""
 
 PAUSE = 5
 """So many times the patience: a wait of one request, or of the consumers, that is trouble of its own."""

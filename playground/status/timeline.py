@@ -22,8 +22,9 @@ MAX_LEADERSHIPS = MAX_EPISODES = 200
 MAX_CHANGES = 1_000
 """The most changes of health. Beyond that, the older half becomes coarser."""
 SAMPLES = 40
+"""How many samples of the progress are kept."""
 SAMPLE_GAP = 50_000
-"""How many samples of the progress are kept, and the least time between two."""
+"""The least time between two samples."""
 
 
 class Leadership(msgspec.Struct, frozen=True):

@@ -44,8 +44,9 @@ KEYWORD = re.compile(rb":([-\w?./]++)")
 MOST_FIELDS = 30
 """Different names in one batch. Lines with further ones are left to the parser."""
 HOLE = b"\0"
+"""Marks the place of a string."""
 COLON = b"\1"
-"""Marks for the place of a string, and for a colon of JSON while there are still keywords."""
+"""Marks a colon of JSON while there are still keywords."""
 PUNCTUATION = bytes.maketrans(b" :" + COLON, b",?:")
 
 

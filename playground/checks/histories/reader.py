@@ -39,10 +39,11 @@ from playground.io.escaping import brief
 TYPES = ("invoke", "ok", "fail", "info")
 WRITES = frozenset(("put", "write", "cas", "append"))
 FINAL = ("final", True)
+"""The detail of a read at the end of a test."""
 REBALANCED = ("rebalanced", True)
+"""The detail of a poll during which partitions changed hands."""
 REWOUND = ("seek-to-beginning?", True)
-"""Details of an operation: a read at the end of a test; a poll during which partitions changed hands; an assignment
-that starts from the beginning."""
+"""The detail of an assignment that starts from the beginning."""
 OF_LOGS = frozenset(("send", "poll", "txn"))
 """Operations whose completion may tell offsets although they did not succeed."""
 OF_COMMITS = frozenset(("commit_offsets", "list_committed_offsets"))

@@ -34,9 +34,11 @@ MEANINGS = {
 }
 NO_ORDER = "no-version-order"
 ALTERED = "altered-steps"
+
+# The limit of the search for an order of versions. A step takes about a microsecond.
 STEPS = 5_000_000
 STEPS_PER_TRANSACTION = 200
-"""The limit of the search for an order of versions. A step takes about a microsecond."""
+
 DENSE = 4
 """Edges for each reader and writer from which on they form a bundle."""
 MOST_DEAD_ENDS = 12

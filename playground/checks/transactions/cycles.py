@@ -19,12 +19,13 @@ from playground.checks.history_result import OutOfTime
 from playground.checks.search import never
 from playground.checks.transactions.levels import CYCLES
 
+# Kinds of edges. An edge of several kinds counts as the lowest, which makes for the worst anomaly.
 WW = 1
 WR = 2
 PROCESS = 4
 REALTIME = 8
 RW = 16
-"""Kinds of edges. An edge of several kinds counts as the lowest, which makes for the worst anomaly."""
+
 NAMES = {WW: "ww", WR: "wr", PROCESS: "process", REALTIME: "realtime", RW: "rw"}
 ORDERS = {"": 0, "-process": PROCESS, "-realtime": PROCESS | REALTIME}
 CANDIDATES = 20

@@ -46,8 +46,9 @@ OTHER_SEEDS = range(900_000, 900_020)
 FEW = 10
 """A result with this many commands and operations can be read at a glance."""
 LATE = 0.7
+"""The share of the limit after which the draws are named."""
 LAST = 0.9
-"""Shares of the limit: after the first the draws are named, and after the second the other seeds are tried."""
+"""The share of the limit after which the other seeds are tried."""
 
 
 def shrinker_of(

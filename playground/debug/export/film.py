@@ -32,8 +32,9 @@ SAMPLES = 600
 MOST_MESSAGES = 200_000
 MOST_EVENTS = 12_000
 MOST_TILES = 600
+"""The most pictures of a tile, of all services together."""
 MOST_TILES_OF_A_CLIP = 120
-"""Pictures of a tile, of all services together. A page may have many clips."""
+"""The same for a clip, of which a page may have many."""
 LONGEST = 400
 """Characters of an event or a status."""
 

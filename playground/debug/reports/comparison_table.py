@@ -48,8 +48,9 @@ LARGE = 1.25
 VERY_LARGE = 2
 """The ratio of two medians above which a figure gets a row although the difference may be chance."""
 FEW_POINTS = 5
+"""By so many points the busiest server's share must differ for a row, if the difference is clear."""
 MANY_POINTS = 20
-"""By so many points the busiest server's share must differ for a row: if that is clear, and if it may be chance."""
+"""The same if the difference may be chance."""
 DESCRIBES = {SHARDS_DOWN: OUTAGE, RANGES: "imbalance", "even_share": "moved_share"}
 """The rows that stand right below another, which they describe."""
 NONE = {OUTAGE: "no outage", "lost_writes": "no lost write", "stale_reads": "no stale read"}

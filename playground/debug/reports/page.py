@@ -48,8 +48,9 @@ from playground.session.language.conditions import Word
 from playground.session.recording import Recording
 
 NEAR = 25
+"""How many messages the diagram has on the less interesting side of its moment."""
 FAR = 90
-"""How many messages the diagram has on the less and on the more interesting side of its moment."""
+"""How many it has on the more interesting side."""
 EARLIER = 8
 """How many operations before a violation are drawn: about as many as fit without scrolling."""
 SLICES = 100

@@ -33,8 +33,9 @@ LEGEND = {
     LIFELINES[PAUSED]: "paused",
 }
 FEWEST_WORDS = 34
+"""With fewer cells for the sentences, nodes share a column."""
 ENOUGH_WORDS = 72
-"""Cells for the sentences. With fewer, nodes share a column, and with more, the columns move apart."""
+"""With more cells for the sentences, the columns move apart."""
 WIDEST_GAP = 5
 OTHERS = "others"
 

@@ -23,8 +23,9 @@ from playground.session.recording import ProgramUnavailable, StoredRun
 from playground.session.spec import ServiceSpec
 
 SHOWN = 12
+"""Lines of the history, and of the events, in a short account."""
 SCROLLED = 2_000
-"""Lines of the history, and of the events, in a short account and in a whole one."""
+"""The same in a whole account."""
 LONGEST_LINE = 500
 ENDS = {"invoke": "begins", "ok": "ok", "fail": "failed", "info": "outcome unknown"}
 

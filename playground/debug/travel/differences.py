@@ -30,10 +30,11 @@ from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
+# What stands in place of a service in the rows about the whole run.
 NETWORK = "network"
 CHECK = "check"
 SHOWN = "show"
-"""What stands in place of a service in the rows about the whole run."""
+
 OUTAGE = "longest_outage"
 SHARDS_DOWN = "shards_down"
 CLIENT_OUTAGE = "outage_of_"

@@ -40,9 +40,10 @@ LARGEST_TAR = 500 * MB
 CLUTTER = ("__MACOSX", "__pycache__", "venv", "site-packages", "node_modules")
 """Left out, like everything whose name begins with a dot."""
 DAMAGE = (OSError, EOFError, ValueError, RuntimeError, BadZipFile, tarfile.TarError, zlib.error, lzma.LZMAError)
+
+# Flags of a zip's member.
 UTF8_NAME = 0x800
 ENCRYPTED = 0x1
-"""Flags of a zip's member."""
 
 
 class File(NamedTuple):

@@ -8,9 +8,9 @@ from playground.io.terminal import tell
 from playground.search.own_nodes import Counterexample
 from playground.session.debugging import BREAKPOINT
 
+# Kinds of steps.
 WITH_A_MESSAGE = ("deliver", "ask")
 WITH_A_TURN = ("deliver", "ask", "fire", "restart")
-"""Kinds of steps."""
 
 
 def debug(examination: Examination, asked: str) -> None:

@@ -28,8 +28,9 @@ OF_THE_LOAD = ("concurrency", "rate", "messages_per_operation", "median_latency"
 CLIENTS_PER_SERVER = 3
 MOST_CLIENTS = 15
 USUAL_RATE = 60
+"""Requests a second in real time."""
 RATES = {"broadcast": 30, "g-set": 30}
-"""Requests a second in real time. A read of a set grows with every write, so those get fewer."""
+"""The rates of workloads that get fewer requests, because a read of a set grows with every write."""
 EASIER_VARIANTS = {
     "g-counter": ("the counter only grows", "--workload pn-counter"),
     "txn-rw-register": ("transactions need only be read committed", "--with consistency=serializable"),

@@ -35,9 +35,10 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import SIZES
 from playground.session.spec import Spec
 
+# The first election may be slow.
 LONGEST = 20 * SECOND
 LONGEST_IN_REAL_TIME = 5 * SECOND
-"""The first election may be slow."""
+
 FIRST_SAVE = 5 * SECOND
 """The dry run waits so long for a server to save. A later save widens the plan."""
 EFFICIENT_BROADCAST = 25

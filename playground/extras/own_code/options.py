@@ -18,18 +18,23 @@ from playground.search.own_nodes import USUAL_STEPS
 SEEDS = 100
 STEPS = 600_000
 SEARCH_TIME = 18.0
+"""Unless the user sets a limit, the schedule search ends at this many real seconds."""
 SWEEP_TIME = 28.0
-"""Real seconds. Unless the user sets a limit, the schedule search ends at the first and the sweep at the second."""
+"""The same for the sweep."""
+
+# Slow code or a slow computer takes longer, until this much is done.
 LEAST_STEPS = 20_000
 LEAST_SEEDS = 10
 LEAST_SEEDS_OF_A_NODE = 3
-"""Slow code or a slow computer takes longer, until this much is done."""
+
 LONGEST_TIME = 240.0
 """Real seconds, after which even that work is broken off."""
 LONG_SHRINK_TIME = 120.0
+"""Real seconds for shrinking a failure without a limit of time."""
 SHRINK_TIME = 30.0
+"""The same with a limit of time."""
 SHORT_SHRINK_TIME = 10.0
-"""Real seconds for shrinking a failure: without a limit of time, with one, and by default in real time."""
+"""The default in real time."""
 REAL_TIME_JOBS = 4
 """Runs in real time mostly wait, so this does not depend on the cores."""
 ENDLESS = 100_000

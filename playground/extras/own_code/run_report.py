@@ -30,9 +30,10 @@ from playground.session.language.values import OnNodes
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention
 
+# Lines of output that are shown around each fault and around the violation.
 BEFORE = 3
 AFTER = 2
-"""Lines of output that are shown around each fault and around the violation."""
+
 MORE_PATIENCE = 300 * SECOND
 """Twice the wait that confirms a failure. A run against Kafka takes several real seconds for each virtual minute."""
 MOST_MENTIONS = 6

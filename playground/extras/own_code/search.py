@@ -39,8 +39,8 @@ from playground.search.own_nodes import Searched, can_search, search_node
 from playground.search.sweeps.progress import SweepProgress, span
 
 ALONE = 0.2
-MOST_STEPS_ALONE = 4_000
 """The share of the schedule search that goes to a single server, if the plan has one. Little can happen there."""
+MOST_STEPS_ALONE = 4_000
 RETRIAL = 0.7
 """The share of the time for the runs that show whether the failure of a full simulation is gone."""
 THIN = "thin"
@@ -48,8 +48,9 @@ THIN = "thin"
 GIVEN_UP = "given-up"
 """The kind of remark on a seed whose run was broken off."""
 FEW_SEEDS = 20
+"""A pass on fewer seeds says how likely it is to have missed a rare bug."""
 RARE = 0.1
-"""A pass on fewer seeds says how likely it is to have missed a bug that shows in this share of the runs."""
+"""A rare bug shows in this share of the runs."""
 OF_OUTAGES = {"no-crash", "progress", "liveness", "ends", "eventually"}
 LOOKING = "Looking for lost or contradictory data too; Ctrl-C reports this failure now..."
 WITHOUT_FAULTS = "Trying it without faults too; Ctrl-C reports this failure now..."

@@ -30,13 +30,16 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.search.sweeps.progress import span
 from playground.session.plugin.catalogue import PROGRAM
 
+# Real seconds. A run is watched for a tenth of the test's time, within these bounds.
 SHORTEST_LOOK = 1.0
 LONGEST_LOOK = 20.0
-"""Real seconds. A run is watched for a tenth of the test's time, within these bounds."""
+
+# Each of the first `MOST_TURNS` turns earns `PER_TURN` real seconds, up to the sum `EXTRA_LOOK`. A busy computer then
+# gets as far as a storm too.
 PER_TURN = 0.005
 MOST_TURNS = 12_000
 EXTRA_LOOK = 10.0
-"""Each of so many first turns earns real seconds, up to a sum. A busy computer then gets as far as a storm too."""
+
 MESSAGE = "message"
 TIMER = "timer"
 STARTING = "starting"

@@ -16,8 +16,9 @@ from playground.session.spec import Spec
 from playground.session.timings import has_real_timings
 
 GAP = SECOND
+"""The mean time between two faults, if the servers notice a fault quickly."""
 LONGEST = 4 * SECOND
-"""The mean time between two faults, and how long one lasts at most, if the servers notice a fault quickly."""
+"""How long a fault then lasts at most."""
 LONGEST_REAL = 150 * SECOND
 """With real timings a fault can outlast the timeouts of clients, up to the 2 minutes in which Kafka's deliver."""
 ENDLESS = 365 * 24 * 3_600 * SECOND

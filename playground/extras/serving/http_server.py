@@ -22,8 +22,9 @@ from playground.extras.serving.ports import LOOPBACK
 LARGEST_HEAD = 16 << 10
 LARGEST_BODY = 1 << 20
 MOST_UNKNOWN = 100
+"""The most connections that have not shown the token yet."""
 MOST_KNOWN = 100
-"""Connections that have not shown the token yet, and those that have."""
+"""The most connections that have shown it."""
 PATIENCE = 10.0
 """Seconds in which a request must arrive, and in which its reply must be read."""
 HALF_CLOSED = 1.0

@@ -22,8 +22,9 @@ from playground.io.escaping import brief
 from playground.io.folders import state_folder
 
 CONTROL = "PLAYGROUND_CONTROL"
+"""The environment variable with the URL of the control API."""
 TOKEN = "PLAYGROUND_TOKEN"
-"""The environment variables with the URL of the control API, and with its token."""
+"""The environment variable with its token."""
 WITHIN = "60s"
 """How long a wait lasts unless it says otherwise."""
 HOST = "127.0.0.1"

@@ -25,9 +25,11 @@ OVERRULING = {
 ALL_BUT_FAULTS = tuple(each for each in CHOICES if each not in ("kinds", "victims"))
 """With these fixed, a seed chooses the faults, but neither the cluster nor their pace."""
 TIMES = ("duration", "gap", "longest")
+
+# In units of the time that the servers need to notice a dead one. Most faults then cause a failover, and a run has
+# several.
 LONGEST_FAULT = 4
 SHORTEST_RUN = 6
-"""In the time that the servers need to notice a dead one. Most faults then cause a failover, and a run has several."""
 
 
 def keeping(chaos: Chaos, settings: Iterable[str]) -> Chaos:

@@ -40,9 +40,9 @@ LOOK = 2 * MS
 PATIENT_LOOK = 50 * MS
 """The time between two looks where the exact moment does not matter."""
 
+# The names under which `end` knows the faults that concern no single node.
 NETWORK = "the partition"
 ECHO = "the echo"
-"""The names under which `end` knows the faults that concern no single node."""
 
 IMPLIED = {"kill": "bounce", "halves": "isolate", "reorder": "hold"}
 """Whatever survives the first kind survives the second, which is a special case of it."""

@@ -16,9 +16,9 @@ from playground.session.spec import Spec
 Awaited = Generator[Line, None, Turn | None]
 """Lines that wait for a turn, and return it if it comes."""
 
+# A step is called so if it was missing from this share of the earlier rounds.
 RARE = 0.9
 UNUSUAL = 0.7
-"""A step is called so if it was missing from this share of the earlier rounds."""
 
 
 class Steps:

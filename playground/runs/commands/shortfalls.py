@@ -30,9 +30,10 @@ from playground.status.words import listed, they
 MOST_NAMED = 12
 NOT_ADDED = "not added"
 """The kind of remark on a new node that a service does not use."""
+
+# The kinds of remark that qualify a run's answer, and so stand beside it.
 ASSUMED = "assumed"
 UNTESTED = "untested"
-"""The kinds of remark that qualify a run's answer, and so stand beside it."""
 
 
 class Trouble(StrEnum):

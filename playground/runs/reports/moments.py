@@ -14,8 +14,9 @@ from playground.status.patience import PATIENCE
 from playground.status.words import lasting
 
 MOST_ALIKE = 3
+"""More requests of one verb in a row are summed up, if they are of one client and have one kind of answer."""
 MOST_UNLIKE = 8
-"""More requests of one verb in a row are summed up: of one client and with one kind of answer, and otherwise."""
+"""The same limit for any other requests of one verb."""
 LONGEST_REQUEST = 100
 LONGEST_ERROR = 200
 LONGEST_JOINED = 140

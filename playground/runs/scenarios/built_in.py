@@ -18,9 +18,10 @@ SUFFIX = ".toml"
 SCRIPT_SUFFIX = ".chaos"
 QUESTION_MARKS = ("?", "？", "؟", "\N{GREEK QUESTION MARK}")
 """Those of Latin, Chinese or Japanese, Arabic and Greek script."""
+
+# Files in the folder of a lab.
 HANDOUT = "README.md"
 RULES = "rules.py"
-"""Files in the folder of a lab."""
 
 TOPICS = {
     "Ring, Raft and Kafka": ("one-crash", "network-partition", "add-node", "more-nodes", "random-faults"),

@@ -15,8 +15,9 @@ from playground.session.production import longest_reaction
 from playground.session.session import Session
 
 LONGEST_RECOVERY = 30_000_000
+"""How long a rolling restart waits at most for a healthy cluster, in microseconds."""
 GRID = 50_000
-"""How long it waits at most for a healthy cluster, and how often it looks, microseconds."""
+"""How often it looks, in microseconds."""
 HEALTHY = ValueComparison("==", Call("health", ()), Word("ok"))
 
 

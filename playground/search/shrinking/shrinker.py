@@ -65,8 +65,9 @@ MOST_DRAWS = 50
 MOST_CHANCES = 8
 """How many variants of one short stretch are tried in a round."""
 LARGE = 100
+"""A run with more commands than this is large."""
 PERSISTENCE = 2
-"""While a run has more commands than the first and needs its seed, short stretches get this many times the variants."""
+"""While a run is large and needs its seed, short stretches get this many times the variants."""
 
 Steps = Iterator[str]
 """One text for each attempt: what it has achieved, or nothing."""

@@ -22,8 +22,9 @@ from playground.session.own_code import programs_of
 from playground.session.plugin.registry import system_of
 
 FIRST_AHEAD = 12
+"""For how many seeds a profile is chosen before the earlier ones have ended."""
 MOST_AHEAD = 4_096
-"""For how many seeds a profile is chosen before the earlier ones have ended. Each result adds one to that number."""
+"""Each result adds one to that number, up to this limit."""
 FIXED = 0.7
 """The part of the work that is shared by fixed weights. A bug can hide behind behaviour that is not new."""
 MEMORY = 0.75

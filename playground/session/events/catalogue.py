@@ -18,9 +18,11 @@ from playground.session.language.faults import DESCRIPTIONS
 INTRODUCTION = (
     "Each line is an example of one kind of event. n1, n2 and so on are servers; c1, c2 and so on are clients."
 )
+
+# The subjects of the examples: one node, and several.
 SERVERS = ("n5", "n5 and n6")
 CLIENTS = ("c5", "c5 and c6")
-"""The subjects of the examples: one node, and several."""
+
 WIDTH = 100
 """The width of the paragraph that introduces a chapter's terms."""
 

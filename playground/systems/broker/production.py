@@ -20,9 +20,10 @@ from playground.systems.broker.workload import BrokerWorkload
 
 TOPIC = "orders"
 GROUP = "billing"
+
+# As in the other named clusters, so that a script means the same in all.
 CONSUMERS = 2
 SPARE_CONSUMERS = 5
-"""As in the other named clusters, so that a script means the same in all."""
 
 
 def _named(usual: Record, timings: Mapping[str, int], **real_names: str) -> dict[str, Default]:

@@ -34,8 +34,9 @@ STEP = SECOND // 10
 SHORTEST = SECOND
 """By then reads have followed writes, so a reply of the wrong form has shown."""
 TRIAL = 3 * SECOND
+"""The most virtual time for one of several workloads, at first."""
 PATIENT_TRIAL = 15 * SECOND
-"""The most virtual time for one of several workloads: at first, and if none has worked, for a slow election."""
+"""The same if none has worked, to allow for a slow election."""
 MOST_MESSAGES = 5_000
 """To servers and services. Messages that multiply would otherwise let a dry run take all the time."""
 SUBTRACTS = re.compile(r"(?i)(abs\(|-=? ?)[\w.\[\]']*delta|(?<![a-z])pn_?counter")

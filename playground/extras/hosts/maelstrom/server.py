@@ -72,13 +72,15 @@ from playground.io.escaping import brief, visible, visible_lines
 
 NO_CRASH = "no-crash"
 PROTOCOL = "protocol"
+
+# The server's own timers. `WAKE` stands for the next timeout of a program in virtual time. At `OTHERS`, it looks
+# whether all have answered `init`.
 POLL = "(poll)"
 HANDSHAKE = "(handshake)"
 WAKE = "(wake)"
 NEWS = "(members)"
 OTHERS = "(others)"
-"""The server's own timers. `WAKE` stands for the next timeout of a program in virtual time. At `OTHERS`, it looks
-whether all have answered `init`."""
+
 LONGEST_HANDSHAKE = 10 * SECOND
 SHORTEST_TO_ITSELF = 100
 """Microseconds that a message to itself takes at least, if it does not arrive at once."""

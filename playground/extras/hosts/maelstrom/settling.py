@@ -37,9 +37,10 @@ if TYPE_CHECKING:
     from playground.session.plugin.running import Running
     from playground.session.spec import Spec
 
+# The time between two rounds of requests, in microseconds.
 ROUND = 250_000
 LONGEST_ROUND = 1_000_000
-"""Between two rounds of requests, microseconds."""
+
 GRACE = 2_000_000
 """How long the workload's last requests are waited for (us), unless a share of all requests must succeed."""
 PATIENCE = 1_000_000

@@ -24,10 +24,12 @@ from playground.extras.hosts.program.calls import (
 from playground.extras.hosts.program.tracebacks import Tracebacks
 
 MOST_PATHS = 20
+
+# The groups that a pattern of leaders may have.
 NEXT = "next"
 TERM = "term"
 LEADER = "leader"
-"""The groups that a pattern of leaders may have."""
+
 DENIED = re.compile(
     r"(?:\b(?:not|never|cannot|no longer|(?:fail\w*|unable|try\w*) to)|n't) (?:[a-z]+ )?$", re.IGNORECASE
 )

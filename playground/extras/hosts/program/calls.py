@@ -14,14 +14,16 @@ import msgspec
 
 from algorithms.machine import Record
 
+# The `rule` of the notes that hold a program's output.
 STDOUT = "program.stdout"
 STDERR = "program.stderr"
-"""The `rule` of the notes that hold a program's output."""
+
+# The levels of `Print`.
 INFO = "info"
 WARNING = "warning"
 ERROR = "error"
 HANDLING = "handling"
-"""The levels of `Print`."""
+
 CAUGHT = "caught"
 """The `level` of the note for a `Caught`."""
 
@@ -40,8 +42,9 @@ EPOCH = 1_767_225_600_000_000
 """What a correct wall clock shows when a run begins: the start of 2026."""
 
 FOLDER = 0
+"""In place of the number of a file: a folder."""
 NOTHING = -1
-"""In place of the number of a file: a folder, and a name that has been removed."""
+"""In place of the number of a file: a name that has been removed."""
 
 Value = str | int | float | bool | None
 

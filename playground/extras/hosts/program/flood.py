@@ -27,8 +27,9 @@ class Flood:
         self._peers: dict[int, str] = {}
         """By stream: the node at its other end."""
         self._senders = Counter[str]()
+        """The nodes that it has received from in this second."""
         self._receivers = set[str]()
-        """The nodes in this second."""
+        """The nodes that it has sent to in this second."""
 
     def failure_after(self, now: int, news: Sequence[News], calls: Sequence[Call]) -> str:
         """Take a turn. The result is empty unless the program must end."""

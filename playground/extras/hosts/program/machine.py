@@ -50,15 +50,17 @@ from playground.session.debugging import passed_over
 if TYPE_CHECKING:
     from playground.extras.hosts.program.trio_sockets import Interface
 
+# The timers. That of a request ends with its id.
 SLEEP = "sleep"
 RETRANSMIT = "retransmit"
 START = "start"
 WRITEBACK = "writeback"
 REQUEST = "request "
-"""The timers. That of a request ends with its id."""
+
+# The timers of the person at the terminal.
 TYPE = "type"
 INTERRUPT = "interrupt"
-"""The timers of the person at the terminal."""
+
 KEPT_LINES = 40
 LONGEST_TURN = 5_000_000
 """Microseconds. With `in_turn`, a program waits no longer for each one before it."""

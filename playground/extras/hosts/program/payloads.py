@@ -18,9 +18,10 @@ VALUE = re.compile("UNICODE|INT|FLOAT|TRUE|FALSE|NONE")
 """In the names of the instructions of a pickle that make a text, a number or a constant."""
 TYPES = ("type", "kind", "op", "cmd", "method", "action", "rpc", "msg_type", "message_type")
 """The usual keys for the type of a message."""
+
+# Bytes before a message, which hold its length.
 GRPC_HEADER = 4
 LONGEST_HEADER = 10
-"""Bytes before a message, which hold its length."""
 
 
 def in_words(data: bytes, protobufs: Mapping[bytes, str]) -> str:

@@ -50,8 +50,8 @@ BUFFER = 65_536
 MOST_DATAGRAMS = 1_024
 """How many may wait to be read. Later ones are dropped."""
 RETRY = 200_000
+"""The time until a segment is sent again. It doubles each time, up to `LONGEST_RETRY`."""
 LONGEST_RETRY = 1_600_000
-"""The time until a segment is sent again, which doubles each time."""
 GIVE_UP = 60_000_000
 """A connection ends if its peer does not answer for this long."""
 

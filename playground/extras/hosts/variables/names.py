@@ -8,8 +8,9 @@ from functools import lru_cache
 from typing import NamedTuple
 
 AUTO = "auto"
+"""In place of the name of the class, module or dict that has the variables: look for it."""
 NOWHERE = "none"
-"""In place of the name of the class, module or dict that has the variables: look for it, or read nothing."""
+"""In place of that name: read nothing."""
 
 TERM = "term"
 ROLE = "role"

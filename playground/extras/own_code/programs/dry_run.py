@@ -34,8 +34,9 @@ LONGEST = 600 * SECOND
 QUIET = 3 * SECOND
 """After this long, a consumer has subscribed to its topics, or has processed its input."""
 ENOUGH = 2_000
+"""After so many turns, a cluster that works has been seen."""
 TOO_MANY = 8_000
-"""Turns. After the first number a cluster that works has been seen, and after the second one that does not."""
+"""After so many turns, a cluster that does not work has been seen."""
 MOST_IDLE = 40_000
 """Turns, for programs that have said nothing to each other yet. They may be polling their clocks."""
 SERVICE_PORTS = {9092, 2181, 6379}

@@ -49,8 +49,9 @@ READY = 1_500 * MS
 CREATING = 300 * MS
 """This much earlier the topics are created."""
 JOINED = 2 * SECOND
-REAL_JOINED = 5 * SECOND
 """This much later a consumer has joined its group, and the input begins."""
+REAL_JOINED = 5 * SECOND
+"""The same with real timings."""
 RECORD = '{"id": "{id}"}'
 RECORDS = 40
 KEYS = 6

@@ -24,9 +24,11 @@ from playground.session.language.sockets import SocketData
 MESSAGE_FLOOD = "flood"
 """The kind of remark."""
 LOOK_FOR = "look for messages that answer each other for ever, and for retries without a delay"
+
+# Messages in one streak. A shorter one may be a burst of work, unless it still goes on.
 LIKELY = 150
 CERTAIN = 500
-"""Messages in one streak. A shorter one may be a burst of work, unless it still goes on."""
+
 PAUSE = 25 * MS
 """It ends a streak. The slowest network needs less for a message and its answer."""
 SWITCH = 2 * MS

@@ -32,8 +32,9 @@ from playground.runs.playing.result import EXERCISED
 
 OF_RECORDS = ("at-least-once", "at-most-once", "in-order")
 REJECTED = "rejected"
+"""The kind of doubt that no line is proof of work."""
 OTHERWISE = "otherwise"
-"""The kind of doubt that no line is proof of work, and of the remark with the less likely way on."""
+"""The kind of the remark with the less likely way on."""
 REAL_RECORD = """--record '{"id": "{id}", "FIELD": "VALUE"}'"""
 GIVE_A_RECORD = f"give a real record, with {{id}} in a field that the program prints: {REAL_RECORD}"
 PROCESSED = "--processed PATTERN"

@@ -54,15 +54,16 @@ from playground.systems.broker.checks.first_batches import FirstBatches
 from playground.systems.broker.settings import REAL_TIMINGS
 
 LARGEST_REQUEST = 8 << 20
+"""The most bytes of a Produce request (socket.request.max.bytes)."""
 LARGEST_WITHOUT_RECORDS = 1 << 20
-"""Bytes of a Produce request (socket.request.max.bytes), and of any other."""
+"""The most bytes of any other request."""
 LONGEST_CLIENT_ID = 100
 """Characters of a client's id that go into the name of its connection."""
 START = struct.Struct(">hhi")
 """Every request begins with its API key, its version and its correlation id."""
 FIRST_REPEAT = 500_000
+"""The time before a request is repeated (us). It doubles up to `SLOWEST_REPEAT`."""
 SLOWEST_REPEAT = 4_000_000
-"""The time before a request is repeated (us). It doubles from one to the other."""
 PATIENCE = 30_000_000
 """How long a response may be overdue before its connection is closed (us)."""
 MOST_FORWARDS = 3

@@ -37,11 +37,13 @@ BEFORE_LENGTH = 12
 BEFORE_HEADER = PLACE.size + SEAL.size
 BEFORE_RECORDS = BEFORE_HEADER + HEADER.size
 MAGIC = 2
+
+# Bits of a batch's attributes.
 COMPRESSION = 0x07
 LOG_APPEND_TIME = 0x08
 TRANSACTIONAL = 0x10
 CONTROL = 0x20
-"""Bits of a batch's attributes."""
+
 XERIAL = b"\x82SNAPPY\0" + struct.pack(">ii", 1, 1)
 """Java frames Snappy's blocks in this way; librdkafka sends one bare block."""
 
@@ -52,8 +54,9 @@ MOST_RECORDS = 200_000
 LATEST_TIME = (1 << 63) // MS - 1
 """The largest timestamp (ms) that fits 64 bits as microseconds."""
 LONGEST_TEXT = 256
+"""The most bytes of a key or value that stands for itself."""
 PREVIEW = 24
-"""Bytes of a key or value that stands for itself, and of the beginning by which a longer one is shown."""
+"""The bytes of the beginning by which a longer one is shown."""
 
 
 class BadBatch(Exception):

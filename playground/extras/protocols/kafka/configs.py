@@ -35,10 +35,11 @@ from playground.extras.protocols.kafka.topic_settings import (
 from playground.extras.protocols.kafka.without_effect import ignored
 from playground.io.escaping import brief, visible
 
+# Types of resources.
 TOPIC = 2
 BROKER = 4
 GROUP = 32
-"""Types of resources."""
+
 SET, DELETE, APPEND, SUBTRACT = range(4)
 OF_GROUPS = ("consumer.heartbeat.interval.ms", "consumer.session.timeout.ms")
 """Every group has the brokers' values. They do not concern classic members."""

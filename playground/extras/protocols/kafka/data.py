@@ -57,9 +57,11 @@ LARGEST_FETCH = 1 << 20
 """Bytes of records after which a reply takes no further batch (the broker's fetch.max.bytes)."""
 LONGEST_POLL = 60_000_000
 """A broker remembers a fetch until it answers, even if the client is gone; so it answers after this long (us)."""
+
+# In place of a time. Without tiered storage every record is local (KIP-405, KIP-1005).
 EARLIEST_LOCAL = -4
 LATEST_TIERED = -5
-"""In place of a time. Without tiered storage every record is local (KIP-405, KIP-1005)."""
+
 FIRST_VERSION_WITH = {EARLIEST: 0, LATEST: 0, MAX_TIMESTAMP: 7, EARLIEST_LOCAL: 8, LATEST_TIERED: 9}
 MOVED = Error.NOT_LEADER_OR_FOLLOWER, Error.FENCED_LEADER_EPOCH
 """The errors that come with the new leader (KIP-951)."""

@@ -52,9 +52,11 @@ MOST_PROTOCOLS = 32
 """How many of a member's protocols count, in its order of preference. The vote compares each with each."""
 LONGEST_REBALANCE = 300_000_000
 """How long a member waits for its assignment (us): the default of max.poll.interval.ms."""
+
+# A subscription or assignment begins with its version. Later versions only add fields at the end.
 VERSION_0 = b"\0\0"
 VERSION_1 = b"\0\1"
-"""A subscription or assignment begins with its version. Later versions only add fields at the end."""
+
 MEMBER_ERRORS = Error.NONE, Error.UNKNOWN_MEMBER_ID, Error.FENCED_INSTANCE_ID
 """The results that concern one member of a LeaveGroup, and not the whole request."""
 BEFORE_VERSION_9 = {

@@ -14,12 +14,14 @@ from playground.extras.protocols.kafka.codec import Fields
 
 OF_TOPIC, OF_BROKER, OF_ALL_BROKERS, AT_START, BY_DEFAULT = range(1, 6)
 """Where a value comes from."""
+
+# Types of values.
 BOOLEAN = 1
 STRING = 2
 LONG = 5
 DOUBLE = 6
 LIST = 7
-"""Types of values."""
+
 MOST_INT = (1 << 31) - 1
 MOST_LONG = (1 << 63) - 1
 NEVER = str(MOST_LONG)

@@ -54,8 +54,9 @@ TCP_KEEPALIVE = 300 * SECOND
 """Redis' default. It then probes three times, a third of this time apart."""
 LONGEST_WAIT = 3_600 * SECOND
 SLOW_RESTARTS = 0.5
+"""Redis accepts connections before it has read its data. This share of the restarts takes a noticeable time for
+that."""
 LONGEST_LOADING = 1 * SECOND
-"""Redis accepts connections before it has read its data. So many restarts take a noticeable time for that."""
 
 
 class RealClient:

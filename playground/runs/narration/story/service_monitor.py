@@ -46,8 +46,9 @@ RECOVERY = {Stage.DONE: 3_000_000, Stage.WORKING: 10_000_000}
 """By the stage of its servers: how long a service that recovers by itself may leave clients unserved (us)."""
 
 CALM_LOOK = 100_000
+"""The time between two routine looks at a service (us)."""
 CLOSE_LOOK = 20_000
-"""The time between two routine looks at a service (us), and that during an episode or soon after a fault."""
+"""The same during an episode or soon after a fault."""
 
 
 class RunMonitor(Protocol):

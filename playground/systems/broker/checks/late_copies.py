@@ -40,9 +40,10 @@ TRIED = (
 RECENT = 7
 """How many of the latest requests of each type are kept, besides the first."""
 EARLY_TRIALS = 18
-EARLY_MARKERS = 8
-LATER_PAUSE = 16
 """After this many trials, only one opportunity in `LATER_PAUSE` is used."""
+EARLY_MARKERS = 8
+"""After this many writes, only one in `LATER_PAUSE` gets a late copy of a marker."""
+LATER_PAUSE = 16
 SHARED = ("connections", "image", "quorum", "raft", "active", "fetchers", "parked", "effects", "replicas", "_complete")
 """The parts of a broker that are not copied: these requests do not change them, or the spare gets others."""
 

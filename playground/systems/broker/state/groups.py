@@ -18,9 +18,9 @@ from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.brokers import Brokers
 
 LAG = 1_500_000
+"""A group falls behind if it has not read what was written this long ago (us)."""
 CAUGHT_UP = 500_000
-"""A group falls behind if it has not read what was written this long ago, and stays so until it has read what was
-written that long ago (us). With one limit, the health would flicker."""
+"""It stays behind until it has read what was written this long ago (us). With one limit, the health would flicker."""
 FEW = 5
 """So many unread records are no backlog. An open transaction alone holds back a few."""
 CANNOT_REBALANCE = 'The group "{}" cannot rebalance: its log lacks in-sync replicas.'

@@ -46,8 +46,9 @@ class Life:
     def __init__(self, state: State) -> None:
         zab = state.zab.state
         self.logged = len(zab.log.transactions)
+        """The length of its log before the turn that is being checked."""
         self.end = zab.last_logged
-        """The length and the end of its log before the turn that is being checked."""
+        """The end of its log before that turn."""
         self.phase = zab.phase
         self.leases = Leases(state)
         self.fences = {name: each.token for name, each in state.resources.held.items()}

@@ -46,8 +46,8 @@ class PaxosReaction(QuorumReaction):
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
         self._ballot = NO_BALLOT
-        self._won_at = 0
         """The ballot of the last leader that was told, until its first slot is chosen."""
+        self._won_at = 0
         self._slot = 0
         """That slot; 0 until it is proposed."""
         self._goal = (NO_BALLOT, 0)

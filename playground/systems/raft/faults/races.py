@@ -21,9 +21,10 @@ from playground.session.spec import ServiceSpec
 from playground.systems.raft.faults.staging import RIVALS, RaftStage
 from playground.systems.replicated.language.verbs import Transfer
 
+# Names under which the injector knows faults of links.
 LOST = "lost messages"
 LATE = "late messages of a race"
-"""Names under which the injector knows faults of links."""
+
 LONG_TAIL = 8
 """More entries than a new leader usually appends before it has served two requests."""
 MANY_ROUNDS = 12

@@ -14,8 +14,9 @@ from playground.systems.ring.checks.holdings import HINT, KEY, versions_in
 from playground.systems.ring.checks.part import Part
 
 FIRST_JOINS = 100
+"""So many first joins of a run are all computed again."""
 LATER_JOINS = 16
-"""The first joins of a run are all computed again, and one in so many of the later ones."""
+"""One in so many of the later joins is computed again."""
 
 
 class Copies(Part):

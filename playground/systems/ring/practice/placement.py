@@ -22,11 +22,11 @@ from playground.teaching.practice.draws import Draws
 KEYS = tuple(Point(position_of(RingSettings())(key) * POSITIONS // TOP, key) for key in "ABCDEFGHJKLMPSTUVXYZ")
 """Letters that look like no digit, and do not mean N, R, W or "quit"."""
 
+# The least distances between two tokens, between two keys, and between a key and a token, so that a small picture shows
+# their order.
 TOKEN_GAP = 8
 KEY_GAP = 6
 CLEARANCE = 3
-"""The least distance between two tokens, between two keys, and between a key and a token, so that a small picture shows
-their order."""
 
 LESSONS = ("modulo-and-ring", "file-on-three-nodes")
 CLOCKWISE = "Positions go from 0 to 99, and a key is stored clockwise from its position."

@@ -45,9 +45,11 @@ ALLOWANCE = 300.0
 """Real seconds of all turns together."""
 LONGEST = 16 * MB
 """Bytes of one turn's output."""
+
+# The first byte from a confined process. It is sent before any of the stranger's code runs.
 FILTERED = b"+"
 UNFILTERED = b"-"
-"""The first byte from a confined process. It is sent before any of the stranger's code runs."""
+
 NO_FILTER = (
     "the sandbox could not install its filter of system calls, which needs Linux on x86-64 or ARM64 with seccomp; "
     "only Python's audit hooks confine the code, so run strangers' code in {}"

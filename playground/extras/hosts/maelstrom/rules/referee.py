@@ -23,9 +23,10 @@ from playground.extras.hosts.maelstrom.rules.rulebook import Home, Rule, Ruleboo
 from playground.extras.hosts.variables.copies import LONGEST_VALUE, Unreadable, copy_of, shortened, value_of, written
 from playground.io.errors import nearest
 
+# These stand among the names of the attributes that a rule has read.
 MEMBERS = "(members)"
 REQUESTS = "(requests)"
-"""These stand among the names of the attributes that a rule has read."""
+
 LONGEST_VALUES = 700
 """Characters of all values in a failure's sentence."""
 

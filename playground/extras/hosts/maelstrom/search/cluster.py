@@ -59,8 +59,8 @@ MOST_TO_ITSELF = 200
 MOST_WAKES = 200
 """How often a program that polls is woken in one step, until it has read its input."""
 USUAL_NAP = 500 * MS
+"""A program that polls sleeps longer than this only when it has been idle for seconds."""
 LONGEST_NAP = 10 * SECOND
-"""A program that polls sleeps longer than the first only when it has been idle for seconds."""
 NAP = 0.25
 """While there are no faults, such a program may sleep this share of the time for which it has been idle."""
 MOST_STEPS = 5_000

@@ -47,8 +47,9 @@ MOST_SUSPICIONS = 2
 WAKES = 20
 """How often a program is woken in a row until it does something. As its naps grow, that is about ten seconds."""
 RARE_WAKING = 0.005
+"""The least chance that waking a program is tried."""
 FORGIVEN = 8
-"""The least chance that this is tried, and how often it may be in vain once it has paid."""
+"""How often it may be in vain once it has paid."""
 
 
 @dataclass
@@ -103,8 +104,9 @@ class Driver:
             self._kinds = [kind for kind in self._types for _ in range(rng.choice((1, 1, 3)))]
         self._value = FIRST_VALUE - 1
         self._election = rng.choice(ELECTIONS)
+        """The hops of an election, for servers that report no role."""
         self._probes = self.chance(0.8)
-        """For servers that report no role: the hops of an election, and whether a request then tests who leads."""
+        """Whether a request then tests who leads."""
         self._has_leaders = False
         self._audited: object = None
         self._suspicions = 0

@@ -34,8 +34,9 @@ from playground.search.told import LATE_MESSAGE
 ENOUGH = 22
 """Folding stops when the steps take so many lines."""
 BEGINNING = 8
+"""The entries of a folded trace before the middle that it leaves out."""
 END = 40
-"""A folded trace has so many entries before and after the middle that it leaves out."""
+"""The entries after that middle."""
 
 
 def joined(trace: Trace) -> list[Entry]:

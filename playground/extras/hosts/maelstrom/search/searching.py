@@ -46,10 +46,11 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import Counterexample, Searched
 from playground.session.spec import Spec
 
+# The steps of a batch, and the turns that it may spend on shrinking. A sandbox would end a much longer one.
 OF_A_CLASS = (5_000, 60_000)
 IN_A_SANDBOX = (5_000, 30_000)
 OF_A_PROGRAM = (2_000, 12_000)
-"""The steps of a batch, and the turns that it may spend on shrinking. A sandbox would end a much longer one."""
+
 AFTER_AN_EDIT = 2_000
 """The turns for shrinking an earlier failure that has needed further steps."""
 SLACK = 6
@@ -65,9 +66,11 @@ CHANCES = 3
 SMALL_LOGS = (1, 2, 3)
 """Values of `max_log`. A run is over long before a log reaches the usual ones."""
 MOST_DOUBTS = 3
+
+# Shares of the time between the end of the runs and the caller's deadline. The simulator gets the rest.
 SHRINKING_ENDS = 0.35
 TELLING_ENDS = 0.7
-"""Shares of the time between the end of the runs and the caller's deadline. The simulator gets the rest."""
+
 LASTING = 2 * SECOND
 TARGETS = ("availability", "messages_per_operation", "median_latency", "max_latency", "disk_bytes")
 

@@ -30,7 +30,8 @@ ON_REQUEST = safety.GUARANTEES | {SAME_APPLIED: "all programs print the same val
 GUARANTEES |= ON_REQUEST
 
 PROMISE = "promise"
+"""The kind of `Seen` for what programs state."""
 HEARTBEAT = "heartbeat"
-"""The kinds of `Seen` for what programs state, and for a line that was taken to repeat that its program has a lock."""
+"""The kind of `Seen` for a line that was taken to repeat that its program has a lock."""
 RECORDS_PROCESSED = "records processed"
 """The name of one of the first kind."""

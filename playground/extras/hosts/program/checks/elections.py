@@ -9,8 +9,8 @@ from playground.extras.hosts.variables.safety import Step
 
 RUNAWAY = "runaway terms"
 TERMS = 100
+"""No election timeout is so short that this many terms begin in the time `WITHIN`."""
 WITHIN = 2 * SECOND
-"""No election timeout is so short that this many terms begin in this time."""
 
 
 class Elections:

@@ -26,8 +26,8 @@ FREE_READINGS = 5_000
 _readings = count()
 _read_at = 0
 _readings_differ = False
-_latest = -1
 """In the first edition, only the readings of Maelstrom's nodes differ."""
+_latest = -1
 _processor_readings = count(1)
 _was_wall_read = False
 

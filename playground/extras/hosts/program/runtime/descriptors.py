@@ -15,12 +15,13 @@ from playground.extras.hosts.program.runtime.scheduler import SCHEDULER, Strand
 from playground.extras.hosts.program.runtime.stand_ins import failure, remove, replace, would_block
 from playground.extras.hosts.program.runtime.switches import at_io
 
+# As `select.POLLIN` and its like.
 READABLE = 1
 WRITABLE = 4
 FAILED = 8
 HUNG_UP = 16
 PEER_ENDED = 0x2000
-"""As `select.POLLIN` and its like."""
+
 FIRST = 10_000
 """No real descriptor has such a number, so code in C that is given one gets an error."""
 NON_BLOCKING = getattr(os, "O_NONBLOCK", 0)

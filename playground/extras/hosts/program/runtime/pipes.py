@@ -14,11 +14,13 @@ from playground.extras.hosts.program.runtime.output import Null, Raw, finish
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 
 SHORT_WAIT = 20_000
+"""The longest wait that counts as polling, in microseconds."""
 IDLE_WAKE_UPS = 8
-"""A program polls if it wakes up so many times in a row, after so many microseconds at most, and writes nothing."""
+"""A program polls if it wakes up so many times in a row, after `SHORT_WAIT` at most, and writes nothing."""
 SHORTEST_STRIDE = 5_000
+"""The fewest microseconds between two turns of an idle program that polls."""
 LONGEST_STRIDE = 100_000
-"""Microseconds between two turns of an idle program that polls. In between, it is an eighth of the silence so far."""
+"""The most. Between these bounds, the stride is an eighth of the silence so far."""
 SPINNING_STEPS = 25
 """A main loop that never sleeps is common, and nearly all its rounds find nothing to do."""
 LONGEST_NAP = 200_000

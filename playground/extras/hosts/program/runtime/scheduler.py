@@ -31,17 +31,18 @@ PREEMPTION = 0.1
 """How likely it is that taking a lock lets another thread run first."""
 
 FREE_STEPS = 1_000
-PAID_STEPS = 200
 """Computing takes no virtual time, so a loop that polls would never see time pass. After so many steps without a rest
-it has to pause, and from then on after the smaller number."""
+it has to pause."""
+PAID_STEPS = 200
+"""From then on, it has to pause after so many steps."""
 SHORTEST_PAUSE = 100
+"""Microseconds. Each pause in a row is twice as long as the one before, up to `LONGEST_PAUSE`."""
 LONGEST_PAUSE = 20_000
-"""Microseconds. Each pause in a row is twice as long as the one before."""
 
+# Steps between two runs of the garbage collector. Left alone it would count allocations, which also depend on whether a
+# module had to be compiled, and finalizers would close sockets at other moments.
 YOUNG_COLLECTION = 500
 FULL_COLLECTION = 20_000
-"""Steps between two runs of the garbage collector. Left alone it would count allocations, which also depend on whether
-a module had to be compiled, and finalizers would close sockets at other moments."""
 
 _start_joinable = getattr(_thread, "start_joinable_thread", None)
 _set_sentinel: Any = getattr(_thread, "_set_sentinel", None)

@@ -18,8 +18,9 @@ from playground.io.python_sources import is_own
 
 HOOK = "__spin__"
 ROUNDS = 1_000
+"""After so many rounds at one instant, a loop sleeps."""
 NAP = 0.01
-"""After so many rounds at one instant, a loop sleeps for so many seconds."""
+"""The seconds that it sleeps."""
 MAY_SPIN = re.compile(rb"\bwhile\b.*:(?:\s|#.*\n)*(?:pass|continue|if)\b")
 """It spares most files the parsing."""
 

@@ -38,9 +38,10 @@ from playground.extras.hosts.program.runtime.stand_ins import failure
 DATA = os.path.abspath("/node-data")
 """The folder that `{folder}` stands for. Every node has it."""
 LARGEST_FILE = 1 << 28
+
+# What `Tree.find` returns for a path that only the real file system knows.
 REAL_FILE = -2
 REAL_FOLDER = -3
-"""What `Tree.find` returns for a path that only the real file system knows."""
 
 FIRST_FOLDER = 1 << 32
 """The inode of `DATA`. Those of other folders follow it, and those of files are their numbers."""

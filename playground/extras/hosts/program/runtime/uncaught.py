@@ -46,9 +46,11 @@ GRACE = 2_000_000
 """Microseconds in which a program may still ask a task or a future that it keeps for any other exception."""
 RUNTIME = ("playground.", "cluster_playground")
 TOLD = "_playground_told"
+"""An attribute of an exception that the machine has heard of."""
 READ = "_playground_read"
+"""An attribute of a future."""
 FIRST_FRAME = "_playground_first_frame"
-"""Attributes: of an exception that the machine has heard of, and two of a future."""
+"""Another attribute of a future."""
 CREATED_AT = "_playground_created_at"
 """An attribute of a task: the file and line in the program."""
 

@@ -27,9 +27,11 @@ from playground.extras.protocols.redis_server.script_limits import DEEPEST, MOST
 MEMORY_AT_THE_BORDER = 8 * MOST_SCRIPT_MEMORY
 """The limit while Python passes values. It has room for all that `MOST_STEPS` lets one call pass."""
 CALL_STEPS = 200
+"""What a call of Python costs."""
 VALUE_STEPS = 10
+"""What each value that crosses the border costs."""
 BYTES_PER_STEP = 4
-"""What a call of Python costs, and each value that crosses the border."""
+"""A string costs one more step for so many bytes."""
 WRITES_REMAIN = "its writes so far remain"
 SOURCE = Path(__file__).with_name("sandbox.lua").read_bytes()
 

@@ -16,9 +16,10 @@ from playground.session.plugin.following import Trail, notes, rule_of, said, val
 from playground.status.words import listed, they
 from playground.systems.raft.narration.fault_walkthrough.servers import Servers
 
+# How many pre-votes and elections are told until somebody wins. Under some faults they never end.
 MOST_PRE_VOTES = 3
 MOST_TERMS = 3
-"""How many pre-votes and elections are told until somebody wins. Under some faults they never end."""
+
 A_MOMENT = 1_000
 
 
