@@ -118,7 +118,9 @@ def heat_map(found: Sequence[HuntResult]) -> str:
             heat = _heat(each)
             parts.append(element("rect", x=x, y=line * ROW, width=COLUMN - 2, height=ROW - 1, fill=SHADES[heat]))
             parts.append(_text(x, line, _words(each), "#fff" if heat < 2 else "#000"))
-    width, height = box = NAMES + COLUMN * len(profiles), ROW * (len(bugs) + 1)
+    width = NAMES + COLUMN * len(profiles)
+    height = ROW * (len(bugs) + 1)
+    box = (width, height)
     paper = element("rect", width=width, height=height, fill="#fff")
     return picture(
         "Kill matrix", box, paper, *parts, width=width, height=height, font_family="sans-serif", font_size=12

@@ -59,12 +59,15 @@ class PackedLines(Struct, frozen=True):
         last = wanted
         room = MOST_KEPT // 2
         while first > 0 and len(lines[first - 1]) <= room:
-            first, room = first - 1, room - len(lines[first - 1])
+            first -= 1
+            room -= len(lines[first])
         room += MOST_KEPT // 2
         while last < len(lines) and len(lines[last]) <= room:
-            last, room = last + 1, room - len(lines[last])
+            room -= len(lines[last])
+            last += 1
         while first > 0 and len(lines[first - 1]) <= room:
-            first, room = first - 1, room - len(lines[first - 1])
+            first -= 1
+            room -= len(lines[first])
         return cls(b64encode(zlib.compress(b"".join(lines[first:last]))).decode(), len(lines) - (last - first))
 
     def content(self, what: str) -> bytes:

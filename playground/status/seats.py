@@ -33,7 +33,8 @@ class Seat:
         """Note that this server leads from `at` on; an empty name means that nobody does."""
         if leader == self.leader:
             return
-        self._vacant, self._longest = self.time_vacant(at), self.longest_vacancy(at)
+        self._vacant = self.time_vacant(at)
+        self._longest = self.longest_vacancy(at)
         if leader and self.last and not self.leader:
             self.longest_gap = max(self.longest_gap, at - self.since)
         if leader and self.last not in ("", leader):

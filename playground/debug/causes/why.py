@@ -460,7 +460,8 @@ def _last_change(graph: Graph, subject: str, probe: Probe, since: int) -> Explan
     change = None
     for point in graph.play():
         if point.at >= since and [value := _tried(probe, graph.session)] != values[-1:]:
-            values, change = [*values[-1:], value], point if values else None
+            change = point if values else None
+            values = [*values[-1:], value]
     if change is not None and (role := ROLE.match(subject)):  # After a restart, it is the boot that gives the role.
         boots = [each for each in graph.between(change.at, change.at) if each.is_boot and each.cause is change]
         change = next((each for each in boots if (each.node, each.service) == role.groups()), change)

@@ -203,7 +203,9 @@ class _WarmParent:
     def fork(self) -> Child:
         if sys.platform == "win32":
             raise NotImplementedError
-        (questions, writing), (reading, answers), errors = os.pipe(), os.pipe(), TemporaryFile()  # noqa: SIM115
+        questions, writing = os.pipe()
+        reading, answers = os.pipe()
+        errors = TemporaryFile()  # noqa: SIM115
         child = Child(Line(reading, writing), errors)
         try:
             with suppress(OSError):  # The child's first question finds out that there is no child.
@@ -291,7 +293,9 @@ def start(
 
 
 def _spawn(prepare: str, folders: Sequence[str]) -> Child:
-    (questions, writing), (reading, answers), errors = os.pipe(), os.pipe(), TemporaryFile()  # noqa: SIM115
+    questions, writing = os.pipe()
+    reading, answers = os.pipe()
+    errors = TemporaryFile()  # noqa: SIM115
     try:
         return Child(
             Line(reading, writing), errors, _python("live_alone", [prepare, folders], questions, answers, errors)

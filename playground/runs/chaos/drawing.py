@@ -209,7 +209,8 @@ class SwarmDraw(Record, frozen=True, tag="Climate"):
 
 def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDraw, Spec]:
     """The draws and the cluster of a seed. Nodes or clients that the `steps` name are kept as they are."""
-    chaos, profile = replace(chaos, fixed=all_fixed(chaos, spec)), profile_of(chaos)
+    profile = profile_of(chaos)
+    chaos = replace(chaos, fixed=all_fixed(chaos, spec))
 
     def pick(choice: str, among: Sequence[T], fixed: T) -> T:
         return fixed if choice in chaos.fixed else among[_rng(chaos, seed, choice).below(len(among))]

@@ -86,7 +86,9 @@ class Injector(Watchful):
         self.seed = seed
         self.spec = spec
         self.picker = self.swarm = Picker(chaos, drawn, seed, spec, requests)  # `swarm` is the released name.
-        self.now, self.until, self.longest = chaos.start, self.picker.end, longest_fault(chaos)
+        self.now = chaos.start
+        self.until = self.picker.end
+        self.longest = longest_fault(chaos)
         self.spares_majority = "victims" in all_fixed(chaos, spec)
         """Whether each fault may hit only one server."""
         self._permitted = {*chaos.kinds, *(IMPLIED[each] for each in chaos.kinds if each in IMPLIED)}

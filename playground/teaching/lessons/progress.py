@@ -143,7 +143,8 @@ class Sitting:
         if earlier is None or lesson is None:
             return
         self.is_outdated = lesson.edition != self.lesson.edition
-        self.attempt, self.lesson = earlier, self.course.in_language(lesson, self.name) if self.is_outdated else lesson
+        self.lesson = self.course.in_language(lesson, self.name) if self.is_outdated else lesson
+        self.attempt = earlier
         if earlier.done and earlier.page + 1 == len(self.lesson.pages):
             earlier.page = 0
 

@@ -219,7 +219,8 @@ class RaftInvariants:
 
     def _check_read(self, turn: Turn, state: State) -> None:
         """Leases Exclusive: a read that is answered immediately depends on the lease alone."""
-        message, (term, leader, since) = turn.event.message, self._newest_leader  # type: ignore[union-attr]
+        message = turn.event.message  # type: ignore[union-attr]
+        term, leader, since = self._newest_leader
         if not isinstance(message, ClientRequest) or not isinstance(message.request.command, kv.Get):
             return
         told = [each.message for each in turn.effects if isinstance(each, Send)]

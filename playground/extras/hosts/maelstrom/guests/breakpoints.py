@@ -72,7 +72,8 @@ def stoppable(subject: Subject, given: Input, remarks: list[Remark]) -> Iterator
             remarks.append(passed_over(place, subject.path))
 
     before: tuple[Any, Any, Any] = sys.breakpointhook, pdb.set_trace, sys.gettrace()
-    vars(pdb)["set_trace"], chosen = hook, chosen_hook()
+    chosen = chosen_hook()
+    vars(pdb)["set_trace"] = hook
     sys.breakpointhook = sys.__breakpointhook__ if chosen == "0" or (chosen and visit is not None) else hook
     try:
         if visit is not None:

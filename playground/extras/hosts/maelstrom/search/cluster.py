@@ -235,7 +235,8 @@ class Cluster:
         # Servers without data on their disks can only recover from each other, so a majority of them stays up.
         if 2 * len(restarted) >= len(self.names) and not any(other.has_data for other in self.hosts.values()):
             return False
-        self._restarted, step = restarted, self._begin(RESTART, node)
+        step = self._begin(RESTART, node)
+        self._restarted = restarted
         step.unsynced = tuple(host.unsynced)
         step.amount = min(spared, len(host.unsynced)) if self._allows.loses_power else len(host.unsynced)
         host.keep(step.amount)
