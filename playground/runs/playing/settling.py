@@ -22,7 +22,7 @@ BACKLOG_GRID = 250_000
 """Virtual time between two measurements of the data that has yet to move, microseconds."""
 LONGEST_EXTENSION = 300 * SECOND
 """The most time that a service gains by moving data and in overtime."""
-TOO_LONG = "its backlog or its timeouts need longer than this check waits, which expect.settle can raise"
+TOO_LONG = "a backlog still shrinks, and needs longer than this check waits; raise expect.settle"
 RECOVERS = "the cluster makes progress again once all faults have ended"
 
 
@@ -35,7 +35,7 @@ class Deadline:
     def __init__(self, at: int, longest_pause: int) -> None:
         self.at = at
         self.is_cut_short = False
-        """Whether the service had a reason to take longer than `LONGEST_EXTENSION` allows."""
+        """Whether a backlog was still shrinking when `LONGEST_EXTENSION` was used up."""
         self._latest = at + LONGEST_EXTENSION
         self._longest_pause = longest_pause
         self._lowest: dict[Hashable, int] = {}
@@ -46,11 +46,14 @@ class Deadline:
             if size < self._lowest.setdefault(transfer, size):
                 self._lowest[transfer] = size
                 self.put_off(now + self._longest_pause)
+                self.is_cut_short = now + self._longest_pause > self._latest
+
+    def forget_backlog(self) -> None:
+        """Measure progress from now on. Under the full load, a backlog may have grown far above its first size."""
+        self._lowest.clear()
 
     def put_off(self, until: int) -> None:
         self.at = min(max(self.at, until), self._latest)
-        if until > self._latest:
-            self.is_cut_short = True
 
 
 def wait_until_settled(
@@ -159,6 +162,7 @@ class _SettlePhase:
             return
         overtime = settling.begin_overtime(service) if isinstance(settling, WithOvertime) else self._allowed
         self.deadlines[name].put_off(self._world.now + overtime)
+        self.deadlines[name].forget_backlog()
 
     def _late(self) -> list[str]:
         return [name for name, deadline in self.deadlines.items() if self._world.now >= deadline.at]

@@ -17,7 +17,7 @@ LABS = Path(__file__).parents[2] / "extras" / "labs"
 SUFFIX = ".toml"
 SCRIPT_SUFFIX = ".chaos"
 QUESTION_MARKS = ("?", "？", "؟", "\N{GREEK QUESTION MARK}")
-"""Those of Latin, Chinese or Japanese, Arabic and Greek script."""
+"""The question marks of Latin, Chinese or Japanese, Arabic and Greek script."""
 
 # Files in the folder of a lab.
 HANDOUT = "README.md"

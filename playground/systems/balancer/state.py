@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Hashable, Iterable, Mapping
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
@@ -17,6 +17,7 @@ from playground.status.words import listed, they
 from playground.systems.balancer.report import views
 
 if TYPE_CHECKING:
+    from nodes.world import World
     from playground.session.plugin.running import Running
     from playground.session.spec import ServiceSpec
 
@@ -120,6 +121,11 @@ class BalancerState(ServiceState):
         return None
 
 
+def queued_jobs(world: World, service: str) -> dict[Hashable, int]:
+    """By worker: how many jobs it has yet to finish."""
+    return {name: worker.queue for name, worker in views(world, service, WorkerView).items()}
+
+
 class Settling:
     """Waits until every worker is in rotation and has been idle once. Under load, they are never all idle at once."""
 
@@ -151,6 +157,6 @@ class Settling:
 
     def why_not(self) -> str:
         if self._busy:
-            return f"the queue of {', '.join(self._busy)} had not drained"
+            return f"{listed(self._busy)} still had jobs queued"
         pools = (view.pool for view in views(self._world, self._service, BalancerView).values())
         return next((f"{each.name} was out of rotation" for pool in pools for each in pool if not each.healthy), "")

@@ -32,7 +32,7 @@ from playground.systems.balancer.checks.checker import GUARANTEES, BalancerCheck
 from playground.systems.balancer.checks.guarantees import GuaranteeChecker
 from playground.systems.balancer.holders import BalancerHolders, farewell, left_outside, welcome
 from playground.systems.balancer.report import BalancerLedger, section, views
-from playground.systems.balancer.state import BalancerState, Settling
+from playground.systems.balancer.state import BalancerState, Settling, queued_jobs
 from playground.systems.balancer.story import BalancerLog, BalancerNarrator
 from playground.systems.replicated.language.verbs import Members
 
@@ -149,6 +149,7 @@ class BalancerChecking(Checking):
     planted_bugs = "playground.systems.balancer.checks.planted_bugs"
     watcher = staticmethod(BalancerChecker)
     settling = staticmethod(Settling)
+    backlog = staticmethod(queued_jobs)
 
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder

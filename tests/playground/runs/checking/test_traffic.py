@@ -42,7 +42,8 @@ def test_messages_are_counted_and_measured_by_their_type() -> None:
 def test_a_field_that_a_message_gains_adds_no_bytes_while_it_has_its_default(monkeypatch):
     monkeypatch.setattr(later_fields, "_UNCOUNTED", LaterFields(later_fields._counted_fields))
     monkeypatch.setattr(later_fields, "RECORD_KINDS", [])
-    grown = msgspec.defstruct("RequestVote", [("added", int, 0)], bases=(RequestVote,), module="algorithms.later")
+    fields = [*RequestVote.__struct_fields__, ("added", int, 0)]
+    grown = msgspec.defstruct("RequestVote", fields, bases=(Record,), module="algorithms.later", frozen=True)
     later_fields.RECORD_KINDS.append(grown)
     released = len(msgspec.msgpack.encode(VOTE))
     assert counted_size(grown(*msgspec.structs.astuple(VOTE))) == released

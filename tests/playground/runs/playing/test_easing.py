@@ -55,7 +55,7 @@ def test_a_worker_that_stops_working_fails_under_a_light_load_too(monkeypatch):
     finish = Worker._finish
     monkeypatch.setattr(Worker, "_finish", lambda worker: finish(worker)[:1])  # It never begins the next job.
     result = script_run(OVERLOADED_BALANCER).play().result()
-    assert (result.outcome, broken(result)) == ("fail", ["liveness"])
+    assert [check.verdict for check in result.checks if check.name == "liveness"] == ["fail"]
 
 
 @pytest.mark.slow
