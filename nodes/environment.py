@@ -1,8 +1,16 @@
 """The environment of the machines: it performs their effects and reports what happens to the observers.
 
+A machine does no I/O. Each *turn* (one call of its `handle`) returns *effects*, such as `Send`, `SetTimer` and `Save`.
+`Environment._perform` turns them into items on the *agenda*, the queue of future events: a packet's arrival, a timer's
+expiry, the end of a sync. `World`, in `world.py`, takes the items off the agenda again. Start reading at `_perform`.
+
 Timers take effect at once. Sends, answers and writes of one machine keep their order, and whatever follows a synced
-write waits until the disk has synced it. One sync covers everything that a service has written when it begins, as in a
-database's group commit.
+write waits until the disk has synced it: the write puts a `Fence` into the service's queue `Node.waiting`. One sync
+covers everything that a service has written when it begins, as in a database's group commit.
+
+A node's *life* lasts from a boot until it goes down. `Environment.end` drops all that belongs to it.
+
+This code runs for every packet, so a few functions repeat a helper's lines to save the call. Comments mark them.
 """
 
 from __future__ import annotations
@@ -56,19 +64,24 @@ class Wiring(Protocol):
         """Take the result of an `Answer` that no request from outside waits for."""
 
     def follow(self, fault: Fault | None) -> None:
-        """Called after each fault, and with None after a node has ended its own life."""
+        """React to a fault. `fault` is None after a node has ended its own life, or has booted after its start time."""
 
 
 class Environment:
-    """The lower half of a `World`, which adds the nodes' turns. `now` is true time (us)."""
+    """Simulates the network, timers and disks for the machines' effects.
+
+    It is the lower half of a `World`, which adds the nodes' turns.
+    """
 
     def __init__(self, seed: int | str, latency: Latency, shuffle_ties: bool) -> None:
         self.seed = seed
         self.now = 0
+        """True time (us). A node's own clock may differ from it."""
         self.messages = 0
         """How many messages were sent."""
         self.syncs = 0
         """How many syncs the disks have finished."""
+
         self.agenda = Agenda(seed if shuffle_ties else None)
         self.network = Network(latency, seed)
         self.nodes: dict[str, Node] = {}
@@ -76,6 +89,7 @@ class Environment:
         """TCP, for the services that have it. Set it before the first boot."""
         self.held: list[Arrival] = []
         """Packets that a fault holds back, in the order in which they were sent."""
+
         self.outcomes: dict[int, Record] = {}
         """By request from outside: its result, until the caller takes it."""
         self.answered_at: dict[int, int] = {}
@@ -84,12 +98,14 @@ class Environment:
         """The nodes of which the network has duplicated a packet."""
         self.woken: list[int] = []
         """Keys of wakes that are due and ids of requests that were answered, until the host takes them."""
+
         self.draws: Draws | None = None
         """Overrules the random choices. Set it before the first boot."""
         self.wiring: Wiring | None = None
         self.ends_remnants = True
         """Whether work that is under way gets its speed back when a fault is lifted (`nodes/remnants.py`)."""
         self._audience = Audience()
+        """The observers, with what each of them wants to see."""
 
     # ------------------------------------------------------------ observers
 
@@ -100,7 +116,8 @@ class Environment:
 
     def remove_observer(self, observer: Observer) -> None:
         """Pass nothing more to `observer`."""
-        self._audience = Audience(tuple(watch for watch in self._audience.watches if watch.observer != observer))
+        remaining = tuple(watch for watch in self._audience.watches if watch.observer != observer)
+        self._audience = Audience(remaining)
 
     @property
     def observers(self) -> tuple[Observer, ...]:
@@ -122,15 +139,17 @@ class Environment:
         """Report that the packet will not arrive."""
         if type(packet.message) is Disconnected:
             return  # Mostly the other end has closed the connection too, and nobody misses it.
+
         if self._audience.tap is not None:
             self._audience.tap(packet, reason)
-        if watching := self._audience.of_losses:
+        observers = self._audience.of_losses
+        if observers:
             lost = Lost(self.now, packet.sent, packet.source, packet.target, packet.service, packet.message, reason)
-            for observer in watching:
+            for observer in observers:
                 observer(lost)
 
     def lose_on_link(self, packet: Arrival, reason: str) -> None:
-        """A packet is lost on its way. So is its message, unless TCP sends it again."""
+        """Lose a packet on its way. Its message is lost too, unless TCP sends it again."""
         if packet.socket and self.transport is not None:
             self.transport.miss(packet, reason)
         else:
@@ -141,7 +160,7 @@ class Environment:
     def _perform(self, node: Node, service: str, effects: Sequence[Effect]) -> None:
         """Perform the effects of one turn. If the disk fails, the node crashes and the rest is dropped."""
         waiting = node.waiting[service]
-        wrote = False
+        needs_sync = False
         for effect in effects:
             if type(effect) is Send:
                 if waiting and not effect.at_once:
@@ -151,22 +170,24 @@ class Environment:
             elif type(effect) is SetTimer:
                 self._set_timer(node, service, effect)
             elif type(effect) is CancelTimer:
+                # The timer's item stays on the agenda, where `_set_timer` may reuse it.
                 key = (service, effect.name)
                 timer = node.timers.pop(key, None)
                 if timer is not None:
                     node.cancelled[key] = timer
             elif type(effect) is Note or type(effect) is Invoke:
-                continue
+                continue  # These are only for the observers.
             elif type(effect) is Answer:
                 if waiting:
                     waiting.append(effect)
                 else:
                     self._reply(node, effect)
-            elif self._write(node, service, effect):
-                wrote = wrote or effect.sync
+            elif self._write(node, service, effect):  # All other effects are writes.
+                needs_sync = needs_sync or effect.sync
             else:
                 return
-        if wrote:
+
+        if needs_sync:
             self._sync(node, service)
 
     def send_for(self, node: Node, service: str, effect: Send) -> None:
@@ -176,29 +197,35 @@ class Environment:
     def _send(self, node: Node, service: str, effect: Send) -> None:
         """Put a packet on its link. It leaves when the turn's service time is over."""
         if self.transport is not None and self.transport.send(node, service, effect):
-            return
-        self.messages += 1  # `packet_of`, without a call for each packet.
-        name = node.name
+            return  # TCP has taken it over.
+
+        # This is `packet_of`, written out to save a call for each packet.
+        self.messages += 1
+        source = node.name
         target = effect.target
-        packet = Arrival(name, target, service, effect.message, self.now, self.messages)
+        packet = Arrival(source, target, service, effect.message, self.now, self.messages)
         if self._audience.tap is not None:
             self._audience.tap(packet, effect)
-        leaves = self.now + node.service_time
-        link = self.network.links_from[name].get(target)  # `Network.link`, without a call for each packet.
-        if link is None and target != name and target in self.network.links_from:
-            link = self.network.link(name, target)
-        if link is not None and link.plain and self.draws is None:
-            self.agenda.push(link.passes(service, leaves), packet)
-        elif link is not None:
-            self.put_on_link(link, leaves, (packet,))
-        elif target == name:  # A message to oneself has no link, but must not overtake an earlier one.
-            node.self_due = max(leaves, node.self_due)
+
+        # `Network.link` makes a link when it is first used. Looking it up here saves that call for later packets.
+        link = self.network.links_from[source].get(target)
+        if link is None and target != source and target in self.network.links_from:
+            link = self.network.link(source, target)
+
+        leaves_at = self.now + node.service_time
+        if link is not None:
+            if link.plain and self.draws is None:  # The fast path, for a link without faults.
+                self.agenda.push(link.passes(service, leaves_at), packet)
+            else:
+                self.put_on_link(link, leaves_at, (packet,))
+        elif target == source:  # A message to oneself has no link, but must not overtake an earlier one.
+            node.self_due = max(leaves_at, node.self_due)
             self.agenda.push(node.self_due, packet)
         else:
             self.lose(packet, NO_TARGET)
 
     def packet_of(self, source: str, service: str, effect: Send, socket: int = 0, sequence: int = 0) -> Arrival:
-        """Give a message that is sent its number."""
+        """Wrap a message that is sent in a packet, which gets the next message number."""
         self.messages += 1
         packet = Arrival(source, effect.target, service, effect.message, self.now, self.messages, socket, sequence)
         if self._audience.tap is not None:
@@ -206,41 +233,49 @@ class Environment:
         return packet
 
     def put_on_link(self, link: Link, leaves: int, packets: Sequence[Arrival]) -> None:
-        """Send packets over a link that may have faults. All share the fate of the first."""
+        """Send packets over a link that may have faults, at the time `leaves`. All share the fate of the first."""
+        # The fate is the reason of a loss, or the times of arrival: none if it is held, several if it is duplicated.
         first = packets[0]
         if self.draws is None:
-            carried = link.carry(first.service, leaves, first.message, first.number)
+            fate = link.carry(first.service, leaves, first.message, first.number)
         else:
-            carried = self.draws.carry(link, leaves, first)
+            fate = self.draws.carry(link, leaves, first)
+
         for packet in packets:
-            if isinstance(carried, str):
-                self.lose_on_link(packet, carried)
-            elif not carried:
+            if isinstance(fate, str):
+                self.lose_on_link(packet, fate)
+            elif not fate:
                 self.held.append(packet)
             else:
-                if len(carried) > 1 and not packet.socket:
+                if len(fate) > 1 and not packet.socket:
                     self._duplicated[packet.source] = None
-                for due in carried:
-                    self.agenda.push(due, packet)
+                for arrives_at in fate:
+                    self.agenda.push(arrives_at, packet)
 
     def _reply(self, node: Node, effect: Answer) -> None:
         """Pass a result to the caller outside. The operations of a workload have no caller."""
         service = node.asked.pop(effect.request_id, None)
-        if service is not None:
-            self._answer(effect.request_id, self._in_hindsight(node, service, effect))
-            if effect.request_id in node.terminating and type(effect.result) is Ok:
-                self.agenda.push(self.now, Exit(node.name, service, node.life))
-        elif self.wiring is not None:
-            self.wiring.carry(node.name, effect.result)
+        if service is None:
+            if self.wiring is not None:
+                self.wiring.carry(node.name, effect.result)
+            return
+
+        result = self._in_hindsight(node, service, effect)
+        self._answer(effect.request_id, result)
+
+        agrees_to_terminate = effect.request_id in node.terminating and type(effect.result) is Ok
+        if agrees_to_terminate:
+            self.agenda.push(self.now, Exit(node.name, service, node.life))
 
     def _in_hindsight(self, node: Node, service: str, answer: Answer) -> Record:
-        """The result, or a better account of an unknown outcome if the client has one."""
+        """Return the answer's result, or a better account of an unknown outcome if the client has one."""
         hindsight = getattr(node.machines.get(service), "hindsight", None)
         if isinstance(hindsight, Hindsight) and type(answer.result) is Unknown:
             return hindsight.outcome(answer.request_id, answer.result, node.name in self._duplicated)
         return answer.result
 
     def _answer(self, request_id: int, result: Record) -> None:
+        """End a request from outside: store its result, and have the host wake whoever waits for it."""
         self.outcomes[request_id] = result
         self.answered_at[request_id] = self.now
         self.woken.append(request_id)
@@ -255,29 +290,37 @@ class Environment:
         the order of turns is the same.
         """
         key = (service, effect.name)
+
         duration = effect.shortest
         if effect.longest > duration:
-            rng = node.timer_rngs.get(key) or self._timer_rng(node, service, effect.name)
+            rng = node.timer_rngs.get(key)
+            if rng is None:
+                rng = self._timer_rng(node, service, effect.name)
             duration += rng.below(effect.longest - duration + 1)
             if self.draws is not None:
                 duration = self.draws.duration(node.name, service, effect, duration)
         if node.clock.wrong:
             duration = node.clock.duration(duration)
         due = self.now + duration
+
+        # A timer that is only put off needs no change on the agenda: the world sees the new `due` when it looks.
         timer = node.timers.get(key)
         if timer is None or due < timer.looked_at:
-            timer = timer or node.cancelled.pop(key, None)
+            if timer is None:
+                timer = node.cancelled.pop(key, None)
             if timer is not None and timer.item_at <= due:
                 timer.ticket = self.agenda.ticket(due, timer.item)
                 timer.looked_at = due
             else:
-                timer = Timer(TimerDue(node.name, service, effect.name), self.now, due, due, due)
-                self.agenda.push(due, timer.item)
+                item = TimerDue(node.name, service, effect.name)
+                timer = Timer(item, self.now, due, due, due)  # `looked_at` and `item_at` begin equal to `due`.
+                self.agenda.push(due, item)
             node.timers[key] = timer
         timer.set_at = self.now
         timer.due = due
 
     def _move_timer(self, node: Node, fault: TimerFault) -> None:
+        """Postpone a timer or let it fire now, if it is set."""
         timer = node.timers.get((fault.service, fault.timer))
         if timer is None:
             return
@@ -289,16 +332,19 @@ class Environment:
     def advance_timer(self, node: Node, service: str, name: str, due: int) -> None:
         """Let a timer that is set run out earlier, at the true time `due`."""
         set_at = node.timers[service, name].set_at
-        timer = Timer(TimerDue(node.name, service, name), set_at, due, due, due)
-        node.timers[service, name] = timer
-        self.agenda.push(due, timer.item)
+        item = TimerDue(node.name, service, name)
+        node.timers[service, name] = Timer(item, set_at, due, looked_at=due, item_at=due)
+        self.agenda.push(due, item)
 
     def _timer_rng(self, node: Node, service: str, name: str) -> RandomStream:
-        """The random stream of a timer, which it shares with all timers whose names have the same first word."""
-        key = (service, name.partition(" ")[0])
+        """Return a timer's random stream, which it shares with all timers whose names have the same first word."""
+        first_word = name.partition(" ")[0]
+        key = (service, first_word)
         rng = node.timer_rngs.get(key)
         if rng is None:
-            rng = node.timer_rngs[key] = BatchedStream(self.seed, "timer", node.name, *key)
+            rng = BatchedStream(self.seed, "timer", node.name, service, first_word)
+            node.timer_rngs[key] = rng
+
         if not name[-1].isdigit():  # Numbered names, such as `try 17`, would fill this cache without end.
             node.timer_rngs[service, name] = rng
         return rng
@@ -307,6 +353,7 @@ class Environment:
 
     def _write(self, node: Node, service: str, effect: Save | Append | Trim | Erase) -> bool:
         """Pass a write to the disk; a synced one puts a fence into the queue. Returns False if the disk has failed."""
+        # The fate is the reason of a crash, or how many writes must be synced before later effects; 0 if none must.
         fate = node.disk.attempt(service, effect)
         if isinstance(fate, str):
             self._crash(node, fate)
@@ -314,6 +361,7 @@ class Environment:
         if node.disk.full and node.must_halt(service):
             self.agenda.push(self.now, Exit(node.name, service, node.life))
             return False
+
         if fate:
             node.waiting[service].append(Fence(fate))
         return True
@@ -327,11 +375,15 @@ class Environment:
             self._start_sync(node, service, file)
 
     def _start_sync(self, node: Node, service: str, file: File) -> None:
+        """Schedule the end of a sync, which covers what the service has written so far."""
         file.syncing = True
         self.agenda.push(self.now + node.disk.latency, Synced(node.name, service, node.life, file.written))
 
     def _finish_sync(self, node: Node, service: str, writes: int) -> None:
-        """The disk reports the first `writes` writes of the service as durable. A paused process notices it later."""
+        """Make the service's first `writes` writes durable, and release what waited for them.
+
+        A paused process notices the sync only when it resumes.
+        """
         self.syncs += 1
         node.disk.sync(service, writes)
         if not node.paused:
@@ -350,20 +402,27 @@ class Environment:
                 self._send(node, service, effect)
             elif type(effect) is Answer:
                 self._reply(node, effect)
+
         if waiting and not file.syncing and file.written > file.synced:
             self._start_sync(node, service, file)
 
-    def _damage(self, node: Node, fault: DiskFault) -> None:
-        disk = node.disk
-        was_full = node.disk.full
-        latency = node.disk.latency
+    def _disturb_disk(self, node: Node, fault: DiskFault) -> None:
+        """Carry out a fault or a repair of a disk, and let the work go on that the old state held up."""
         assert not (node.up and type(fault) is WipeDisk), f"{node.name} is up; its disk cannot be wiped."
+        disk = node.disk
+        was_full = disk.full
+        old_latency = disk.latency
         disk.disturb(fault, RandomStream(self.seed, "corrupt", node.name, node.life))
-        is_quicker = disk.latency < latency and self.transport is not None  # Runs without TCP keep their digests.
-        if is_quicker or (self.ends_remnants and is_cut_short(latency, disk.latency)):
+
+        # A sync that is under way was planned with the old latency.
+        is_quicker = disk.latency < old_latency and self.transport is not None  # Runs without TCP keep their digests.
+        ends_long_sync = self.ends_remnants and is_cut_short(old_latency, disk.latency)
+        if is_quicker or ends_long_sync:
             self.agenda.hurry(Synced, node.name, self.now + disk.latency)
+
         if was_full and not disk.full:
-            for service in [service for service, effects in node.waiting.items() if effects]:
+            blocked_services = [service for service, effects in node.waiting.items() if effects]
+            for service in blocked_services:
                 self._sync(node, service)
 
     # ------------------------------------------------------------ the end of a life
@@ -373,19 +432,24 @@ class Environment:
 
         Unless the power is gone, its operating system goes on, and resets the connections.
         """
+        # `Node.clear` drops these, and they are needed below.
         inbox = node.inbox
-        asked = list(node.asked)
+        open_requests = list(node.asked)
         machines = node.machines
         refusals = node.refusals
         node.clear()
         node.down_reason = reason
         for file in node.disk.files.values():
             file.blocked.clear()
+
+        # Packets to other nodes stay in flight. Those to itself never left the node.
         self._lose_inbox(inbox)
-        for packet in self.agenda.take_arrivals(partial(is_between, node.name, node.name)):
+        is_to_itself = partial(is_between, node.name, node.name)
+        for packet in self.agenda.take_arrivals(is_to_itself):
             self.lose(packet, WENT_DOWN)
-        for request_id in asked:
+        for request_id in open_requests:
             self._answer(request_id, Unknown(CLIENT_WENT_DOWN.format(node.name)))
+
         if self.transport is not None:
             self.transport.end_processes(node)
         if reason == LOST_POWER:
@@ -395,15 +459,20 @@ class Environment:
             self._close_connections(node, service, machine)
 
     def _close_connections(self, node: Node, service: str, machine: Machine) -> None:
-        """For a machine that imitates its connections, as the keeper's does, and any without TCP."""
-        if isinstance(machine, Listens) and (refusal := machine.refusal_after_exit()):
-            node.refusals[service] = refusal
+        """Act as the operating system of a process that has ended: refuse new packets, and reset its connections.
+
+        This is for a machine that imitates its connections, as the keeper's does, and any without TCP.
+        """
+        if isinstance(machine, Listens):
+            refusal = machine.refusal_after_exit()
+            if refusal:
+                node.refusals[service] = refusal
         if isinstance(machine, HasConnections):
             for reset in machine.reset_connections_at_exit():
                 self._send(node, service, reset)
 
     def _crash(self, node: Node, reason: str) -> None:
-        """The node ends its own life."""
+        """End a node's life because of its own failure, such as a bad disk, and tell the observers."""
         self.end(node, reason)
         self._report(Crashed(self.now, node.name, reason))
         if self.wiring is not None:
@@ -412,30 +481,37 @@ class Environment:
     def _stop(self, node: Node, service: str) -> None:
         """End the machine of one service. Its timers, its part of the inbox and its waiting effects are lost."""
         machine = node.machines.pop(service)
-        node.timers = {key: timer for key, timer in node.timers.items() if key[0] != service}
+        node.timers = {(owner, name): timer for (owner, name), timer in node.timers.items() if owner != service}
         node.waiting[service].clear()
         node.disk.file(service).blocked.clear()
+
         inbox = node.inbox
         node.inbox = deque[Item]()
         for item in inbox:
-            concerned = isinstance(item, Arrival | Question) and item.service == service
-            if concerned:
+            is_for_service = isinstance(item, Arrival | Question) and item.service == service
+            if is_for_service:
                 self._lose_inbox(deque([item]))
             else:
                 node.inbox.append(item)
-        for packet in self.agenda.take_arrivals(
-            lambda packet: packet.service == service and is_between(node.name, node.name, packet)
-        ):
+
+        def is_to_itself(packet: Arrival) -> bool:
+            return packet.service == service and is_between(node.name, node.name, packet)
+
+        for packet in self.agenda.take_arrivals(is_to_itself):
             self.lose(packet, SERVICE_STOPPED)
-        for request_id in [number for number, asked in node.asked.items() if asked == service]:
+
+        open_requests = [request_id for request_id, asked_service in node.asked.items() if asked_service == service]
+        for request_id in open_requests:
             del node.asked[request_id]
             self._answer(request_id, Unknown(f"{service} was stopped on {node.name}"))
+
         if self.transport is not None:
             self.transport.end_processes(node)
         if isinstance(machine, Listens):
             self._close_connections(node, service, machine)
 
     def _lose_inbox(self, inbox: deque[Item]) -> None:
+        """Report the packets of an inbox as lost. Its requests have failed for certain, as no machine saw them."""
         for item in inbox:
             if isinstance(item, Arrival):
                 self.lose(item, WENT_DOWN)

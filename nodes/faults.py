@@ -1,17 +1,23 @@
-"""All faults, as values. `World.inject` carries them out.
+"""The faults that can be injected into a cluster, and their repairs, as records. `World.inject` carries them out.
+
+They are grouped by what they act on: nodes, disks, links, and single messages and timers. `When` holds other faults
+back until a node does something. The unions at the end of the file name the groups.
 
 A fault names its nodes and links; selectors such as "the leader" are resolved before. Times are microseconds,
 probabilities are in [0, 1], and links are directed, from `source` to `target`.
 
-A new fault declares what it touches in `TOUCH`, and joins the union of its group at the end of this file. `SlowDisk`
-and `Lose` are short examples.
+Each record declares in `TOUCH` what it acts on, and what harm it does there (`touches.py`).
+
+## Adding a fault
+
+A new fault declares its `TOUCH`, and joins the union of its group. `SlowDisk` and `Lose` are short examples.
 
 | group | is carried out in | `Calm` ends it in |
 | --- | --- | --- |
 | `DiskFault` | `Disk.disturb`; `Disk.attempt` decides what becomes of a write | `Disk.mend` |
 | `LinkFault` | `Link.disturb`, which sets a slot, and `Link._carry`, which reads it | `Link.mend` |
-| `ClockFault` | `World._mistime` and `Clock.disturb` | `World._calm` |
-| `LifeFault` | `World._strike`; end a life with `_crash`, which tells the observers | `World._calm` |
+| `ClockFault` | `World._disturb_timing` and `Clock.disturb` | `World._calm` |
+| `LifeFault` | `World._disturb_process`; end a life with `_crash`, which tells the observers | `World._calm` |
 
 A fault of links also joins the union in `OfKind`, and must count in `Link.disordered`, or packets take the fast path
 past it. Readers of a link ask its properties, such as `loss_share` and `delays_packets`, so it counts in those too.
@@ -50,13 +56,14 @@ class Uniform(Record, frozen=True):
 
 
 class Exponential(Record, frozen=True):
-    """`floor` plus an exponentially distributed time with mean `mean`, which has a long tail."""
+    """A latency with a long tail: `floor` plus an exponentially distributed time with mean `mean`."""
 
     mean: int
     floor: int = 0
 
 
 Latency = Constant | Uniform | Exponential
+"""The distribution from which a link draws each packet's latency."""
 
 # ---------------------------------------------------------------- nodes
 
@@ -135,7 +142,7 @@ class StartService(Record, frozen=True):
 
 
 class SlowNode(Record, frozen=True):
-    """Let each turn of the node take `service_time`. None restores the initial one."""
+    """Slow the node's processor down: handling each event takes `service_time`. None restores the initial time."""
 
     TOUCH: ClassVar[Touch] = Touch(Target.PROCESS, Harm.SLOWS, lasts=True)
 
@@ -174,7 +181,7 @@ class Drift(Record, frozen=True):
 
 
 class SlowDisk(Record, frozen=True):
-    """Let each sync take `latency`. None restores the initial one."""
+    """Slow the disk down: each sync takes `latency`. None restores the initial latency."""
 
     TOUCH: ClassVar[Touch] = Touch(Target.DISK, Harm.SLOWS, lasts=True)
 
@@ -183,7 +190,7 @@ class SlowDisk(Record, frozen=True):
 
 
 class FailDisk(Record, frozen=True):
-    """Let the next write fail. The node then ends its own life, because it cannot trust its disk any more."""
+    """Let the next write fail. The node then crashes, because it cannot trust its disk any more."""
 
     TOUCH: ClassVar[Touch] = Touch(Target.DISK, Harm.DAMAGES)
 
@@ -484,7 +491,7 @@ class PostponeTimer(Record, frozen=True):
 
 
 class When(Record, frozen=True):
-    """Carry out `faults` when the node does something, the first time or, with `always`, every time.
+    """Inject `faults` when the node does something: the first time or, with `always`, every time.
 
     `trigger` is "receives" or "sends" with the name of a message's type, or "saves" or "syncs" with that of a cell, a
     journal or the type of what is written there. Faults come right after the turn: writes are not synced yet, and
@@ -494,11 +501,13 @@ class When(Record, frozen=True):
     TOUCH: ClassVar[Touch] = Touch(Target.CLUSTER)
 
     node: str
-    trigger: str = field(name="deed")
+    trigger: str = field(name="deed")  # The field keeps the name under which it is stored.
     what: str
     faults: tuple[Fault, ...]
     always: bool = False
 
+
+# ---------------------------------------------------------------- the groups
 
 LifeFault = Kill | PowerLoss | ShutDown | Restart | Pause | Resume
 ServiceFault = StopService | StartService
@@ -510,12 +519,14 @@ TimerFault = FireTimer | PostponeTimer
 NetworkFault = LinkFault | Mute | Deafen | Partition | Heal
 
 Fault = LifeFault | ServiceFault | ClockFault | DiskFault | NetworkFault | MessageFault | TimerFault | When | Calm
+"""Anything that `World.inject` takes."""
 
 KINDS: tuple[type[Fault], ...] = get_args(Fault)
+"""Every class of fault."""
 
 
 def kinds_that(target: Target, *harms: Harm) -> tuple[type[Fault], ...]:
-    """The kinds of fault that do one of these harms to the target."""
+    """Return the kinds of fault that do one of these harms to the target."""
     return tuple(kind for kind in KINDS if kind.TOUCH.target is target and kind.TOUCH.harm in harms)
 
 

@@ -20,10 +20,11 @@ from nodes.disk import Disk
 from nodes.network import Link, Network
 from nodes.random_streams import RandomStream
 
+# The `down_reason` of a node after these faults. After a crash it is a sentence.
 KILLED = "killed"
 LOST_POWER = "lost power"
 SHUT_DOWN = "shut down"
-"""The `down_reason` of a node after these faults. After a crash it is a sentence."""
+
 CLIENT_WENT_DOWN = "{} went down"
 """Why the open requests of a node end with it. It is part of digests."""
 

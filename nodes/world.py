@@ -1,5 +1,12 @@
 """The world: nodes, links and one agenda. It gives machines their turns and carries out faults.
 
+This is a discrete-event simulator. The *agenda* is its queue of future events, called *items*, in the order of virtual
+time. `World._run` takes them off one by one. Most lead to a *turn*: `World._turn` hands one event to one machine, and
+the base class `Environment` performs the effects that the machine returns, which adds new items.
+
+A node has one processor. While it is busy or paused, its items wait in its *inbox*. Its *life* lasts from a boot until
+it goes down, and what an earlier life has planned is dropped. `World.inject` is the entry point for all faults.
+
 The same nodes, seed and interventions give the same history. There is no Trio here, no wall clock and no I/O, and the
 whole world can be pickled, without its observers. All times are true time in microseconds unless they are called local.
 """
@@ -14,6 +21,7 @@ from typing import assert_never
 
 from algorithms.machine import (
     Asked,
+    Effect,
     Event,
     Failed,
     Machine,
@@ -69,11 +77,19 @@ MICROSECONDS = 1_000_000
 """In a second."""
 
 UNLIMITED = 1 << 62
+"""A count or a time that no run reaches."""
+
+NEVER_REACHED = -1
+"""In place of the instant at which the point of a `When` was last reached."""
+
+WHOLE_NODE = ""
+"""In place of the service of an `Exit` that ends the whole node."""
 
 REQUESTS = 1_000_000_000
 """How many request ids each service has to itself."""
 
 USUAL_LATENCY = Uniform(1_000, 3_000)
+"""The latency of every link, unless the world is given another."""
 
 
 class MachineFailed(Exception):
@@ -85,26 +101,37 @@ class Unsimulable(Exception):
 
 
 class World(Traffic):
-    """The simulator. `now` is the latest time up to which all events have been handled."""
+    """Simulates a cluster in virtual time. `now` is the latest time up to which all events have been handled.
+
+    Add the nodes with `add_node` and boot them with `start`. Then let time pass with `run_until`, send requests with
+    `ask`, and cause faults with `inject`. With `shuffle_ties`, the seed also orders the events of one instant.
+    """
 
     def __init__(self, seed: int | str, latency: Latency = USUAL_LATENCY, shuffle_ties: bool = False) -> None:
         super().__init__(seed, latency, shuffle_ties)
         self.turns = 0
+        """How many turns the machines have had."""
+
         self.grace = GRACE
+        """How long the services of a node get to shut down before it is killed."""
         self.start_time = 0
         """How long a process takes from a restart to its first turn."""
         self.drop_notes = False
+        """Whether observers get each turn without the machine's notes."""
         self.exit_times: dict[str, int] = {}
         """By service: how long its process outlives its work when the node shuts down."""
         self.start_checks: dict[tuple[str, str], Callable[[World], str]] = {}
         """By node and service, until that next runs: gives the reason why its process exits at once, if it does."""
+
         self._awaited: dict[When, int] = {}
-        """Faults that wait for a point, each with the instant at which it was last reached; -1 if it never was."""
+        """Faults that wait for a point in a node's work, each with the instant at which that was last reached."""
         self.firing: When | None = None
         """The trigger whose faults are being carried out, for observers that ask who caused a fault."""
         self.is_exiting = False
         """Whether the fault that is being carried out belongs to a node's `ShutDown`, for the same observers."""
+
         self._recent: deque[Entry] = deque(maxlen=LAST_ITEMS)
+        """The latest agenda entries. The last one is being carried out."""
         self._request_counts: dict[str, int] = {}
         """By service: the id of the latest request from outside."""
 
@@ -116,7 +143,8 @@ class World(Traffic):
         node = Node(name, factories, Disk(sync_latency), service_time, self.network)
         self.nodes[name] = node
         for service in factories:
-            self._request_counts.setdefault(service, len(self._request_counts) * REQUESTS)
+            if service not in self._request_counts:
+                self._request_counts[service] = len(self._request_counts) * REQUESTS
         self.network.add(name)
         return node
 
@@ -144,38 +172,42 @@ class World(Traffic):
         return tuple(self.nodes)
 
     def node(self, name: str) -> Node:
-        """The node with this name, which must exist."""
+        """Return the node with this name, which must exist."""
         return self.nodes[name]
 
     def machine(self, node: str, service: str) -> Machine | None:
-        """The machine; None while the node is down, or if it has no such service."""
+        """Return a service's machine on a node; None while the node is down, or if it has no such service."""
         return self.nodes[node].machines.get(service)
 
     def view(self, node: str, service: str) -> Record | None:
-        """The machine's view of itself; None where `machine` is None."""
+        """Return a machine's view of itself; None if there is no such machine now."""
         machine = self.machine(node, service)
         return machine.view() if machine else None
 
     def timer(self, node: str, service: str, name: str) -> Timer | None:
-        """The timer, if it is set."""
+        """Return a machine's timer; None if it is not set."""
         return self.nodes[node].timers.get((service, name))
 
     def in_flight(self) -> list[tuple[int, Arrival]]:
-        """The packets under way, in the order in which they arrive, each with its time of arrival."""
+        """List the packets under way, in the order in which they arrive, each with its time of arrival."""
         return self.agenda.arrivals()
 
     def awaits(self, when: When | None = None) -> bool:
         """Whether the faults of `when` still wait for their point; without `when`, whether any do."""
-        return bool(self._awaited) if when is None else when in self._awaited
+        if when is None:
+            return bool(self._awaited)
+        return when in self._awaited
 
     @property
     def taken(self) -> int:
         """The number of the message that a node takes in the present turn; 0 if it takes none (`Arrival.number`)."""
-        item = self._recent[-1][2] if self._recent else None
+        if not self._recent:
+            return 0
+        _, _, item = self._recent[-1]
         return item.number if type(item) is Arrival else 0
 
     def next_at(self) -> int | None:
-        """The time of the next agenda item; None if there is none."""
+        """Return the time of the next agenda item; None if there is none."""
         return self.agenda.next_at
 
     # ------------------------------------------------------------ time
@@ -194,29 +226,42 @@ class World(Traffic):
         self.now = max(self.now, limit)
 
     def run_items(self, limit: int, count: int) -> None:
-        """Do at most `count` of these items, and return early when a task outside is to be woken."""
+        """Do at most `count` items up to the instant `limit`, and return early when a task outside is to be woken."""
         if not self.woken:
             self._run(limit, count, heed_woken=True)
 
     def _run(self, limit: int, count: int, heed_woken: bool = False) -> None:
-        """The main loop. Most items are packets, so their usual delivery is written out here to save a call."""
+        """Do at most `count` agenda items up to the instant `limit`. This is the simulator's main loop.
+
+        Most items are packets, so their usual delivery is written out here to save a call.
+        """
         heap = self.agenda.heap
         timers = self.agenda.timers
         woken = self.woken
         nodes = self.nodes
         recent = self._recent
         transport = self.transport
+
         for _ in range(count):
-            earlier = heap if heap and (not timers or heap[0] < timers[0]) else timers
-            if not earlier or earlier[0][0] > limit:
+            # The agenda has a heap for timers and one for the rest. An entry is (time, ticket, item).
+            if heap and (not timers or heap[0] < timers[0]):
+                earliest_heap = heap
+            elif timers:
+                earliest_heap = timers
+            else:
                 return
-            entry = heappop(earlier)
+            if earliest_heap[0][0] > limit:
+                return
+
+            entry = heappop(earliest_heap)
             recent.append(entry)
             self.now, _, item = entry
+
             if type(item) is Arrival:
                 node = nodes[item.target]
                 service = item.service
                 is_ready = service in node.machines and not node.held and node.busy_until <= self.now
+                # A TCP packet goes through its socket, unless the process can read it at once.
                 if transport is not None and item.socket and not (is_ready and transport.read_at_once(item)):
                     self._deliver(node, transport.receive(item))
                 elif is_ready:
@@ -227,6 +272,7 @@ class World(Traffic):
                 self._look_at_timer(item)
             else:
                 self._do(item)
+
             if heed_woken and woken:
                 return
 
@@ -235,15 +281,17 @@ class World(Traffic):
         self.agenda.push(max(at, self.now), Wake(key))
 
     def _do(self, item: Item) -> None:
+        """Carry out one item, from the agenda or from an inbox."""
         if type(item) is Arrival:
             self._arrive(self.nodes[item.target], item)
         elif type(item) is TimerDue:
             self._look_at_timer(item)
         elif type(item) is Synced or type(item) is Ready or type(item) is Exit:
-            if self.nodes[item.node].life == item.life:
-                self._do_in_life(self.nodes[item.node], item)
+            node = self.nodes[item.node]
+            if node.life == item.life:  # Otherwise the node has restarted since the item was planned.
+                self._do_in_life(node, item)
         elif type(item) is Question:
-            self._question(item)
+            self._take_request(item)
         elif type(item) is Wake:
             self.woken.append(item.key)
         elif type(item) is Launched:
@@ -255,29 +303,36 @@ class World(Traffic):
             assert_never(item)
 
     def _do_in_life(self, node: Node, item: Synced | Ready | Exit) -> None:
+        """Carry out an item that the node's present life has planned."""
         if type(item) is Synced:
             node.disk.file(item.service).syncing = False
             self._finish_sync(node, item.service, item.writes)
         elif type(item) is Ready:
-            self._drain(node)
+            self._drain_inbox(node)
         else:
             self._exit(node, item.service)
 
     # ------------------------------------------------------------ turns
 
     def _deliver(self, node: Node, packets: Sequence[Arrival]) -> None:
-        """Pass on what a socket has put in order."""
+        """Deliver the packets that a TCP socket has put in order."""
         for packet in packets:
-            if packet is not self._recent[-1][2]:
+            # `taken` and the report of a failure read the packet from `_recent`.
+            _, _, latest_item = self._recent[-1]
+            if packet is not latest_item:
                 self._recent.append((self.now, 0, packet))
             self._arrive(node, packet)
 
     def _arrive(self, node: Node, item: Arrival) -> None:
+        """Hand a packet to its machine. It waits if the node is busy or paused, and is lost if no machine runs."""
         if item.service not in node.machines:
             self.lose(item, NO_SERVICE if node.up else IS_DOWN)
+            # The operating system may answer for a process that has ended.
             refusal = node.refusals.get(item.service)
-            if refusal is not None and (answer := refusal(item.message)) is not None:
-                self._send(node, item.service, Send(item.source, answer))
+            if refusal is not None:
+                answer = refusal(item.message)
+                if answer is not None:
+                    self._send(node, item.service, Send(item.source, answer))
         elif node.held or node.busy_until > self.now:
             self._queue(node, item)
         elif not item.socket or (self.transport is not None and self.transport.read(item)):
@@ -291,14 +346,16 @@ class World(Traffic):
         node = self.nodes[item.node]
         key = (item.service, item.name)
         timer = node.timers.get(key)
-        if timer is None or timer.item is not item:
+
+        if timer is None or timer.item is not item:  # It was cancelled, or has a newer item.
             self._drop_cancelled(node, key, item)
         elif timer.ticket:  # `_set_timer` has reserved a later place for this item.
             heappush(self.agenda.timers, (timer.looked_at, timer.ticket, item))
             timer.item_at = timer.looked_at
             timer.ticket = 0
         elif timer.due > self.now:  # It was put off since the item was planned.
-            timer.item_at = timer.looked_at = timer.due
+            timer.item_at = timer.due
+            timer.looked_at = timer.due
             self.agenda.push(timer.due, item)
         elif node.held or node.busy_until > self.now:
             timer.item_at = UNLIMITED  # The item leaves the agenda, so `_set_timer` must not reuse it.
@@ -313,7 +370,8 @@ class World(Traffic):
         if timer is not None and timer.item is item:
             del node.cancelled[key]
 
-    def _question(self, item: Question) -> None:
+    def _take_request(self, item: Question) -> None:
+        """Hand a request from outside to its machine. It waits at a busy or paused node, and fails if that is down."""
         node = self.nodes[item.node]
         if item.service not in node.machines:
             self._answer(item.request_id, Failed(f"{item.node} is down"))
@@ -332,16 +390,22 @@ class World(Traffic):
             self.agenda.push(node.busy_until, Ready(node.name, node.life))
         node.inbox.append(item)
 
-    def _drain(self, node: Node) -> None:
+    def _drain_inbox(self, node: Node) -> None:
         """Do the items of the inbox until the node is busy again."""
         waiting = node.inbox
         node.inbox = deque()
         node.held = node.paused
         life = node.life
-        while waiting and node.up and node.life == life and not node.paused and node.busy_until <= self.now:
+
+        while waiting:
+            # Any turn may crash the node, or trigger a fault that restarts or pauses it.
+            is_running = node.up and node.life == life and not node.paused
+            if not is_running or node.busy_until > self.now:
+                break
             item = waiting.popleft()
             self._recent.append((self.now, 0, item))
             self._do(item)
+
         if not node.up or node.life != life:
             self._lose_inbox(waiting)
         elif waiting:
@@ -351,50 +415,61 @@ class World(Traffic):
                 self.agenda.push(max(node.busy_until, self.now), Ready(node.name, node.life))
 
     def _turn(self, node: Node, service: str, event: Event) -> None:
+        """Hand one event to a machine, show the turn to the observers, and perform the machine's effects."""
         machine = node.machines[service]
-        now = self.now
+        local_time = self.now
         if node.clock.wrong:  # A machine knows only its own node's clock.
-            now = node.clock.read(now)
+            local_time = node.clock.read(self.now)
             if isinstance(machine, WallClock):
                 machine.wall_offset = node.clock.wall_offset
+
         try:
-            effects = machine.handle(event, now)
+            effects = machine.handle(event, local_time)
         except Unsimulable:
             raise
         except Exception as error:
-            raise MachineFailed(self._failure(node, service, event, error)) from error
+            raise MachineFailed(self._describe_failure(node, service, event, error)) from error
         self.turns += 1
         if node.service_time:
             node.busy_until = self.now + node.service_time
+
         observers = self._audience.of_turns[service].get(node.name)
         if observers is None:
             observers = self._audience.choose(node.name, service)
         if observers:
-            told = [effect for effect in effects if type(effect) is not Note] if self.drop_notes else effects
-            turn = Turn(self.now, node.name, service, event, tuple(told))
+            reported: Sequence[Effect] = effects
+            if self.drop_notes:
+                reported = [effect for effect in effects if type(effect) is not Note]
+            turn = Turn(self.now, node.name, service, event, tuple(reported))
             for observer in observers:
                 observer(turn)
+
         if effects:
             self._perform(node, service, effects)
         if self._awaited:
-            self._reach(node, partial(is_reached, event=event, effects=effects))
+            self._fire_triggers(node, partial(is_reached, event=event, effects=effects))
 
     def _finish_sync(self, node: Node, service: str, writes: int) -> None:
+        """Finish a sync. Faults that wait for it come first, before the effects that it held back."""
         if self._awaited and node.up:
             synced = node.disk.file(service).until(writes)
             node.disk.sync(service, writes)
-            self._reach(node, partial(is_synced, synced=synced))
+            self._fire_triggers(node, partial(is_synced, synced=synced))
         super()._finish_sync(node, service, writes)
 
-    def _reach(self, node: Node, is_awaited: Callable[[When], bool]) -> None:
+    def _fire_triggers(self, node: Node, is_awaited: Callable[[When], bool]) -> None:
         """Inject the faults of each `When` that waits for what the node has just done.
 
         A `When` fires at most once per instant. Its faults may cause the same point again, which would never end.
         """
         # In the callers, this comprehension would make cells of their variables in every turn (Python 3.11).
-        for when in [awaited for awaited in self._awaited if awaited.node == node.name and is_awaited(awaited)]:
-            if self._awaited.get(when, self.now) == self.now:
+        triggered = [when for when in self._awaited if when.node == node.name and is_awaited(when)]
+        for when in triggered:
+            # The faults of an earlier one may have fired or removed it meanwhile.
+            last_reached = self._awaited.get(when)
+            if last_reached is None or last_reached == self.now:
                 continue
+
             self._awaited[when] = self.now
             self.firing = when
             if not when.always:
@@ -403,11 +478,12 @@ class World(Traffic):
                 self.inject(fault)
             self.firing = None
 
-    def _failure(self, node: Node, service: str, event: Event, error: Exception) -> str:
-        turns = "\n".join(f"  {at / MICROSECONDS:.6f} s {item}" for at, _, item in self._recent)
+    def _describe_failure(self, node: Node, service: str, event: Event, error: Exception) -> str:
+        """Word the message of a `MachineFailed`, with all that is needed to repeat the failure."""
+        last_items = "\n".join(f"  {at / MICROSECONDS:.6f} s {item}" for at, _, item in self._recent)
         return (
             f"The {service} machine of {node.name} failed at {self.now / MICROSECONDS:.6f} s (seed {self.seed}) on "
-            f"{event}: {type(error).__name__}: {error}\nThe last items of the agenda:\n{turns}"
+            f"{event}: {type(error).__name__}: {error}\nThe last items of the agenda:\n{last_items}"
         )
 
     # ------------------------------------------------------------ faults
@@ -415,34 +491,39 @@ class World(Traffic):
     def inject(self, fault: Fault) -> None:
         """Report a fault and carry it out. One that asks for what is already so changes nothing."""
         self._report(Injected(self.now, fault))
+
         if isinstance(fault, MessageFault):
             self._redirect(fault)
         elif isinstance(fault, TimerFault):
             self._move_timer(self.nodes[fault.node], fault)
         elif isinstance(fault, ServiceFault):
-            self._switch(self.nodes[fault.node], fault)
+            self._start_or_stop(self.nodes[fault.node], fault)
         elif isinstance(fault, LifeFault):
-            self._strike(self.nodes[fault.node], fault)
+            self._disturb_process(self.nodes[fault.node], fault)
         elif isinstance(fault, ClockFault):
-            self._mistime(self.nodes[fault.node], fault)
+            self._disturb_timing(self.nodes[fault.node], fault)
         elif isinstance(fault, DiskFault):
-            self._damage(self.nodes[fault.node], fault)
+            self._disturb_disk(self.nodes[fault.node], fault)
         elif isinstance(fault, When):
-            self._awaited[fault] = -1
+            self._awaited[fault] = NEVER_REACHED
         elif isinstance(fault, Calm):
             self._calm()
         else:
             self._change_network(fault)
+
         if self.wiring is not None:
             self.wiring.follow(fault)
 
     def _calm(self) -> None:
+        """End all faults, and bring every node and service up."""
         self._awaited.clear()
         self._heal()
         for node in self.nodes.values():
-            self._damage(node, MendDisk(node.name))
-            self._mistime(node, SlowNode(node.name, None))
-            self._mistime(node, Drift(node.name, 0))  # A clock keeps its offset, because a jump would be another fault.
+            self._disturb_disk(node, MendDisk(node.name))
+            self._disturb_timing(node, SlowNode(node.name, None))
+            # A clock keeps its offset, because a jump would be another fault.
+            self._disturb_timing(node, Drift(node.name, 0))
+
             if node.paused:
                 self._resume(node)
             if not node.up:
@@ -451,8 +532,9 @@ class World(Traffic):
             for service in node.factories:
                 self._start(node, service)
 
-    def _switch(self, node: Node, fault: ServiceFault) -> None:
-        node.halted = tuple(each for each in node.halted if each != fault.service)
+    def _start_or_stop(self, node: Node, fault: ServiceFault) -> None:
+        """Start or stop one service of a node. Either way, it no longer counts as halted by a full disk."""
+        node.halted = tuple(service for service in node.halted if service != fault.service)
         if isinstance(fault, StartService):
             self._start(node, fault.service)
         elif fault.service in node.machines:
@@ -462,6 +544,7 @@ class World(Traffic):
         """Start the machine of one service, unless it runs or the node is down. Bad files end the node."""
         if not node.up or service in node.machines:
             return
+
         if reason := node.disk.why_unusable(service):
             self._crash(node, reason)
         elif self._passes_start_check(node, service):
@@ -470,19 +553,26 @@ class World(Traffic):
             self._turn(node, service, Started(node.disk.saved(service)))
 
     def _passes_start_check(self, node: Node, service: str) -> bool:
-        """A service that fails it is reported as stopped. The node's other services run."""
+        """Run the service's entry in `start_checks`, if it has one, and return whether the service may start.
+
+        A service that fails the check is reported as stopped. The node's other services run.
+        """
         check = self.start_checks.get((node.name, service))
-        if check is not None and (reason := check(self)):
+        reason = check(self) if check is not None else ""
+        if reason:
             node.failed_starts[service] = reason
             self._report(Injected(self.now, StopService(node.name, service)))
             return False
+
         self.start_checks.pop((node.name, service), None)
         node.failed_starts.pop(service, None)
         return True
 
-    def _strike(self, node: Node, fault: LifeFault) -> None:
+    def _disturb_process(self, node: Node, fault: LifeFault) -> None:
+        """Kill, shut down, restart, pause or resume a node's process, or cut its power."""
         if not isinstance(fault, Pause | Resume):
-            node.starts_at = None
+            node.starts_at = None  # This calls off a start that is under way.
+
         match fault:
             case Kill():
                 if node.up:
@@ -497,7 +587,8 @@ class World(Traffic):
                     self.end(node, KILLED)
                 self._launch(node)
             case Pause():
-                node.paused = node.held = node.up
+                node.paused = node.up
+                node.held = node.up
             case Resume():
                 if node.paused:
                     self._resume(node)
@@ -505,41 +596,55 @@ class World(Traffic):
                 assert_never(fault)
 
     def _lose_power(self, node: Node) -> None:
+        """Cut a node's power: its process and its operating system end, and unsynced writes may be lost."""
         node.has_power = False
         if node.up:
             self.end(node, LOST_POWER)
         elif self.transport is not None:
             self.transport.end_processes(node)
         node.refusals.clear()
+
+        make_rng = partial(RandomStream, self.seed, "power loss", node.name, node.life)
         overrule = partial(self.draws.spared, node.name) if self.draws else None
-        node.disk.lose_power(partial(RandomStream, self.seed, "power loss", node.name, node.life), overrule)
+        node.disk.lose_power(make_rng, overrule)
 
     def _shut_down(self, node: Node) -> None:
+        """Ask the node's services to hand over and stop, and plan its end for when the grace period is over."""
         node.is_shutting_down = True
         services = _handing_over(node)
         for service in services:
             self.ask(node.name, service, Terminate())
-        self.agenda.push(self.now + (self.grace if services else 0), Exit(node.name, "", node.life))
+
+        grace = self.grace if services else 0
+        self.agenda.push(self.now + grace, Exit(node.name, WHOLE_NODE, node.life))
 
     def _exit(self, node: Node, service: str) -> None:
-        """Stop a service that has agreed to that. A node that shuts down ends with the last of them."""
+        """Stop a service that has agreed to that, or that a full disk halts. `service` may also be `WHOLE_NODE`."""
         self.is_exiting = node.is_shutting_down
-        is_halt = (node.must_halt(service) or service in node.halted) and not node.is_shutting_down
-        if service:
+        has_full_disk = node.must_halt(service) or service in node.halted
+        is_halt = has_full_disk and not node.is_shutting_down
+
+        if service != WHOLE_NODE:
             self.inject(StopService(node.name, service))
         if is_halt:
             node.halted += (service,)
         if node.is_shutting_down:
-            node.exits_at = max(node.exits_at, self.now + self.exit_times.get(service, 0))
-        if node.is_shutting_down and not (service and _handing_over(node)):
-            if service and node.exits_at > self.now:
-                self.agenda.push(node.exits_at, Exit(node.name, "", node.life))
-            else:
-                self.inject(Kill(node.name))
+            self._continue_shutdown(node, service)
         self.is_exiting = False
 
+    def _continue_shutdown(self, node: Node, stopped_service: str) -> None:
+        """End a node that shuts down, once the last of its services that hand over is gone, or its time is up."""
+        node.exits_at = max(node.exits_at, self.now + self.exit_times.get(stopped_service, 0))
+        if stopped_service != WHOLE_NODE:
+            if _handing_over(node):
+                return
+            if node.exits_at > self.now:  # A process outlives its work.
+                self.agenda.push(node.exits_at, Exit(node.name, WHOLE_NODE, node.life))
+                return
+        self.inject(Kill(node.name))
+
     def _launch(self, node: Node) -> None:
-        """Start the process of a node that is down. It stays so for the `start_time`."""
+        """Start the process of a node that is down. The node stays down for the `start_time`."""
         if not self.start_time:
             self.boot(node.name)
             return
@@ -548,28 +653,32 @@ class World(Traffic):
         self.agenda.push(node.starts_at, Launched(node.name))
 
     def _launched(self, node: Node) -> None:
+        """Boot a node whose start time has passed."""
         if node.starts_at != self.now:
-            return
+            return  # The start was called off, or a later one has replaced it.
         self.boot(node.name)
         if self.wiring is not None:
             self.wiring.follow(None)
 
     def boot(self, name: str) -> None:
-        """Start a new life of a node that is down."""
+        """Start a new life of a node that is down: make its machines, and give each what it had on disk."""
         node = self.nodes[name]
         assert not node.up, f"{name} is up already."
         node.clear()
         node.has_power = True
+
         node.disk.recover()
         if reason := node.disk.why_unusable():
             node.down_reason = reason
             self._report(Crashed(self.now, name, node.down_reason))
             return
+
         node.life += 1
         node.up = True
         node.down_reason = ""
         node.booted_at = self.now
         self._report(Booted(self.now, name, node.life))
+
         services = [service for service in node.factories if self._passes_start_check(node, service)]
         for service in services:
             node.machines[service] = node.factories[service]()
@@ -586,29 +695,34 @@ class World(Traffic):
         if node.inbox:
             self.agenda.push(max(node.busy_until, self.now), Ready(node.name, node.life))
 
-    def _mistime(self, node: Node, fault: ClockFault) -> None:
+    def _disturb_timing(self, node: Node, fault: ClockFault) -> None:
+        """Change the speed of a node's processor, or its clock."""
         if isinstance(fault, SlowNode):
             self._change_speed(node, fault)
         else:
             self._change_clock(node, fault)
 
     def _change_speed(self, node: Node, fault: SlowNode) -> None:
-        turn_before = node.service_time
+        """Set how long the node's turns take. A long turn that is under way ends early if the node speeds up."""
+        old_service_time = node.service_time
         node.service_time = node.usual_service_time if fault.service_time is None else fault.service_time
-        if self.ends_remnants and is_cut_short(turn_before, node.service_time):
+        if self.ends_remnants and is_cut_short(old_service_time, node.service_time):
             shorten_turn(self, node)
 
     def _change_clock(self, node: Node, fault: Skew | Drift) -> None:
-        rate_before = node.clock.rate
-        since = node.clock.changed_at
+        """Set the node's clock or its rate. If a slow clock speeds up, shorten the timers that it has stretched."""
+        old_rate = node.clock.rate
+        old_rate_since = node.clock.changed_at
         node.clock.disturb(self.now, fault)
-        if not self.ends_remnants or rate_before >= min(node.clock.rate, 1):
+
+        slow_clock_sped_up = old_rate < 1 and old_rate < node.clock.rate
+        if not self.ends_remnants or not slow_clock_sped_up:
             return
         for (service, name), timer in list(node.timers.items()):
-            if timer.set_at > since:  # An earlier timer was not stretched, and must not fire too soon.
-                shorten_timer(self, node, service, name, rate_before / node.clock.rate)
+            if timer.set_at > old_rate_since:  # An earlier timer was not stretched, and must not fire too soon.
+                shorten_timer(self, node, service, name, old_rate / node.clock.rate)
 
 
 def _handing_over(node: Node) -> list[str]:
-    """The running services that understand `Terminate`."""
+    """List the node's running services that understand `Terminate`."""
     return [service for service, machine in node.machines.items() if getattr(machine, "hands_over", False)]
