@@ -1,7 +1,10 @@
 """Commitment: what a leader concludes from its followers' answers (Figure 2, "Leaders"; sections 5.3 and 5.4).
 
-An answer moves `match_index`, and with it perhaps the commit index, on which everything else waits: clients, reads,
-configuration changes, transfers.
+The leader keeps a `Progress` for each follower. A successful answer raises its `match_index`, and once a majority has
+an entry, `advance_commit_index` commits it. Everything else waits for that: clients, reads, configuration changes and
+transfers. A refusal lowers the follower's `next_index`, and the leader tries again from there.
+
+Each answer also repeats the number of a heartbeat *round*, which proves that this server still led when it began.
 """
 
 from __future__ import annotations
@@ -27,21 +30,24 @@ def append_entries_response(state: State, source: str, message: AppendEntriesRes
     progress = leading.progress.get(source)
     if progress is None:
         return
+
+    # Even a refusal shows that the follower accepts this leader, so it counts for reads and configuration changes.
     progress.unheard = 0
-    newer = message.round > progress.round
-    if newer:
+    is_new_round = message.round > progress.round
+    if is_new_round:
         progress.round = message.round
         if leading.reads.waiting or leading.reads.rounds_begun:
             confirm_reads(state, leading)
         if leading.change is not None:
             voters_answered(state, leading)
-    if progress.transmission is not None:
+
+    if progress.transmission is not None:  # The follower is being sent a snapshot.
         send_lost_again(state, leading, source, progress, message.round)
     elif not message.success:
-        _refused(state, leading, source, progress, message, newer)
+        _back_up(state, leading, source, progress, message, is_new_round)
     elif message.match_index > progress.match_index or progress.window.sent or progress.probing:
         progress.accepted(message.match_index, state.now)
-        _advanced(state, leading, source, progress)
+        _follower_advanced(state, leading, source, progress)
 
 
 def install_snapshot_response(state: State, source: str, message: InstallSnapshotResponse) -> None:
@@ -53,16 +59,18 @@ def install_snapshot_response(state: State, source: str, message: InstallSnapsho
     progress = leading.progress.get(source)
     if progress is None:
         return
+
     progress.unheard = 0
     progress.round = max(progress.round, message.round)
     confirm_reads(state, leading)
     voters_answered(state, leading)
+
     if take_acknowledgement(state, leading, source, progress, message):
-        _advanced(state, leading, source, progress)
+        _follower_advanced(state, leading, source, progress)
 
 
 def log_saved(state: State, source: str, message: LogSaved) -> None:
-    """The leader's own disk has the log up to `match_index`; it counts like any follower's (dissertation 10.2.1)."""
+    """Count the leader's own copy of the log like a follower's, now that it is on disk (dissertation 10.2.1)."""
     leading = state.leading
     if leading is not None and message.term == state.current_term:
         leading.own.match_index = message.match_index
@@ -70,17 +78,18 @@ def log_saved(state: State, source: str, message: LogSaved) -> None:
 
 
 def _from_another_term(state: State, source: str, term: int) -> None:
-    """An answer to an earlier term's message only tells which term its sender is in."""
+    """Adopt the sender's term if it is newer. An answer to an earlier term's message tells nothing else."""
     if term > state.current_term:
         see_newer_term(state, term, source)
 
 
-def _advanced(state: State, leading: Leading, source: str, progress: Progress) -> None:
-    """A follower's log agrees further than before, or its window has room again."""
+def _follower_advanced(state: State, leading: Leading, source: str, progress: Progress) -> None:
+    """Commit and send what is possible, now that a follower's log agrees further or its window has room again."""
     if progress.match_index > state.commit_index:
         advance_commit_index(state, leading)
     if state.leading is not leading:
-        return
+        return  # It has committed a configuration without itself, and has stepped down.
+
     replicate(state, leading, source, progress)
     if leading.change is not None:
         learner_advanced(state, leading, source, progress)
@@ -91,21 +100,27 @@ def _advanced(state: State, leading: Leading, source: str, progress: Progress) -
 # ---------------------------------------------------------------- where the logs disagree
 
 
-def _refused(
-    state: State, leading: Leading, source: str, progress: Progress, message: AppendEntriesResponse, newer: bool
+def _back_up(
+    state: State, leading: Leading, source: str, progress: Progress, message: AppendEntriesResponse, is_new_round: bool
 ) -> None:
-    """Decrement nextIndex and retry, unless the refusal is out of date."""
-    if not _is_current(progress, message, newer):
+    """Decrement nextIndex and retry, unless the refusal is out of date.
+
+    In a refusal, `message.match_index` is the index at which the consistency check failed.
+    """
+    if not _is_current_refusal(progress, message, is_new_round):
         return
-    next_index = _further_back(state, message)
+
+    next_index = _next_index_after_refusal(state, message)
     if message.match_index > progress.match_index:
+        # The logs are known to agree up to `progress.match_index`, so there is no need to go back beyond it.
         next_index = max(next_index, progress.match_index + 1)
+
     state.explain(rules.BACK_UP, follower=source, index=message.match_index, next_index=next_index)
     progress.refused(next_index)
     replicate(state, leading, source, progress)
 
 
-def _is_current(progress: Progress, message: AppendEntriesResponse, newer: bool) -> bool:
+def _is_current_refusal(progress: Progress, message: AppendEntriesResponse, is_new_round: bool) -> bool:
     """Whether a refusal says something about the follower's log as it is now.
 
     One at or below match_index was overtaken by an acknowledgement, unless it answers a newer round than any answer
@@ -115,14 +130,18 @@ def _is_current(progress: Progress, message: AppendEntriesResponse, newer: bool)
         return False
     if progress.probing:
         return message.match_index == progress.next_index - 1
-    return newer or message.match_index > progress.match_index
+    return is_new_round or message.match_index > progress.match_index
 
 
-def _further_back(state: State, message: AppendEntriesResponse) -> int:
-    """The next index to try: after the leader's own last entry of the conflicting term, or, if it has none, before the
-    follower's first one."""
-    last = state.log.last_of_term(message.conflict_term, message.match_index)
-    return last + 1 if last is not None else min(message.conflict_index, message.match_index)
+def _next_index_after_refusal(state: State, message: AppendEntriesResponse) -> int:
+    """Choose the next index to try, skipping the follower's conflicting term as a whole.
+
+    That is after the leader's own last entry of that term or, if it has none, before the follower's first one.
+    """
+    last_of_conflict_term = state.log.last_of_term(message.conflict_term, message.match_index)
+    if last_of_conflict_term is not None:
+        return last_of_conflict_term + 1
+    return min(message.conflict_index, message.match_index)
 
 
 # ---------------------------------------------------------------- committing
@@ -133,6 +152,7 @@ def advance_commit_index(state: State, leading: Leading) -> None:
     index = agreed(state.log.configuration, leading.match_indexes())
     if index <= state.commit_index or not _may_commit(state, index):
         return
+
     state.commit_index = index
     state.explain(rules.COMMIT, index=index)
     apply_committed(state)
@@ -141,7 +161,9 @@ def advance_commit_index(state: State, leading: Leading) -> None:
 
 
 def _may_commit(state: State, index: int) -> bool:
-    """Only an entry of the leader's own term is committed by counting; it commits all before it (section 5.4.2).
+    """Whether counting replicas may commit this entry: only if it is of the leader's own term (section 5.4.2).
+
+    Such an entry commits all before it.
 
     In Figure 8, a leader of term 4 brings an entry of term 2 to a majority and fails. A server whose log ends in term 3
     can still win the next election, for term 3 beats term 2, and overwrite the entry everywhere. With an entry of term

@@ -82,8 +82,10 @@ class Log:
         """Drop the entries up to `index`, which a snapshot covers."""
         if index <= self.base_index:
             return
-        self.base_index, self.base_term, position = index, self.term_at(index), index - self.base_index
-        del self.entries[:position]
+        dropped = index - self.base_index
+        self.base_term = self.term_at(index)  # `term_at` counts from the old `base_index`.
+        self.base_index = index
+        del self.entries[:dropped]
         while len(self._configurations) > 1 and self._configurations[1][0] <= index:
             self._configurations.pop(0)
         self._refresh()

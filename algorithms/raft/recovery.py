@@ -1,7 +1,9 @@
-"""A server's boot: it resumes from what its last life left on disk (Figure 2's persistent state, and the snapshot).
+"""Crash recovery: a server restarts from what is on its disk (Figure 2's persistent state, and the snapshot).
 
-commitIndex and lastApplied begin at the snapshot. A record that is torn was never acknowledged, so it is dropped.
-When a majority will never boot again, an operator can force the survivors to go on alone.
+`boot` reads the term and the vote (the *hard state*), then the snapshot, then the log. commitIndex and lastApplied
+begin at the snapshot. A log record that a power loss has torn was never acknowledged, so it is dropped.
+
+When a majority will never boot again, an operator can force the survivors to go on alone, with `force_voters`.
 """
 
 from __future__ import annotations
@@ -15,7 +17,7 @@ from algorithms.raft.snapshots import discard_log_on_disk
 from algorithms.raft.state import State, become_follower
 
 SKIPPED_TERMS = 1_000
-"""By a forced recovery. The lost servers may have used terms that no survivor has heard of."""
+"""How many terms a forced recovery skips. The lost servers may have used terms that no survivor has heard of."""
 
 
 def boot(state: State, saved: Saved) -> None:
@@ -24,53 +26,65 @@ def boot(state: State, saved: Saved) -> None:
     if isinstance(hard_state, HardState):
         state.current_term = hard_state.current_term
         state.voted_for = hard_state.voted_for
+
     snapshot = saved.cell("snapshot")
     if isinstance(snapshot, Snapshot):
         _restore_snapshot(state, snapshot)
+
     journal = saved.journal("log")
     if journal is not None:
-        _restore_log(state, journal.first, state.whole_records(journal, Entry, rules.TORN))
+        entries = state.whole_records(journal, Entry, rules.TORN)
+        _restore_log(state, journal.first, entries)
+
     if state.settings.reads == "lease":
-        # A leader may rely on a promise to give no votes, which this server has forgotten.
+        # A leader's lease may rely on a promise to give no votes, which this server has forgotten. So it acts as if it
+        # had just heard from a leader.
         state.heard_at = state.now
     state.effects.append(state.election_timer)
-    _note_boot(state)
+    _explain_boot(state)
 
 
-def _note_boot(state: State) -> None:
-    last = state.log.last_index
-    snapshot = state.snapshot_index
-    if state.current_term:
-        rule = rules.BOOT_FROM_SNAPSHOT if snapshot else rules.BOOT
-        state.explain(rule, term=state.current_term, index=last, snapshot=snapshot)
+def _explain_boot(state: State) -> None:
+    """Note what was restored, unless the server has never been in a term."""
+    if not state.current_term:
+        return
+    snapshot_index = state.snapshot_index
+    rule = rules.BOOT_FROM_SNAPSHOT if snapshot_index else rules.BOOT
+    state.explain(rule, term=state.current_term, index=state.log.last_index, snapshot=snapshot_index)
 
 
 def _restore_snapshot(state: State, snapshot: Snapshot) -> None:
+    """Load the snapshot into the state machine, and let the log begin where the snapshot ends."""
     index = snapshot.last_included_index
     state.snapshot = snapshot
     state.state_machine.restore(snapshot.contents)
-    state.commit_index = state.last_applied = index
+    state.commit_index = index
+    state.last_applied = index
     state.log.reset(index, snapshot.last_included_term, snapshot.configuration)
 
 
-def _restore_log(state: State, first: int, entries: tuple[Entry, ...]) -> None:
-    """Keep the entries if they agree with the snapshot, including those that it covers.
+def _restore_log(state: State, first_index: int, entries: tuple[Entry, ...]) -> None:
+    """Keep the entries on disk if they agree with the snapshot, including those that it covers.
 
     The server may have crashed while it installed the snapshot. If the log does not have the snapshot's last entry, the
     installation was about to discard the log.
     """
     log = state.log
-    before = first - 1
-    last = log.base_index
-    assert before <= last, f"the log begins at {first}, the snapshot ends at {last}"
-    if before == last:
+    snapshot_index = log.base_index
+    overlap = snapshot_index - (first_index - 1)  # How many indexes the snapshot covers from `first_index` on.
+    assert overlap >= 0, f"the log begins at {first_index}, the snapshot ends at {snapshot_index}"
+    if overlap == 0:
         log.append(entries)
-    elif len(entries) >= last - before and entries[last - before - 1].term == log.base_term:
+        return
+
+    has_last_of_snapshot = len(entries) >= overlap and entries[overlap - 1].term == log.base_term
+    if has_last_of_snapshot:
         # The term of the entry before the first one is not on disk, so the log begins after the first one.
-        log.reset(first, entries[0].term, log.configuration)
+        log.reset(first_index, entries[0].term, log.configuration)
         log.append(entries[1:])
     else:
-        discard_log_on_disk(state, before + len(entries), last)
+        last_on_disk = first_index + len(entries) - 1
+        discard_log_on_disk(state, last_on_disk, snapshot_index)
 
 
 def force_voters(state: State, request_id: int, voters: tuple[str, ...]) -> None:
@@ -81,12 +95,17 @@ def force_voters(state: State, request_id: int, voters: tuple[str, ...]) -> None
     """
     log = state.log
     lost = tuple(name for name in members(state.configuration) if name not in voters)
-    risk = (
-        f"whatever {' '.join(lost)} committed beyond the log of {state.name}, which ends at {log.last_index}, is lost"
-    )
+    lost_names = " ".join(lost)
+    warning = f"whatever {lost_names} committed beyond the log of {state.name}, which ends at {log.last_index}, is lost"
+
     become_follower(state, state.current_term + SKIPPED_TERMS, rules.BEING_FORCED.words())
     state.explain(rules.FORCED, voters=voters, lost=lost, server=state.name, index=log.last_index)
-    entries = (Entry(state.current_term, Configuration(voters, (), lost)),)
+
+    configuration = Configuration(voters, old_voters=(), learners=lost)
+    entries = (Entry(state.current_term, configuration),)
     log.append(entries)
-    state.effects += [Append("log", log.last_index, entries), Answer(request_id, Ok(risk))]
+    state.effects.append(Append("log", log.last_index, entries))
+    state.effects.append(Answer(request_id, Ok(warning)))
+
+    # As in a transfer of leadership, the voters must not ignore the request for the sake of a leader they still trust.
     campaign(state, leadership_transfer=True)

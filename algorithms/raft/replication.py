@@ -1,5 +1,9 @@
 """Log replication: AppendEntries, as leaders send it and as followers receive it (Figure 2; section 5.3).
 
+The leader adds an entry in `append_entry`, and `replicate` sends each follower what it lacks, as far as that follower's
+*window* of unanswered messages has room. `begin_round` sends a numbered *round* of heartbeats. A follower checks and
+stores entries in `append_entries`, and every server applies the committed ones in `apply_committed`.
+
 A leader never waits for its own disk before it sends (`at_once`): its term and vote were durable before it could win,
 and entries that it has not written itself yet it does not count (dissertation 10.2.1). A follower acknowledges only
 what is on its disk. What a leader makes of the answers is in `commitment.py`.
@@ -41,14 +45,19 @@ def append_entry(state: State, leading: Leading, payload: ClientCommand | Config
     index = log.last_index
     if type(payload) is Configuration:
         leading.adopt(payload, index)
-    writing = Append("log", index, (entry,)), Send(state.name, LogSaved(state.current_term, index))
-    sends_first = state.settings.sync_delays_heartbeats  # Otherwise the entry would wait for its own sync.
+
+    # The message to itself waits for the sync, and so tells the leader when its own copy is durable.
+    write = Append("log", index, (entry,))
+    confirmation = Send(state.name, LogSaved(state.current_term, index))
+
+    # Where every message waits for earlier writes, the entry goes out first. Otherwise it would wait for its own sync.
+    sends_first = state.settings.sync_delays_heartbeats
     if not sends_first:
-        state.effects += writing
+        state.effects += (write, confirmation)
     for name, progress in leading.peers:
         replicate(state, leading, name, progress)
     if sends_first:
-        state.effects += writing
+        state.effects += (write, confirmation)
     return index
 
 
@@ -60,22 +69,28 @@ def begin_round(state: State, leading: Leading) -> None:
     """
     leading.round += 1
     if state.settings.reads == "lease":
-        leading.reads.rounds_begun.append((leading.round, state.lease_time(state.now, state.wall_offset)))
+        began_at = state.lease_time(state.now, state.wall_offset)
+        leading.reads.rounds_begun.append((leading.round, began_at))
+
     base_index = state.log.base_index
-    next_index = -1
     heartbeat = None
     for name, progress in leading.peers:
-        if progress.transmission is None and progress.next_index <= base_index:
+        if progress.transmission is not None:  # The follower is being sent a snapshot.
+            if is_being_sent(state, progress):
+                continue
+            next_index = FROM_THE_START
+        elif progress.next_index <= base_index:  # The entries that it lacks are only in the snapshot.
             begin_transmission(state, leading, name, progress)
             continue
-        if progress.transmission is not None and is_being_sent(state, progress):
-            continue
-        wanted = progress.next_index if progress.transmission is None else FROM_THE_START
-        if state.heartbeats_overtake and not progress.probing and base_index <= progress.match_index < wanted:
-            wanted = progress.match_index + 1  # Later entries may still be on their way.
-        if heartbeat is None or wanted != next_index:
-            next_index = wanted
-            heartbeat = _append_entries(state, leading, next_index, ())
+        else:
+            next_index = progress.next_index
+
+        may_overtake_entries = state.heartbeats_overtake and not progress.probing
+        if may_overtake_entries and base_index <= progress.match_index < next_index:
+            next_index = progress.match_index + 1  # Later entries may still be on their way.
+
+        if heartbeat is None or heartbeat.prev_log_index != next_index - 1:
+            heartbeat = _build_message(state, leading, next_index, ())
         state.send_at_once(name, heartbeat)
 
 
@@ -84,95 +99,111 @@ def replicate(state: State, leading: Leading, name: str, progress: Progress) -> 
     log = state.log
     settings = state.settings
     if progress.transmission is not None:
-        return
+        return  # The snapshot must arrive first.
+
     while progress.next_index <= log.last_index and progress.has_room(settings.max_in_flight):
         if progress.next_index <= log.base_index:
             begin_transmission(state, leading, name, progress)
             return
-        batch = _batch(state, leading, progress)
+
+        batch = _next_batch(state, leading, progress)
         if batch is None:
             return
         message, size = batch
         state.send_at_once(name, message)
-        progress.sent(message.prev_log_index + len(message.entries), size, state.now)
+        last_sent = message.prev_log_index + len(message.entries)
+        progress.sent(last_sent, size, state.now)
 
 
-def _batch(state: State, leading: Leading, progress: Progress) -> tuple[AppendEntries, int] | None:
-    """The next entries for a follower and their size in bytes; None if the window has no room for the first.
+def _next_batch(state: State, leading: Leading, progress: Progress) -> tuple[AppendEntries, int] | None:
+    """Return a follower's next AppendEntries and its size in bytes; None if the window has no room for an entry.
 
     An entry larger than the window is sent when nothing else is in flight. If the last message fits, it is used again.
     """
     next_index = progress.next_index
     window = progress.window
-    limit = window.room_for(state.settings.max_batch_bytes)
-    last = leading.last_batch
-    if last is not None and last[1] <= limit and _is_same(state, leading, last[0], next_index):
-        return last
+    room = window.room_for(state.settings.max_batch_bytes)
+
+    if leading.last_batch is not None:
+        last_message, last_size = leading.last_batch
+        if last_size <= room and _can_reuse(state, leading, last_message, next_index):
+            return leading.last_batch
+
     entries = state.log.slice(next_index, state.settings.max_batch)
-    count = size = 0
+    count = 0
+    size = 0
     for entry in entries:
-        more = size_of(entry)
-        if size + more > limit and (count or window.sent):
+        entry_size = size_of(entry)
+        if size + entry_size > room and (count or window.sent):
             break
-        count = count + 1
-        size = size + more
+        count += 1
+        size += entry_size
     if not count:
         return None
-    leading.last_batch = _append_entries(state, leading, next_index, entries[:count]), size
+
+    message = _build_message(state, leading, next_index, entries[:count])
+    leading.last_batch = (message, size)
     return leading.last_batch
 
 
-def _is_same(state: State, leading: Leading, last: AppendEntries, next_index: int) -> bool:
-    return (
-        last.prev_log_index == next_index - 1
-        and last.round == leading.round
-        and last.leader_commit == state.commit_index
-        and (len(last.entries) == state.settings.max_batch or next_index + len(last.entries) > state.log.last_index)
-    )
+def _can_reuse(state: State, leading: Leading, message: AppendEntries, next_index: int) -> bool:
+    """Whether an earlier message says all that a new one for `next_index` would."""
+    if message.prev_log_index != next_index - 1:
+        return False
+    if message.round != leading.round or message.leader_commit != state.commit_index:
+        return False
+
+    count = len(message.entries)
+    is_full = count == state.settings.max_batch
+    return is_full or next_index + count > state.log.last_index
 
 
-def _append_entries(state: State, leading: Leading, next_index: int, entries: tuple[Entry, ...]) -> AppendEntries:
-    prev = next_index - 1
+def _build_message(state: State, leading: Leading, next_index: int, entries: tuple[Entry, ...]) -> AppendEntries:
+    """Build the message that carries `entries`, the first of which has the index `next_index`."""
+    prev_index = next_index - 1
+    prev_term = state.log.term_at(prev_index)
     term = state.current_term
-    prev_term = state.log.term_at(prev)
-    return AppendEntries(term, state.name, prev, prev_term, entries, state.commit_index, leading.round)
+    return AppendEntries(term, state.name, prev_index, prev_term, entries, state.commit_index, leading.round)
 
 
 # ---------------------------------------------------------------- followers: receiving
 
 
 def append_entries(state: State, source: str, message: AppendEntries) -> None:
-    """AppendEntries, receiver.
+    """Receive AppendEntries: check the term and the log, store the entries, and acknowledge them.
 
     The consistency check compares a single entry, the one before the new ones. That is enough: an entry was itself only
     accepted after one that agreed, so by induction two logs that agree in one entry agree in all before it.
     """
-    is_known = message.term == state.current_term and message.leader_id == state.leader
-    if not is_known and not accept_leader(state, message):
+    is_from_known_leader = message.term == state.current_term and message.leader_id == state.leader
+    if not is_from_known_leader and not accept_leader(state, message):
         _refuse_term(state, source, message)
         return
-    log = state.log
-    prev = message.prev_log_index
     state.heard_at = state.now
     state.effects.append(state.election_timer)
-    prev_term = log.last_term if prev == log.last_index else log.term_at(prev)
+
+    log = state.log
+    prev_index = message.prev_log_index
+    prev_term = log.last_term if prev_index == log.last_index else log.term_at(prev_index)
     # What lies before the snapshot's end is committed, so it agrees with every leader's log.
-    if prev_term != message.prev_log_term and prev >= log.base_index:
-        _refuse(state, source, message)
+    if prev_term != message.prev_log_term and prev_index >= log.base_index:
+        _refuse_mismatch(state, source, message)
         return
-    last = prev
+
+    match_index = prev_index
     if message.entries:
-        last += len(message.entries)
+        match_index += len(message.entries)
         _store(state, message)
-    response = AppendEntriesResponse(state.current_term, True, last, message.round)
-    state.effects.append(Send(source, response))
-    # Entries after `last` may be a former leader's, so this message commits none of them.
-    if message.leader_commit > state.commit_index and last > state.commit_index:
-        _learn_commit_index(state, min(message.leader_commit, last))
+    response = AppendEntriesResponse(state.current_term, True, match_index, message.round)
+    state.effects.append(Send(source, response))  # It follows the write, so it waits for the sync.
+
+    # Entries after `match_index` may be a former leader's, so this message commits none of them.
+    if message.leader_commit > state.commit_index and match_index > state.commit_index:
+        _learn_commit_index(state, min(message.leader_commit, match_index))
 
 
 def install_snapshot(state: State, source: str, message: InstallSnapshot) -> None:
-    """InstallSnapshot, receiver rule 1; `snapshots.py` has the others."""
+    """Receive InstallSnapshot: refuse an old term (receiver rule 1). `snapshots.py` has the other rules."""
     if accept_leader(state, message):
         state.heard_at = state.now
         state.effects.append(state.election_timer)
@@ -187,6 +218,7 @@ def accept_leader(state: State, message: AppendEntries | InstallSnapshot) -> boo
     leader = message.leader_id
     if term < state.current_term:
         return False
+
     if term > state.current_term:
         see_newer_term(state, term, leader)
     elif state.role == "leader":
@@ -194,6 +226,7 @@ def accept_leader(state: State, message: AppendEntries | InstallSnapshot) -> boo
         return False
     elif state.role != "follower":
         become_follower(state, term, rules.LOSE.words(leader=leader, term=term))
+
     if state.leader != leader:
         state.leader = leader
         state.explain(rules.FOLLOW, leader=leader, term=term)
@@ -208,26 +241,31 @@ def _refuse_term(state: State, source: str, message: AppendEntries) -> None:
     """
     term = state.current_term
     state.explain(rules.STALE_TERM, leader=source, old_term=message.term, term=term)
-    state.send(source, AppendEntriesResponse(term, False, 0, 0))
+    state.send(source, AppendEntriesResponse(term, success=False, match_index=0, round=0))
 
 
-def _refuse(state: State, source: str, message: AppendEntries) -> None:
+def _refuse_mismatch(state: State, source: str, message: AppendEntries) -> None:
     """Receiver rule 2: reply false if the log does not have the entry before the new ones.
 
     With `fast_backup` the reply says which term is in the way and where it begins, so that the leader can go back by
     whole terms and not entry by entry (section 5.3, end).
     """
     log = state.log
-    prev = message.prev_log_index
-    ours = log.term_at(prev)
-    rule = rules.CONSISTENCY_CHECK if ours else rules.ENTRIES_MISSING
-    state.explain(rule, leader=source, index=prev, term=message.prev_log_term, old_term=ours, last=log.last_index)
-    conflict = prev
-    if state.settings.fast_backup:
-        conflict = log.first_of_term_at(prev) if ours else log.last_index + 1
+    index = message.prev_log_index
+    our_term = log.term_at(index)  # 0 if the log has no entry there.
+    rule = rules.CONSISTENCY_CHECK if our_term else rules.ENTRIES_MISSING
+    state.explain(rule, leader=source, index=index, term=message.prev_log_term, old_term=our_term, last=log.last_index)
+
+    if not state.settings.fast_backup:
+        conflict_term = 0
+        conflict_index = index
+    elif our_term:
+        conflict_term = our_term
+        conflict_index = log.first_of_term_at(index)
     else:
-        ours = 0
-    response = AppendEntriesResponse(state.current_term, False, prev, message.round, ours, conflict)
+        conflict_term = 0
+        conflict_index = log.last_index + 1
+    response = AppendEntriesResponse(state.current_term, False, index, message.round, conflict_term, conflict_index)
     state.send(source, response)
 
 
@@ -239,23 +277,27 @@ def _store(state: State, message: AppendEntries) -> None:
     """
     log = state.log
     index = message.prev_log_index + 1
+
+    # Skip what the snapshot covers, and then what the log already has.
     skip = 0 if index > log.base_index else log.first_index - index
     while skip < len(message.entries) and log.term_at(index + skip) == message.entries[skip].term:
         skip += 1
     entries = message.entries[skip:]
-    index = index + skip
+    index += skip
     if not entries:
         return
-    before = log.configuration
+
+    old_configuration = log.configuration
     if index <= log.last_index:
         _truncate(state, index, message)
     log.append(entries)
     state.effects.append(Append("log", index, entries))
-    if log.configuration != before:
+    if log.configuration != old_configuration:
         state.explain(rules.ADOPT_CONFIGURATION, configuration=in_words(log.configuration))
 
 
 def _truncate(state: State, index: int, message: AppendEntries) -> None:
+    """Delete the conflicting entry at `index` and all that follow it."""
     log = state.log
     leader = message.leader_id
     if index <= state.commit_index:

@@ -1,5 +1,8 @@
 """What clients and administrators ask of a server: commands, reads, and transfers of leadership.
 
+`client_request` is the entry point. A command goes into the log. A read is served as the setting `reads` says: through
+the log, from the local store, under a lease, or once a quorum has answered a *round* of heartbeats (ReadIndex).
+
 The answers `not_leader` and `refused` mean that the request was not carried out. A command that is in the log is
 answered by the leader that put it there, once it is applied, or not at all: a later leader may still commit it.
 
@@ -21,16 +24,17 @@ from algorithms.replicated.server import Caller, Leadership, Read, Server, Trans
 def client_request(server: Server, source: str, message: ClientRequest) -> None:
     """Put a command into the log and answer it once it is applied; answer a read without the log if possible."""
     request = message.request
-    how = server.settings.reads
-    leading = server.leading
-    caller = Caller(source, request.client_id, request.sequence)
     command = request.command
-    if type(command) is kv.Get and how == "local":
+    caller = Caller(source, request.client_id, request.sequence)
+    read_mode = server.settings.reads
+    leading = server.leading
+
+    if type(command) is kv.Get and read_mode == "local":
         server.explain(rules.LOCAL_READ, key=command.key)
         answer_read(server, Read(caller, command.key))
     elif leading is None or leading.transfer is not None:
         server.turn_away(caller)
-    elif type(command) is kv.Get and how != "log":
+    elif type(command) is kv.Get and read_mode != "log":
         take_read(server, leading, Read(caller, command.key))
     else:
         propose_once(server, leading, caller, request)
@@ -42,15 +46,16 @@ def propose_once(server: Server, leading: Leadership, caller: Caller, request: C
     The session table makes a second copy harmless (section 6.3), but where commands are large and links are thin,
     copies would leave no room for anything else. So a retry only changes where the answer goes.
     """
-    identity = request.client_id, request.sequence
+    identity = (request.client_id, request.sequence)
     index = leading.requests.get(identity)
     if index is None:
-        index = leading.requests[identity] = server.propose(request)
+        index = server.propose(request)
+        leading.requests[identity] = index
     leading.waiting[index] = caller
 
 
 def change_configuration(server: Server, source: str, message: ChangeConfiguration) -> None:
-    """Change the members of the quorum."""
+    """Start a change of the cluster's members, if this server leads and is not handing over."""
     caller = Caller(source, message.client_id, message.sequence)
     if server.leading is None or server.leading.transfer is not None:
         server.turn_away(caller)
@@ -72,7 +77,10 @@ def take_read(server: Server, leading: Leadership, read: Read) -> None:
     if server.commit_index < leading.settled:
         leading.reads.held.append(read)
         server.explain(rules.HELD_READ, key=read.key, index=leading.settled)
-    elif has_lease(server, leading, server.lease_time(server.now, server.wall_offset)):
+        return
+
+    now = server.lease_time(server.now, server.wall_offset)
+    if has_lease(server, leading, now):
         server.explain(rules.LEASE_READ, key=read.key)
         answer_read(server, read)
     else:
@@ -86,14 +94,14 @@ def wait_for_round(server: Server, leading: Leadership, read: Read) -> None:
     """
     waiting = leading.reads.waiting
     waiting.append(Read(read.caller, read.key, leading.round + 1))
-    if len(waiting) == 1:
+    if len(waiting) == 1:  # Otherwise `confirm_reads` begins the next round, when the present one is answered.
         server.explain(rules.READ_INDEX, index=server.commit_index)
         server.begin_round()
         confirm_reads(server, leading)
 
 
 def release_held_reads(server: Server, leading: Leadership) -> None:
-    """The commit index has advanced: if everything earlier leaders committed is applied, reads may proceed."""
+    """Let the held reads proceed, once the commit index covers everything that earlier leaders committed."""
     if leading.reads.held and server.commit_index >= leading.settled:
         held = leading.reads.held
         leading.reads.held = []
@@ -102,19 +110,28 @@ def release_held_reads(server: Server, leading: Leadership) -> None:
 
 
 def confirm_reads(server: Server, leading: Leadership) -> None:
-    """A follower has answered a heartbeat round: answer the reads for which a quorum has done so now.
+    """Answer the reads whose heartbeat round a quorum has answered by now, and renew the lease.
 
     Everything that was committed when such a read arrived is applied, because a leader applies as it commits.
     """
     reads = leading.reads
-    confirmed = server.confirmed_round()
-    while reads.rounds_begun and reads.rounds_begun[0][0] <= confirmed:
-        reads.lease_began = reads.rounds_begun.popleft()[1]
-    answered = False
-    while reads.waiting and reads.waiting[0].round <= confirmed:
-        answered = True
+    confirmed_round = server.confirmed_round()
+
+    # The lease counts from the beginning of the latest confirmed round.
+    while reads.rounds_begun:
+        round_number, began_at = reads.rounds_begun[0]
+        if round_number > confirmed_round:
+            break
+        reads.rounds_begun.popleft()
+        reads.lease_began = began_at
+
+    has_answered = False
+    while reads.waiting and reads.waiting[0].round <= confirmed_round:
+        has_answered = True
         answer_read(server, reads.waiting.popleft())
-    if answered and reads.waiting and reads.waiting[0].round > leading.round:
+
+    # Reads that arrived during the confirmed round need one more.
+    if has_answered and reads.waiting and reads.waiting[0].round > leading.round:
         server.begin_round()
 
 
@@ -129,12 +146,14 @@ def has_lease(server: Server, leading: Leadership, now: int) -> bool:
     settings = server.settings
     if settings.reads != "lease" or began is None or leading.lease_given_up:
         return False
-    return 0 <= now - began < settings.election_timeout_shortest - settings.lease_drift_bound
+    duration = settings.election_timeout_shortest - settings.lease_drift_bound
+    return 0 <= now - began < duration
 
 
 def answer_read(server: Server, read: Read) -> None:
-    """Answer from the store as it is now."""
-    server.reply(read.caller, "ok", server.store.apply(kv.Get(read.key)))
+    """Answer a read from the store as it is now."""
+    value = server.store.apply(kv.Get(read.key))
+    server.reply(read.caller, "ok", value)
 
 
 # ---------------------------------------------------------------- leadership transfer (section 3.10)
@@ -145,10 +164,11 @@ def transfer_leadership(server: Server, source: str, message: TransferLeadership
     caller = Caller(source, message.client_id, message.sequence)
     target = message.target
     leading = server.leading
+
     if leading is None:
         server.turn_away(caller)
     elif leading.transfer is not None and leading.transfer.target == target:
-        leading.transfer.caller = caller
+        leading.transfer.caller = caller  # This transfer is under way already.
     elif target == server.name:
         server.reply(caller, "ok")
     elif reason := server.why_no_transfer(target):
@@ -160,7 +180,10 @@ def transfer_leadership(server: Server, source: str, message: TransferLeadership
 
 
 def hand_over(server: Server, leading: Leadership, target: str) -> None:
-    """The machine that carries this one wants `target` to lead. It asks again if that comes to nothing."""
+    """Begin a transfer to `target` that no client has asked for, unless this is a bad moment.
+
+    The machine that carries this one wants `target` to lead. It asks again if that comes to nothing.
+    """
     if not _why_not_now(server, leading):
         _begin_transfer(server, leading, Transfer(None, target))
 
@@ -170,10 +193,12 @@ def shut_down(server: Server, request_id: int) -> None:
     server.terminating += (request_id,)
     if server.leading is None:
         return
+
     target = server.successor()
     if target is None:
         server.terminate()
         return
+
     server.explain(rules.HAND_OVER_FIRST, target=target)
     hand_over(server, server.leading, target)
     timeout = server.settings.election_timeout_longest
@@ -181,9 +206,12 @@ def shut_down(server: Server, request_id: int) -> None:
 
 
 def _why_not_now(server: Server, leading: Leadership) -> str:
+    """Return the passing reason why no transfer can begin; empty if one can."""
     if leading.transfer is not None:
         return f"leadership is already being transferred to {leading.transfer.target}"
-    return "the configuration is being changed" if server.is_reconfiguring() else ""
+    if server.is_reconfiguring():
+        return "the configuration is being changed"
+    return ""
 
 
 def _begin_transfer(server: Server, leading: Leadership, transfer: Transfer) -> None:
@@ -192,6 +220,7 @@ def _begin_transfer(server: Server, leading: Leadership, transfer: Transfer) -> 
     timeout = server.settings.election_timeout_longest
     server.effects.append(SetTimer("transfer", timeout, timeout))
     server.explain(rules.TRANSFER, target=transfer.target)
+
     server.bring_up_to_date(transfer.target)
     advance_transfer(server, leading)
 
@@ -202,20 +231,28 @@ def advance_transfer(server: Server, leading: Leadership) -> None:
     Its campaign disregards `leader_stickiness`, so from here on a lease proves nothing.
     """
     transfer = leading.transfer
-    message = server.takeover_message(transfer.target) if transfer is not None else None
-    if transfer is None or message is None:
+    if transfer is None:
         return
+    message = server.takeover_message(transfer.target)
+    if message is None:
+        return  # The target has not caught up yet.
+
     if not transfer.told:
         server.explain(rules.TIMEOUT_NOW, target=transfer.target)
-    transfer.told = leading.lease_given_up = True
+    transfer.told = True
+    leading.lease_given_up = True
     server.send(transfer.target, message)
 
 
 def abort_transfer(server: Server) -> None:
-    """The timer `transfer` fired: lead on. The request has failed for certain only if the target was never told."""
+    """Give up a transfer whose timer has fired, and lead on.
+
+    The request has failed for certain only if the target was never told to campaign.
+    """
     leading = server.leading
     if leading is None or leading.transfer is None:
         return
+
     transfer = leading.transfer
     leading.transfer = None
     server.explain(rules.TRANSFER_ABORTED, target=transfer.target)

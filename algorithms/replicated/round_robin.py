@@ -18,11 +18,13 @@ from algorithms.units import SECOND
 
 RECONNECT = "reconnect"
 """The first word of the timers; the second is the server."""
+
+# The pause between two attempts to connect: gRPC's `backoff.DefaultConfig`.
 FIRST_PAUSE = SECOND
 LONGEST_PAUSE = 120 * SECOND
 GROWTH = 1.6
 JITTER = 0.2
-"""Between two attempts to connect: gRPC's `backoff.DefaultConfig`."""
+
 CONNECT_TIMEOUT = 20 * SECOND
 """The least time that an attempt gets: gRPC's `minConnectTimeout`."""
 

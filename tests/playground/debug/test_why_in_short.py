@@ -55,8 +55,8 @@ LEASE_SURVIVES = Mutation(
     source="a test",
     rule=rules.TIMEOUT_NOW,
     target="algorithms.replicated.requests:advance_transfer",
-    old="transfer.told = leading.lease_given_up = True",
-    new="transfer.told = True",
+    old="    leading.lease_given_up = True\n",
+    new="",
     checks=("lemmas",),
 )
 

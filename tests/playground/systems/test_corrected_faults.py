@@ -121,7 +121,7 @@ OLD_BEHAVIOUR = [
     ),
     (
         "raft-follower-votes-during-a-lease",
-        ("algorithms.raft.election:request_vote", " or _why_not_during_a_lease(state, message)", ""),
+        ("algorithms.raft.election:request_vote", "_why_not_during_a_lease(state, message)", "None"),
         "leases-exclusive",
         "n1 serves a read of x",
     ),

@@ -39,7 +39,7 @@ FOUND_ELSEWHERE = (
         source="RedisLabs/redisraft #23",
         rule=shared.FIND_LEADER,
         target="algorithms.replicated.client:LogClient._give_up",
-        old=" if self._surely_not_done(request) and not may_follow else Unknown(reason)",
+        old=" if has_failed else Unknown(reason)",
         new="",
         checks=("linearizable",),
     ),
