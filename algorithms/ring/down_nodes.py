@@ -12,9 +12,10 @@ from algorithms.ring.messages import ClientPing
 
 TIMER = "ping"
 """The first word of the timers; the second is the node."""
+
+# The pause between two pings (us). A driver waits far longer, but the other hosts also tell it when one is back.
 FIRST_PAUSE = 200_000
 LONGEST_PAUSE = 1_600_000
-"""Between two pings (us). A driver waits far longer, but the other hosts also tell it when one is back."""
 
 
 class DownNodes:

@@ -68,10 +68,10 @@ class StartRepair(Record, frozen=True):
     """Compare your keys with all their other replicas."""
 
 
+# Cassandra's errors. The `reason` of a response begins with one of them and a colon, if one applies.
 UNAVAILABLE = "UnavailableException"
 READ_TIMEOUT = "ReadTimeoutException"
 WRITE_TIMEOUT = "WriteTimeoutException"
-"""Cassandra's errors. The `reason` of a response begins with one of them and a colon, if one applies."""
 OVERLOADED = "OverloadedException"
 
 

@@ -1,5 +1,9 @@
 """Range transfer: a node fetches the ranges that it will own before it owns them (Dynamo 4.9).
 
+A *unit* is one range that this node gains, with its present owners. `ring_changed` lists the units of a new epoch, and
+`resume` fetches them, each by an anti-entropy exchange. When the node holds them all, it reports to the *settlers*, the
+members that will propose the end of the move. N is the number of a key's replicas, and W that of a write quorum.
+
 Each range is fetched from the owner whose place the node takes. So a write that is on W owners stays on W owners, with
 the new one in place of the old one, and every read quorum still finds it. Fetched from another owner, the node would
 lack the writes that this one has missed, and these would be left with W - 1 copies.
@@ -13,6 +17,7 @@ the missing owner alone. The node remembers that owner as *unheard*, does not an
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from itertools import islice
 
 from algorithms.ring import anti_entropy, rules
@@ -29,7 +34,10 @@ SETTLERS = 3
 
 
 class Taking:
-    """The purpose of fetching one unit from one of its owners."""
+    """Handles the outcome of an exchange that fetches one unit from one of its owners (an `exchange.Purpose`).
+
+    `place` is the unit's index in `Moving.units`, and `rate` the limit in bytes a second, or 0 for none.
+    """
 
     __slots__ = ("epoch", "owner", "place", "rate")
     pull = True
@@ -41,24 +49,25 @@ class Taking:
         self.rate = rate
 
     def took(self, state: State, keys: int, size: int) -> None:
-        """Count the keys."""
+        """Count the keys and bytes that have arrived."""
         state.bytes_taken += size
         if state.moving is not None:
             state.moving.keys += keys
             state.moving.bytes += size
 
     def done(self, state: State, exchange: Exchange[State]) -> None:
-        """All keys of this owner in the range are here."""
+        """Record that all of this owner's keys in the range have arrived, and go on with the transfer."""
         moving = state.moving
         if moving is None or moving.epoch != self.epoch:
             return
+
         del moving.under_way[self.owner]
         moving.silent.pop(self.owner, None)
         moving.taken_from[self.place][self.owner] = tuple(exchange.unheard)
         resume(state)
 
     def failed(self, state: State, exchange: Exchange[State], reason: str) -> None:
-        """Try again later, perhaps with another owner."""
+        """Mark the owner as silent. The timer tries again later, perhaps with another owner."""
         moving = state.moving
         if moving is not None and moving.epoch == self.epoch:
             moving.under_way.pop(self.owner, None)
@@ -69,38 +78,52 @@ class Taking:
 
 
 def gainers(state: State) -> tuple[str, ...]:
-    """The nodes that gain ranges in this epoch."""
-    return tuple(gains(state.ring.members, state.ring.coming, state.settings)) if state.ring.coming else ()
+    """Return the nodes that gain ranges in this epoch."""
+    if not state.ring.coming:
+        return ()
+    units_by_node = gains(state.ring.members, state.ring.coming, state.settings)
+    return tuple(units_by_node)
 
 
 def settlers(state: State) -> tuple[str, ...]:
-    """The nodes that wait for the end of the move: the first few members that seem to be alive, and the proposer."""
-    alive = filter(state.is_alive, state.ring.names)
-    return tuple(dict.fromkeys((*islice(alive, SETTLERS), state.ring.proposer)))
+    """Return the nodes that wait for the end of the move: the first few members that seem alive, and the proposer."""
+    alive_members = filter(state.is_alive, state.ring.names)
+    first_alive = tuple(islice(alive_members, SETTLERS))
+    if state.ring.proposer in first_alive:
+        return first_alive
+    return (*first_alive, state.ring.proposer)
 
 
 # ---------------------------------------------------------------- taking over
 
 
 def ring_changed(state: State, saved: MovingSaved | None = None) -> None:
-    """Start to fetch the ranges that this node gains in the new epoch. After a restart, `saved` is the progress so
-    far."""
+    """Start to fetch the ranges that this node gains in the new epoch.
+
+    After a restart, `saved` is the progress so far.
+    """
+    # Of the previous move, only the unheard owners of ranges that this node now owns still matter.
     if state.moving is not None:
-        own = (each for each in state.moving.unheard if _owns(state, each.span))
-        _set_unheard(state, tuple(dict.fromkeys((*state.unheard, *own))))
+        still_unheard = [unheard for unheard in state.moving.unheard if _owns(state, unheard.span)]
+        _set_unheard(state, _merged(state.unheard, still_unheard))
     _drop_departed(state)
     state.moving = None
     state.cancel_timer("moving")
+
     if not state.ring.coming:
         return
-    units = gains(state.ring.members, state.ring.coming, state.settings).get(state.name, ())
+    units_by_node = gains(state.ring.members, state.ring.coming, state.settings)
+    units = units_by_node.get(state.name)
     if not units:
         return
+
     state.moving = Moving(state.ring.epoch, units)
     if saved is not None and saved.epoch == state.ring.epoch:
         state.moving.load(saved)
-    held = sum(state.moving.held)
-    state.explain(rules.RESUME_TRANSFER if held else rules.TRANSFER, count=len(units), held=held)
+
+    held_count = sum(state.moving.held)
+    rule = rules.RESUME_TRANSFER if held_count else rules.TRANSFER
+    state.explain(rule, count=len(units), held=held_count)
     resume(state)
 
 
@@ -109,10 +132,12 @@ def resume(state: State) -> None:
     moving = state.moving
     if moving is None:
         return
+
     _mark_held(state, moving)
     if moving.done:
         _report(state, moving)
         return
+
     for place, unit in enumerate(moving.units):
         if len(moving.under_way) >= SOURCES:
             break
@@ -122,32 +147,48 @@ def resume(state: State) -> None:
 
 
 def _mark_held(state: State, moving: Moving) -> None:
-    """Find the units that are complete. Besides an answer, an owner's silence can complete one."""
-    new = [place for place, held in enumerate(moving.held) if not held and _is_complete(state, moving, place)]
-    for place in new:
+    """Mark the units that have become complete, and save the progress. An owner's silence can complete one, too."""
+    completed = [place for place, held in enumerate(moving.held) if not held and _is_complete(state, moving, place)]
+    for place in completed:
         moving.held[place] = True
         moving.unheard += _unheard_of(state, moving.units[place], moving.taken_from[place])
-    if new:
+    if completed:
         state.save("moving", moving.saved())
 
 
 def _fetch(state: State, moving: Moving, place: int, unit: Unit) -> None:
-    """Fetch from the leaving owner if it answers, or else from the next one that does; silent owners come last."""
-    able = [owner for owner in unit.owners if owner not in moving.taken_from[place] and state.is_alive(owner)]
-    if _answers(state, moving, unit.loser):
-        able = [unit.loser]
-    for owner in sorted(able, key=lambda owner: owner in moving.silent):
+    """Start to fetch a unit from the first of its possible sources that is not busy with another."""
+    for owner in _sources_of(state, moving, place, unit):
         if owner not in moving.under_way:
             moving.under_way[owner] = place
-            rate = max(1, state.settings.transfer_rate // SOURCES) if state.settings.transfer_rate else 0
-            anti_entropy.begin(state, owner, unit.span, Taking(place, owner, moving.epoch, rate))
+            purpose = Taking(place, owner, moving.epoch, _rate_per_source(state))
+            anti_entropy.begin(state, owner, unit.span, purpose)
             return
+
+    # With gossip, a node gives up a range whose owners are all down. Otherwise it waits for them.
     if state.settings.membership == "gossip" and not any(state.is_alive(owner) for owner in unit.owners):
         state.explain(rules.LOST_RANGE, owners=tuple(unit.owners))
         moving.held[place] = True
 
 
-def _answers(state: State, moving: Moving, owner: str) -> bool:
+def _sources_of(state: State, moving: Moving, place: int, unit: Unit) -> list[str]:
+    """List the owners to fetch a unit from: the leaving one if it answers, or else the others, silent ones last."""
+    if _is_responsive(state, moving, unit.loser):
+        return [unit.loser]
+    taken_from = moving.taken_from[place]
+    remaining = [owner for owner in unit.owners if owner not in taken_from and state.is_alive(owner)]
+    return sorted(remaining, key=lambda owner: owner in moving.silent)
+
+
+def _rate_per_source(state: State) -> int:
+    """Share the transfer rate among the sources, in bytes a second. 0 means no limit."""
+    if not state.settings.transfer_rate:
+        return 0
+    return max(1, state.settings.transfer_rate // SOURCES)
+
+
+def _is_responsive(state: State, moving: Moving, owner: str) -> bool:
+    """Whether there is such an owner, and it seems alive and has answered the last fetch."""
     return bool(owner) and state.is_alive(owner) and owner not in moving.silent
 
 
@@ -157,14 +198,20 @@ def _is_complete(state: State, moving: Moving, place: int) -> bool:
     With W = 1 that would be all owners, the silent one included; then all others are enough.
     """
     unit = moving.units[place]
-    if unit.loser in moving.taken_from[place] or _answers(state, moving, unit.loser):
-        return unit.loser in moving.taken_from[place]
+    taken_from = moving.taken_from[place]
+    if unit.loser in taken_from:
+        return True
+    if _is_responsive(state, moving, unit.loser):
+        return False
+
     enough = 1 if state.settings.membership == "gossip" else len(unit.owners) - state.settings.w + 1
-    others = len(unit.owners) - bool(unit.loser)
-    return len(moving.taken_from[place]) >= max(1, min(enough, others))
+    other_owners = len(unit.owners) - 1 if unit.loser else len(unit.owners)
+    needed = max(1, min(enough, other_owners))
+    return len(taken_from) >= needed
 
 
 def _owns(state: State, span: Span) -> bool:
+    """Whether this node is one of the span's N owners in the present table."""
     return state.name in owners_at(state.hash_ring, span.last, state.settings.n)
 
 
@@ -179,7 +226,7 @@ def _report(state: State, moving: Moving) -> None:
 
 
 class Hearing:
-    """The purpose of fetching the writes that a former owner may have alone."""
+    """Handles the outcome of an exchange that fetches what an unheard owner may have alone (an `exchange.Purpose`)."""
 
     pull = True
 
@@ -188,29 +235,36 @@ class Hearing:
         self.rate = rate
 
     def took(self, state: State, keys: int, size: int) -> None:
-        """Count the bytes."""
+        """Count the bytes that have arrived."""
         state.bytes_taken += size
 
     def done(self, state: State, exchange: Exchange[State]) -> None:
-        """Everything that this owner had is here. Owners that it has not heard itself are now unheard here, too.
+        """Stop waiting for this owner, and wait instead for the owners that it has not heard itself.
 
         This node is not one of them, whatever the peer says: two nodes would wait for each other for ever.
         """
-        span = self.unheard.span
-        narrowest = self.unheard.narrowest
-        more = (Unheard(owner, span, narrowest) for owner in exchange.unheard if owner != state.name)
-        others = (each for each in state.unheard if each != self.unheard)
-        _set_unheard(state, tuple(dict.fromkeys((*others, *more))))
+        heard = self.unheard
+        remaining = [unheard for unheard in state.unheard if unheard != heard]
+        inherited = [Unheard(owner, heard.span, heard.narrowest) for owner in exchange.unheard if owner != state.name]
+        _set_unheard(state, _merged(remaining, inherited))
         _fetch_unheard(state)
 
     def failed(self, state: State, exchange: Exchange[State], reason: str) -> None:
-        """The timer tries again."""
+        """Do nothing, because the timer `unheard` tries again."""
 
 
 def _unheard_of(state: State, unit: Unit, taken_from: dict[str, Owners]) -> tuple[Unheard, ...]:
-    """The owners that may have more of a complete unit: the leaving one, or those that it had not heard itself."""
-    owners = taken_from.get(unit.loser, (unit.loser,) if unit.loser else ())
-    return tuple(Unheard(owner, unit.span, max(2, state.settings.w)) for owner in owners if owner != state.name)
+    """Return the owners that may have more of a complete unit: the leaving one, or those it had not heard itself."""
+    if unit.loser in taken_from:
+        owners = taken_from[unit.loser]
+    elif unit.loser:
+        owners = (unit.loser,)
+    else:
+        return ()
+
+    # A write with a single copy may be on an unheard owner alone, even if W is 1.
+    narrowest = max(2, state.settings.w)
+    return tuple(Unheard(owner, unit.span, narrowest) for owner in owners if owner != state.name)
 
 
 def keep_unheard(state: State) -> None:
@@ -218,15 +272,21 @@ def keep_unheard(state: State) -> None:
 
     A boot ignores the move of an earlier epoch, so a power loss between the two writes must not leave the table alone.
     """
-    waited_for = state.moving.unheard if state.moving else ()
-    own = (each for each in waited_for if each.owner in state.everyone and _owns(state, each.span))
-    ranges = tuple(dict.fromkeys((*state.unheard, *own)))
+    of_move = state.moving.unheard if state.moving else ()
+    still_unheard = [unheard for unheard in of_move if unheard.owner in state.everyone and _owns(state, unheard.span)]
+    ranges = _merged(state.unheard, still_unheard)
     if ranges != state.unheard:
         # After a crash, the new table alone would not say which former owners have yet to hand over their keys.
         _set_unheard(state, ranges)
 
 
+def _merged(first: Sequence[Unheard], second: Sequence[Unheard]) -> tuple[Unheard, ...]:
+    """Join two lists in their order, without duplicates."""
+    return tuple(dict.fromkeys((*first, *second)))
+
+
 def _set_unheard(state: State, ranges: tuple[Unheard, ...]) -> None:
+    """Replace the list of unheard owners, and save it if it has changed."""
     if ranges == state.unheard:
         return
     if not ranges:
@@ -237,8 +297,11 @@ def _set_unheard(state: State, ranges: tuple[Unheard, ...]) -> None:
 
 def _drop_departed(state: State) -> None:
     """Stop waiting for nodes that have left the ring: what only they had is lost unless they come back."""
-    owns = state.name in state.everyone
-    _set_unheard(state, tuple(each for each in state.unheard if owns and each.owner in state.everyone))
+    if state.name in state.everyone:
+        remaining = tuple(unheard for unheard in state.unheard if unheard.owner in state.everyone)
+    else:
+        remaining = ()  # This node has left the ring itself.
+    _set_unheard(state, remaining)
     _set_unheard_timer(state)
 
 
@@ -248,18 +311,19 @@ def _set_unheard_timer(state: State) -> None:
 
 
 def retry_unheard(state: State) -> None:
-    """The timer `unheard` ran out."""
+    """Ask the unheard owners again, when the timer `unheard` has run out."""
     _set_unheard_timer(state)
     _fetch_unheard(state)
 
 
 def _fetch_unheard(state: State) -> None:
     """Fetch the next range from each unheard owner that seems to be alive."""
-    busy = [each.peer for each in state.exchanges.values() if isinstance(each.purpose, Hearing)]
+    busy_owners = [exchange.peer for exchange in state.exchanges.values() if isinstance(exchange.purpose, Hearing)]
     for unheard in state.unheard:
-        if unheard.owner not in busy and state.is_alive(unheard.owner):
-            busy.append(unheard.owner)
-            anti_entropy.begin(state, unheard.owner, unheard.span, Hearing(unheard, state.settings.transfer_rate))
+        if unheard.owner not in busy_owners and state.is_alive(unheard.owner):
+            busy_owners.append(unheard.owner)
+            purpose = Hearing(unheard, state.settings.transfer_rate)
+            anti_entropy.begin(state, unheard.owner, unheard.span, purpose)
 
 
 def may_answer(state: State, key: str, narrowest: int) -> bool:
@@ -267,8 +331,11 @@ def may_answer(state: State, key: str, narrowest: int) -> bool:
 
     The ranges that it is still taking over count as well: a coordinator may know of the next epoch already.
     """
-    unheard = (*state.unheard, *state.moving.unheard) if state.moving else state.unheard
-    if not unheard:
+    ranges = state.unheard
+    if state.moving is not None:
+        ranges += state.moving.unheard
+    if not ranges:
         return True
+
     position = state.storage.position(key)
-    return not any(narrowest < each.narrowest and each.span.has(position) for each in unheard)
+    return not any(narrowest < unheard.narrowest and unheard.span.has(position) for unheard in ranges)

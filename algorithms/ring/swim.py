@@ -1,10 +1,15 @@
-"""SWIM finds out which nodes are alive (Das, Gupta and Motivala, "SWIM: Scalable Weakly-consistent Infection-style
-Process Group Membership Protocol", DSN 2002).
+"""Failure detection: SWIM finds out which nodes are alive.
+
+Section numbers refer to Das, Gupta and Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group
+Membership Protocol", DSN 2002.
 
 In each period a node pings one other. If no answer comes, it asks a few helpers to ping the same node, in case only the
 direct link is broken. If that fails too, the node is *suspected*, and the suspicion travels with the next pings and
 acknowledgements. The suspected node refutes it by raising its incarnation number; if it does not, it counts as dead.
 A healthy node that is merely slow thus gets a chance to object, and the load on each node does not grow with the ring.
+
+A probe runs through `probe`, `probe_indirectly`, `probe_failed` and `suspicion_timed_out`, unless `ack` ends it. *News*
+are the statuses of nodes that ride along on these messages, and `learn` decides which of them to believe.
 
 Here SWIM says only who is alive. The ring's table says who is a member: a dead node still owns its ranges, and others
 stand in for it. Dead nodes are probed like all others, so that the sides of a partition find each other again.
@@ -23,14 +28,22 @@ from algorithms.ring.state import State
 from algorithms.ring.table import names_of
 
 SEVERITY = {ALIVE: 0, SUSPECTED: 1, DEAD: 2}
+"""Of two statuses with the same incarnation number, the more severe one wins."""
 RULES = {ALIVE: rules.ALIVE, SUSPECTED: rules.SUSPECTED, DEAD: rules.DEAD}
+"""By status: the rule that explains it, if this node has found it out itself."""
 RUMOURS = {ALIVE: rules.ALIVE, SUSPECTED: rules.SUSPECTED_BY_RUMOUR, DEAD: rules.DEAD_BY_RUMOUR}
+"""By status: the rule that explains it, if it came as news."""
 MAX_NEWS = 6
 """The most news that one message carries."""
+RETRANSMIT_FACTOR = 3
+"""In a ring of n members, a node passes each piece of news on about this many times log2(n) (4.1)."""
 
 
 def start(state: State, life: int) -> None:
-    """Begin to probe. The life's number is its first incarnation, higher than the first one of any earlier life."""
+    """Begin to probe, and announce that this node is alive.
+
+    `life` counts the node's boots. It is the first incarnation number, higher than the first of any earlier boot.
+    """
     state.membership.incarnation = life
     state.membership.news.publish(Status(state.name, ALIVE, life))
     state.set_timer("probe", 0, state.settings.probe_interval)
@@ -45,6 +58,7 @@ def probe(state: State) -> None:
     target = _next_target(state)
     if target is None:
         return
+
     sequence = _next_sequence(state)
     state.membership.probes[sequence] = target
     state.send_at_once(target, _ping(state, sequence, target))
@@ -53,32 +67,39 @@ def probe(state: State) -> None:
 
 def echo(state: State, target: str) -> None:
     """Ping a node out of turn. Nothing follows if it does not answer."""
-    state.send_at_once(target, _ping(state, _next_sequence(state), target))
+    sequence = _next_sequence(state)
+    state.send_at_once(target, _ping(state, sequence, target))
 
 
 def probe_indirectly(state: State, sequence: int) -> None:
-    """The target has not answered: ask helpers to ping it."""
+    """Ask helpers to ping a target that has not answered the direct ping."""
     target = state.membership.probes.get(sequence)
     if target is None:
         return
     state.membership.unreachable[target] = None
-    others = [name for name in _shuffled(state, sequence) if name != target and state.is_alive(name)]
-    for helper in others[: state.settings.indirect_probes]:
+
+    candidates = [name for name in _shuffled(state, sequence) if name != target and state.is_alive(name)]
+    for helper in candidates[: state.settings.indirect_probes]:
         state.send_at_once(helper, PingRequest(sequence, target, _news_for(state, helper)))
+    # The way through a helper takes two round trips.
     state.set_timer(f"probe-failed {sequence}", 2 * state.settings.probe_timeout)
 
 
 def probe_failed(state: State, sequence: int) -> None:
-    """No helper had an answer either: suspect the target (4.2)."""
+    """Suspect a target that has not answered any helper either (4.2)."""
     target = state.membership.probes.pop(sequence, None)
-    if target is not None and state.membership.status(target) == ALIVE:
-        known = state.membership.standing.get(target)
-        learn(state, Status(target, SUSPECTED, known.incarnation if known else 0))
+    if target is None or state.membership.status(target) != ALIVE:
+        return
+
+    known = state.membership.standing.get(target)
+    incarnation = known.incarnation if known else 0
+    learn(state, Status(target, SUSPECTED, incarnation))
 
 
 def ping(state: State, source: str, message: Ping) -> None:
     """Acknowledge a ping. It also proves that its sender is alive."""
-    _take_along(state, source, message.epoch, message.proposer, message.news)
+    _take_gossip(state, source, message.epoch, message.proposer, message.news)
+
     # Nobody probes an evicted node, so only this answer can tell it that it counts as dead. If it never refuted that,
     # the members would keep passing the news to each other, and would not let it join again.
     if source not in names_of(state.ring.evicted) and state.believes(source, ALIVE):
@@ -92,6 +113,7 @@ def ping_request(state: State, source: str, message: PingRequest) -> None:
     if message.target == state.name:
         state.send_at_once(source, _ack(state, message.sequence, state.name, source))
         return
+
     sequence = _next_sequence(state)
     state.membership.asked_for[sequence] = (message.target, source, message.sequence)
     state.send_at_once(message.target, _ping(state, sequence, message.target))
@@ -99,26 +121,32 @@ def ping_request(state: State, source: str, message: PingRequest) -> None:
 
 
 def forget_request(state: State, sequence: int) -> None:
-    """The node pinged for another has not answered. The other's own timer notices that."""
+    """Drop a ping on behalf of another node that got no answer. That node's own timer notices the silence."""
     state.membership.asked_for.pop(sequence, None)
 
 
 def ack(state: State, source: str, message: Ack) -> None:
-    """The node is alive. Pass the acknowledgement on if another node asked for it."""
-    _take_along(state, source, message.epoch, message.proposer, message.news)
-    if source == message.node or state.believes(message.node, ALIVE):
-        _seen_alive(state, message.node)
-    if source == message.node:
-        _reached(state, source)
-    target, asker, theirs = state.membership.asked_for.get(message.sequence, ("", "", 0))
-    if target == message.node:
-        del state.membership.asked_for[message.sequence]
-        state.cancel_timer(f"probe-asked {message.sequence}")
-        state.send_at_once(asker, _ack(state, theirs, message.node, asker))
-    elif state.membership.probes.get(message.sequence) == message.node:
-        del state.membership.probes[message.sequence]
-        state.cancel_timer(f"probe-silent {message.sequence}")
-        state.cancel_timer(f"probe-failed {message.sequence}")
+    """Take an acknowledgement as a sign of life. It ends this node's probe, or goes on to the node that asked."""
+    membership = state.membership
+    node = message.node
+    sequence = message.sequence
+    _take_gossip(state, source, message.epoch, message.proposer, message.news)
+
+    if source == node:
+        _seen_alive(state, node)
+        _reached(state, node)
+    elif state.believes(node, ALIVE):  # A helper has passed it on.
+        _seen_alive(state, node)
+
+    target, asker, askers_sequence = membership.asked_for.get(sequence, ("", "", 0))
+    if target == node:
+        del membership.asked_for[sequence]
+        state.cancel_timer(f"probe-asked {sequence}")
+        state.send_at_once(asker, _ack(state, askers_sequence, node, asker))
+    elif membership.probes.get(sequence) == node:
+        del membership.probes[sequence]
+        state.cancel_timer(f"probe-silent {sequence}")
+        state.cancel_timer(f"probe-failed {sequence}")
 
 
 # ---------------------------------------------------------------- news: 4.1 and 4.2
@@ -129,47 +157,69 @@ def learn(state: State, status: Status, is_rumour: bool = False) -> None:
     if status.node == state.name:
         _refute(state, status)
         return
+
     known = state.membership.standing.get(status.node)
-    if known is None or (status.incarnation, SEVERITY[status.status]) > (known.incarnation, SEVERITY[known.status]):
+    if known is None:
+        overrides = True
+    elif status.incarnation == known.incarnation:
+        overrides = SEVERITY[status.status] > SEVERITY[known.status]
+    else:
+        overrides = status.incarnation > known.incarnation
+
+    if overrides:
         _believe(state, status, is_rumour)
 
 
 def suspicion_timed_out(state: State, node: str) -> None:
-    """The node has not refuted the suspicion: it counts as dead until it answers again."""
+    """Declare a node dead that has not refuted its suspicion. It counts as dead until it answers again."""
     known = state.membership.standing.get(node)
     if known is not None and known.status == SUSPECTED:
         _believe(state, Status(node, DEAD, known.incarnation))
 
 
 def _believe(state: State, status: Status, is_rumour: bool = False) -> None:
-    before = state.membership.status(status.node)
+    """Record another node's status, pass it on as news, and start or stop the timer of its suspicion."""
+    old_status = state.membership.status(status.node)
     state.membership.believe(status)
     state.membership.news.publish(status)
+
     if status.status == SUSPECTED:
         state.set_timer(f"suspicion {status.node}", state.settings.suspicion_time)
-    elif before == SUSPECTED:
+    elif old_status == SUSPECTED:
         state.cancel_timer(f"suspicion {status.node}")
-    if status.status != before:
-        _explain_status(state, before, status, is_rumour)
+
+    if status.status != old_status:
+        _explain_status(state, old_status, status, is_rumour)
 
 
-def _explain_status(state: State, before: str, status: Status, is_rumour: bool = False) -> None:
-    is_back = before == DEAD and status.status == ALIVE
-    rule = (RUMOURS if is_rumour else RULES)[status.status]
-    state.explain(rules.ALIVE_AGAIN if is_back else rule, peer=status.node)
+def _explain_status(state: State, old_status: str, status: Status, is_rumour: bool = False) -> None:
+    """Note that a node's status has changed, and how this node knows."""
+    if old_status == DEAD and status.status == ALIVE:
+        rule = rules.ALIVE_AGAIN
+    elif is_rumour:
+        rule = RUMOURS[status.status]
+    else:
+        rule = RULES[status.status]
+    state.explain(rule, peer=status.node)
 
 
 def _refute(state: State, status: Status) -> None:
-    """Raise the own incarnation above that of the suspicion, and publish it."""
-    members = state.membership
-    if status.status != ALIVE:
-        members.incarnation = max(members.incarnation, status.incarnation + 1)
-        if members.news.about.get(state.name) != Status(state.name, ALIVE, members.incarnation):
-            state.membership.news.publish(Status(state.name, ALIVE, members.incarnation))
+    """Contradict news that this node is suspected or dead, by publishing a higher incarnation number (4.2)."""
+    if status.status == ALIVE:
+        return
+
+    membership = state.membership
+    membership.incarnation = max(membership.incarnation, status.incarnation + 1)
+    refutation = Status(state.name, ALIVE, membership.incarnation)
+    if membership.news.about.get(state.name) != refutation:
+        membership.news.publish(refutation)
 
 
 def _seen_alive(state: State, node: str) -> None:
-    """The node has answered, which overrides any news. It is not published: only the node itself may refute."""
+    """Count a node that has answered as alive, whatever the news say.
+
+    This is not published: only the node itself may refute a suspicion.
+    """
     known = state.membership.standing.get(node)
     if known is not None and known.status != ALIVE:
         state.membership.believe(Status(node, ALIVE, known.incarnation))
@@ -179,7 +229,7 @@ def _seen_alive(state: State, node: str) -> None:
 
 
 def _reached(state: State, node: str) -> None:
-    """The link to the node works in both directions. If it did not before, what waits for the node is due."""
+    """Record that the link to the node works both ways. If it did not before, the data that waits for it is due."""
     if node in state.membership.unreachable:
         del state.membership.unreachable[node]
         for parcels in (state.hints.parcels, state.handover.parcels):
@@ -188,16 +238,23 @@ def _reached(state: State, node: str) -> None:
 
 
 def _news_for(state: State, target: str) -> tuple[Status, ...]:
-    """The news that was sent least often, and any suspicion of `target`, so that it can refute it (4.1)."""
-    members = state.membership
-    found = members.news.take(MAX_NEWS, 3 * len(state.ring.members).bit_length()) if members.news.about else []
-    own = members.standing.get(target)
-    if own is not None and own.status != ALIVE and own not in found:
-        found.append(own)
-    return tuple(found)
+    """Pick the news for a message: what was sent least often, and any suspicion of `target` (4.1)."""
+    membership = state.membership
+    if membership.news.about:
+        retransmissions = RETRANSMIT_FACTOR * len(state.ring.members).bit_length()
+        news = membership.news.take(MAX_NEWS, retransmissions)
+    else:
+        news = []
+
+    # The target can only refute what it hears of.
+    about_target = membership.standing.get(target)
+    if about_target is not None and about_target.status != ALIVE and about_target not in news:
+        news.append(about_target)
+    return tuple(news)
 
 
 def _learn_all(state: State, news: tuple[Status, ...]) -> None:
+    """Learn the news that a message has carried."""
     standing = state.membership.standing
     for status in news:
         # Nearly all news has been heard before.
@@ -208,9 +265,10 @@ def _learn_all(state: State, news: tuple[Status, ...]) -> None:
 # ---------------------------------------------------------------- the ring's epoch travels along
 
 
-def _take_along(state: State, source: str, epoch: int, proposer: str, news: tuple[Status, ...]) -> None:
-    """Take the news; of two nodes with different tables, the one with the newer sends it to the other."""
+def _take_gossip(state: State, source: str, epoch: int, proposer: str, news: tuple[Status, ...]) -> None:
+    """Learn a message's news, and compare tables: the node with the newer one sends it to the other."""
     _learn_all(state, news)
+
     theirs = (epoch, proposer)
     ours = (state.ring.epoch, state.ring.proposer)
     if theirs < ours:
@@ -220,10 +278,12 @@ def _take_along(state: State, source: str, epoch: int, proposer: str, news: tupl
 
 
 def _ping(state: State, sequence: int, target: str) -> Ping:
+    """Build a ping for `target`, with this node's epoch and news."""
     return Ping(sequence, state.ring.epoch, state.ring.proposer, _news_for(state, target))
 
 
 def _ack(state: State, sequence: int, node: str, target: str) -> Ack:
+    """Build the acknowledgement that tells `target` that `node` has answered."""
     return Ack(sequence, node, state.ring.epoch, state.ring.proposer, _news_for(state, target))
 
 
@@ -236,23 +296,26 @@ def _next_sequence(state: State) -> int:
 
 
 def _next_target(state: State) -> str | None:
-    """The next node of the round. Each round probes every node once, which bounds the time to detect a failure."""
-    members = state.membership
-    while members.order:
-        target = members.order.pop()
-        if target in state.everyone:
+    """Take the next node to probe. Each round probes every node once, which bounds the time to detect a failure."""
+    membership = state.membership
+    while membership.order:
+        target = membership.order.pop()
+        if target in state.everyone:  # It may have left the ring since the round began.
             return target
-    members.round += 1
-    members.order = _shuffled(state, members.round)
-    return members.order.pop() if members.order else None
+
+    membership.round += 1
+    membership.order = _shuffled(state, membership.round)
+    return membership.order.pop() if membership.order else None
 
 
 def _shuffled(state: State, salt: int) -> list[str]:
-    start = blake2b(f"{state.name}:{salt}:".encode(), digest_size=8)
+    """List the other nodes in an order that looks random, and depends only on this node's name and `salt`."""
+    prefix_hash = blake2b(f"{state.name}:{salt}:".encode(), digest_size=8)
 
-    def place(name: str) -> bytes:
-        hashed = start.copy()  # That takes half as long as making a new one.
-        hashed.update(name.encode())
-        return hashed.digest()
+    def hash_of(name: str) -> bytes:
+        name_hash = prefix_hash.copy()  # That takes half as long as making a new one.
+        name_hash.update(name.encode())
+        return name_hash.digest()
 
-    return sorted((name for name in state.everyone if name != state.name), key=place)
+    others = [name for name in state.everyone if name != state.name]
+    return sorted(others, key=hash_of)
