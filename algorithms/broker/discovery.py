@@ -82,17 +82,23 @@ def describe_cluster(state: State, source: str, request: DescribeClusterRequest 
     if not _knows_cluster(state):
         state.send(source, DescribeClusterResponse(*header, Error.BROKER_NOT_AVAILABLE))
         return
+
+    topics = tuple(_topic(state, topic) for topic in image.topics)
+    moving = tuple(partition for partition in image.partitions.values() if partition.adding or partition.removing)
+    topic_defaults = [getattr(settings, name) for name in TopicConfig.__struct_fields__]
     names = (*DESCRIBED, *OF_GROUPS) if isinstance(request, DescribeSettingsRequest) else DESCRIBED
+    described_settings = tuple((name, getattr(settings, name)) for name in names)
+
     response = DescribeClusterResponse(
         *header,
         brokers=_unfenced(state),
         controller=state.controller,
-        topics=tuple(_topic(state, topic) for topic in image.topics),
+        topics=topics,
         registered=tuple(image.brokers.values()),
         configured=tuple(image.topics.values()),
-        moving=tuple(each for each in image.partitions.values() if each.adding or each.removing),
-        defaults=TopicConfig(*(getattr(settings, name) for name in TopicConfig.__struct_fields__)),
-        settings=tuple((name, getattr(settings, name)) for name in names),
+        moving=moving,
+        defaults=TopicConfig(*topic_defaults),
+        settings=described_settings,
         broker_configs=tuple(image.broker_configs.values()),
     )
     state.send(source, response)

@@ -6,9 +6,9 @@ from algorithms.broker.messages import BrokerHeartbeatRequest, BrokerRegistratio
 from algorithms.broker.quorum import announce_commit
 from algorithms.broker.state import Lifecycle, State
 
+# How soon Kafka's BrokerLifecycleManager sends the next heartbeat in these two cases (us).
 WHILE_CATCHING_UP = 10_000
 AFTER_ASKING_TO_STOP = 50_000
-"""How soon Kafka's BrokerLifecycleManager sends the next heartbeat in these two cases (us)."""
 
 
 class ExactLifecycle(Lifecycle):

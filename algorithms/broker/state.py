@@ -126,13 +126,22 @@ class State(Explaining):
         self.is_broker = name not in nodes or name in settings.brokers(nodes)
         """If not, it is only a controller: it never registers, so no partition is placed on it."""
         self._complete = complete
+
         self.image = Image()
         self.quorum = metadata_quorum(name, nodes, settings, self.image)
         assert isinstance(self.quorum.machine, RaftMachine)
         self.raft: RaftState = self.quorum.machine.state
         self.active = Controller()
         self.lifecycle = Lifecycle()
-        # This life, as the controller knows it.
+
+        self._init_registration()
+        self._init_partitions()
+        self._init_coordinators()
+        self._init_controller_requests()
+        self._init_turn()
+
+    def _init_registration(self) -> None:
+        """Set up what the controller knows of this life, from its registration to its shutdown."""
         self.incarnation = 0
         self.client_id = ""
         self.broker_epoch = -1
@@ -140,6 +149,7 @@ class State(Explaining):
         self.is_fenced = self.is_broker
         """As the controller last said."""
         self.was_unfenced = False
+
         self.is_shutting_down = False
         self.has_asked_to_stop = False
         """Whether the controller has answered a heartbeat with that wish."""
@@ -148,12 +158,15 @@ class State(Explaining):
         """Node, client id and correlation id of each request to shut down, answered once this broker has stopped."""
         self.terminating: list[int] = []
         """The requests to end this machine, answered once it has stopped and is not the controller."""
-        # Partitions.
+
+    def _init_partitions(self) -> None:
+        """Set up the replicas on this broker, and the requests that wait for them."""
         self.replicas: dict[TopicPartition, Replica] = {}
         self.next_numbers: dict[str, int] = {}
         """The next record number of each journal on disk, including those of replicas that were dropped."""
         self.fetchers: dict[str, Fetcher] = {}
         """By leader."""
+
         self.parked: dict[tuple[str, int], Parked] = {}
         """By client id and correlation id."""
         self.touched: dict[TopicPartition, None] = {}
@@ -165,15 +178,21 @@ class State(Explaining):
         """The latest batches whose producer heard that they failed."""
         self.markers: dict[int, WaitingMarkers] = {}
         self._numbers = 0
-        # Coordinators.
+
+    def _init_coordinators(self) -> None:
+        """Set up the coordinators of consumer groups and of transactions."""
         self.groups = Groups()
         self.transactions = Transactions()
-        # Requests to the controller.
+
+    def _init_controller_requests(self) -> None:
+        """Set up the record of this broker's own requests to the controller."""
         self._correlation = 0
         self.asked: dict[int, ControllerRequest] = {}
         """The requests that are not answered yet."""
         self._turn = 0
-        # The turn under way.
+
+    def _init_turn(self) -> None:
+        """Set up the clocks and the effects of the turn under way."""
         self.uptime = Uptime()
         self.now = 0
         """Time since the boot (us), for deadlines and durations."""

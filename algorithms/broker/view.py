@@ -127,23 +127,36 @@ class BrokerView(Record, frozen=True):
 
 
 def view_of(state: State) -> BrokerView:
-    """The broker at this moment."""
+    """Describe the broker as it is at this moment."""
     voters = state.raft.configuration.voters
-    transactions = (each.now for part in state.transactions.coordinated.values() for each in part.transactions.values())
+    metadata_role = state.raft.role if state.name in voters else "learner"
+
+    brokers = tuple(_broker(broker) for broker in state.image.brokers.values())
+    partitions = tuple(_partition(record) for record in state.image.partitions.values())
+    replicas = tuple(_replica(replica) for replica in state.replicas.values())
+
+    groups: list[GroupView] = []
+    for groups_of_partition in state.groups.coordinated.values():
+        groups += [_group(group) for group in groups_of_partition.values()]
+
+    transactions: list[TransactionView] = []
+    for coordinated in state.transactions.coordinated.values():
+        transactions += [_transaction(transaction.now) for transaction in coordinated.transactions.values()]
+
     return BrokerView(
         name=state.name,
-        metadata_role=state.raft.role if state.name in voters else "learner",
+        metadata_role=metadata_role,
         controller=state.controller,
         controller_epoch=state.raft.current_term,
         metadata_offset=state.image.offset,
         broker_epoch=state.broker_epoch,
         is_fenced=state.is_fenced,
         is_shut_down=state.is_shut_down,
-        brokers=tuple(_broker(each) for each in state.image.brokers.values()),
-        partitions=tuple(_partition(each) for each in state.image.partitions.values()),
-        replicas=tuple(_replica(each) for each in state.replicas.values()),
-        groups=tuple(_group(each) for groups in state.groups.coordinated.values() for each in groups.values()),
-        transactions=tuple(_transaction(each) for each in transactions),
+        brokers=brokers,
+        partitions=partitions,
+        replicas=replicas,
+        groups=tuple(groups),
+        transactions=tuple(transactions),
         is_broker=state.is_broker,
     )
 

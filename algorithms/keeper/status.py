@@ -30,14 +30,29 @@ class Status(Record, frozen=True):
 
 
 def status_of(state: State) -> Status:
-    """The answer to a `StatusRequest`."""
+    """Build the answer to a `StatusRequest`."""
+    if state.zab.serves:
+        mode = MODES[state.zab.state.role]
+    elif state.serves_reads:
+        mode = "read-only"
+    else:
+        mode = ""
+
+    connections = tuple(
+        (connection.peer, connection.session_id, connection.timeout) for connection in state.connections.values()
+    )
+    watches = tuple((session_id, path) for path, _, session_id in state.watches.listed())
+    ephemerals: list[tuple[int, str]] = []
+    for session_id, paths in state.tree.ephemerals.items():
+        ephemerals += [(session_id, path) for path in paths]
+
     return Status(
-        MODES[state.zab.state.role] if state.zab.serves else "read-only" if state.serves_reads else "",
-        state.tree.last_zxid,
-        len(state.tree),
-        state.in_flight,
-        tuple((each.peer, each.session_id, each.timeout) for each in state.connections.values()),
-        tuple((session_id, path) for session_id, paths in state.tree.ephemerals.items() for path in paths),
-        tuple((session_id, path) for path, _, session_id in state.watches.listed()),
-        state.settings,
+        mode=mode,
+        zxid=state.tree.last_zxid,
+        znodes=len(state.tree),
+        outstanding=state.in_flight,
+        connections=connections,
+        ephemerals=tuple(ephemerals),
+        watches=watches,
+        settings=state.settings,
     )

@@ -105,14 +105,22 @@ class KeeperView(Record, frozen=True):
 def view_of(state: State, tree: bool = True) -> KeeperView:
     """Everything a screen or a check may want. `tree=False` omits the znodes and the digest, which cost the most."""
     zab = state.zab.state
+    role = "read_only" if state.serves_reads else zab.role
+    vote = zab.vote.leader if zab.vote is not None else ""
+    proposals = tuple(
+        ProposalView(zxid, in_words(proposal.txn), tuple(proposal.acks)) for zxid, proposal in zab.proposals.items()
+    )
+    znodes = _znodes(state) if tree else ()
+    tree_digest = state.tree.digest if tree else ""
+
     return KeeperView(
         name=state.name,
-        role="read_only" if state.serves_reads else zab.role,
+        role=role,
         phase=zab.phase,
         accepted_epoch=zab.accepted_epoch,
         current_epoch=zab.current_epoch,
         leader=zab.leader,
-        vote=zab.vote.leader if zab.vote is not None else "",
+        vote=vote,
         last_logged=zab.last_logged,
         last_committed=zab.last_committed,
         snapshot_zxid=zab.snapshot_zxid,
@@ -120,14 +128,12 @@ def view_of(state: State, tree: bool = True) -> KeeperView:
         voters=zab.voters,
         observers=zab.observers,
         in_sync=zab.in_sync,
-        proposals=tuple(
-            ProposalView(zxid, in_words(each.txn), tuple(each.acks)) for zxid, each in zab.proposals.items()
-        ),
+        proposals=proposals,
         connections=_connections(state),
         sessions=_sessions(state),
-        znodes=_znodes(state) if tree else (),
+        znodes=znodes,
         watches=_watches(state),
-        tree_digest=state.tree.digest if tree else "",
+        tree_digest=tree_digest,
     )
 
 

@@ -24,9 +24,18 @@ ADDRESSING = ("type", "src", "msg_id", "in_reply_to")
 
 OPERATOR = "c0"
 """The sender of `init`, `topology` and `members`. Its messages do not cross the network."""
-TIMER, DISK, STATUS = LOCAL_SERVICES = ("timer", "disk", "status")
+
+TIMER = "timer"
+DISK = "disk"
+STATUS = "status"
+LOCAL_SERVICES = (TIMER, DISK, STATUS)
 """Services on the node itself."""
-LIN_KV, SEQ_KV, LWW_KV, LIN_TSO = SHARED_SERVICES = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
+
+LIN_KV = "lin-kv"
+SEQ_KV = "seq-kv"
+LWW_KV = "lww-kv"
+LIN_TSO = "lin-tso"
+SHARED_SERVICES = (LIN_KV, SEQ_KV, LWW_KV, LIN_TSO)
 """Services across the network."""
 
 

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 
 from algorithms.machine import Record
 
+# With weights beyond these, rounding errors in their sums would matter.
 MIN_WEIGHT = 1e-9
 MAX_WEIGHT = 1e9
-"""With weights beyond these, rounding errors in their sums would matter."""
 
 
 class Member(Record, frozen=True, cache_hash=True):

@@ -9,8 +9,9 @@ from algorithms.redis_server.messages import Entry, Synced
 from algorithms.units import SECOND
 
 JOURNAL = "appendonly"
+"""The name of the journal."""
 FSYNC = "fsync"
-"""The names of the journal, and of the timer that syncs it."""
+"""The name of the timer that syncs the journal."""
 SYNC_AFTER = {"everysec": 1 * SECOND, "no": 30 * SECOND}
 """Linux writes a dirty page back after 30 s."""
 

@@ -160,7 +160,8 @@ class Proposer:
         self.promises[source] = promise
         if len(self.promises) < self.quorums.phase_1:
             return
-        self.phase, self.proposing = "accept", self.choice()
+        self.proposing = self.choice()
+        self.phase = "accept"
         self._outbox.broadcast(Accept(self.ballot, self.proposing))
         self._outbox.set_timer(RETRY, self._settings.retry_timeout)
         self._explain_proposal()

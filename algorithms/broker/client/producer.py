@@ -212,7 +212,8 @@ class Producer:
             what = error.value if error is batch.last_error else "the batch was not acknowledged in time"
             if session.settings.keep_connections and error is not Error.REQUEST_TIMED_OUT:
                 # Kafka's producer keeps the refusals to itself, and throws a TimeoutException.
-                error, what = Error.REQUEST_TIMED_OUT, f"the batch has expired after {error.name}"
+                what = f"the batch has expired after {error.name}"
+                error = Error.REQUEST_TIMED_OUT
             self._give_up(batch, error, f"{what} (delivery.timeout)")
         since = session.now - session.settings.default_api_timeout
         lost = [ask for ask, began in self._unplaced if began <= since]

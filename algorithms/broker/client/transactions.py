@@ -62,12 +62,15 @@ class Waiting(NamedTuple):
     deadline: int
 
 
+# The stages in which a transaction ends, in their order.
 FLUSH = "flush"
+"""The producer waits until all records are acknowledged."""
 GROUP = "group"
+"""The group is added to the transaction."""
 OFFSETS = "offsets"
+"""The group's offsets are written."""
 END = "end"
-"""The stages of an end: all records are acknowledged; the group is added to the transaction; its offsets are written;
-the coordinator decides."""
+"""The coordinator decides."""
 
 
 class Positions(NamedTuple):

@@ -19,8 +19,9 @@ PREPARING = "PreparingRebalance"
 COMPLETING = "CompletingRebalance"
 STABLE = "Stable"
 ASSIGNING = "Assigning"
+"""With the consumer protocol: the target assignment is out of date."""
 RECONCILING = "Reconciling"
-"""With the consumer protocol: the target assignment is out of date, or a member has not reached it."""
+"""With the consumer protocol: a member has not reached the target assignment."""
 REBALANCING = (PREPARING, COMPLETING, ASSIGNING, RECONCILING)
 NEVER = 1 << 62
 """A local time after all others."""

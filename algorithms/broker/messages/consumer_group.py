@@ -15,10 +15,11 @@ from algorithms.broker.messages.header import Request, Response
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Microseconds, Record
 
+# These stand in place of a member epoch.
 JOINING = 0
 LEAVING = -1
 AWAY = -2
-"""In place of a member epoch. `AWAY` is a static member that leaves and means to come back."""
+"""A static member leaves, and means to come back."""
 
 Owned = tuple[tuple[int, int], ...]
 """Partitions as a member reports them: by topic id and number."""

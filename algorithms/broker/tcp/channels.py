@@ -31,9 +31,10 @@ def _on(name: str, *kinds: type[Record], connect_timeout: int = 0, user_timeout:
 
 
 WRITE = Channel(DATA, mutes=True)
-UNANSWERED_WRITE = Channel(DATA)
 """A broker reads a connection's next request when it has answered the last (SocketServer). So a write that waits for
 replicas holds up the producer's other partitions on that broker."""
+UNANSWERED_WRITE = Channel(DATA)
+"""A write with acks=0 gets no answer, so it holds up nothing."""
 
 OF_CLIENTS = {
     **_on(

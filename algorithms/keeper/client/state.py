@@ -239,7 +239,9 @@ class Tenancy(Recipe):
         return self.may_have_znode and not may_stay
 
     def begin_leaving(self) -> None:
-        self.state, self.left_state, self.left_session = "leaving", self.state, self.client.session_id
+        self.left_state = self.state
+        self.left_session = self.client.session_id
+        self.state = "leaving"
 
     def sending(self, operation: Sendable) -> None:
         if isinstance(operation, Create | Delete | Multi):
