@@ -1,7 +1,8 @@
 """Measures what the clients of a service get. Reports, conditions, sweeps, comparisons and the screen read only this.
 
 A `meter.ServiceMeter` observes the clients of one service, live or in a run without a screen. It turns their turns into
-`requests.Request`s, and sums these up in one `record.ServiceFigures`, in which None means "not measured".
+`requests.Request`s, and sums these up in one `record.ServiceFigures`, in which None means "not measured". Its
+`tally` has the running totals, `startup` decides when the boot is over, and `consumer_lag` adds the consumer groups.
 
 The meter uses three layers. Each imports only the earlier ones, so no cause and no sentence can change a figure:
 

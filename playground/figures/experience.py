@@ -1,4 +1,10 @@
-"""Keeps the requests of a run, for its strips and its timeline, and adds what only its checkers know."""
+"""Keeps the individual requests of a run, so that reports and the screen can look at any part of it.
+
+A `ServiceMeter` keeps only totals. A `Measurement` wraps one, and also keeps each request that has ended. On demand it
+makes an `Experience`: a snapshot of all that the clients have seen, from which a report draws its timeline and its
+*strips*, the bars that show requests and outages over time. Last, `Measurement.with_harm` adds the figures that only
+the checkers know, such as lost writes. Times are microseconds.
+"""
 
 from __future__ import annotations
 
@@ -24,75 +30,95 @@ from playground.status.timeline import Leadership
 
 
 class Experience(NamedTuple):
-    """What the clients of one service have got up to some instant. A request that takes `patience` (us) is slow."""
+    """A snapshot of the requests, outages and figures of one service, as its clients saw them."""
 
     figures: ServiceFigures
     requests: Sequence[Request]
     """In the order of their beginnings."""
     log: OutageLog
     unread: Sequence[Unread]
+    """The periods in which consumer groups left records unread."""
     patience: int
+    """A request that takes this long is slow."""
     has_read: bool
     stale_at: Sequence[int] = ()
     """The instant of each stale read."""
     elected: Sequence[Leadership] = ()
     """The leaders after the first, in a service whose clients talk to one."""
     history: RequestHistory = RequestHistory()
+    """The strip of the whole service."""
     client_histories: Mapping[str, RequestHistory] = {}
-    """For each client that was `cut_off`."""
+    """The strip of each client that had outages of its own (`figures.cut_off`)."""
     forgotten_until: int = 0
     """The screen keeps only its latest requests. Some that ended before this instant are missing."""
 
     @property
     def outages(self) -> Sequence[Interval]:
+        """The intervals in which the service, or a shard of it, was down."""
         return self.log.outages
 
     @property
     def client_outages(self) -> Mapping[str, Sequence[Interval]]:
-        """The own outages of each client that was `cut_off`."""
+        """By client: the outages that it did not share with the service. Only clients that had any are listed."""
         return self.log.of_clients
 
     def summary(self, since: int, until: int) -> ServiceFigures:
-        """The figures of a window, with their causes."""
-        # The screen starts without these modules.
+        """Return the figures of a window of time, with the causes of its outages."""
+        # Imported late, so that the screen starts without these modules.
         from playground.figures.explain.lateness import with_slow_shards
         from playground.figures.explain.periods import periods_in
 
         requests = self._requests_in(since, until)
-        slow = sum(each.is_served and each.is_troubled(self.patience) for each in requests)
-        errors = Counter(each.error for each in requests if each.error and not each.is_served)
+        ends = Counter(request.end for request in requests)
+        slow = sum(request.is_served and request.is_troubled(self.patience) for request in requests)
+        errors = Counter(request.error for request in requests if request.error and not request.is_served)
+        plain_waits = [request.took for request in requests if request.kind is Kind.PLAIN]
+
+        stale_reads = None
+        if self.has_read:
+            stale_reads = bisect_left(self.stale_at, until) - bisect_left(self.stale_at, since)
+
+        figures = summary(self.log, since, until, ends, slow)
+        periods = periods_in(self.log, since, until)
         return replace(
-            summary(self.log, since, until, Counter(each.end for each in requests), slow),
-            periods=tuple(
-                with_slow_shards(each, self.requests, self.log) for each in periods_in(self.log, since, until)
-            ),
-            longest_wait=max((each.took for each in requests if each.kind is Kind.PLAIN), default=None),
+            figures,
+            periods=tuple(with_slow_shards(period, self.requests, self.log) for period in periods),
+            longest_wait=max(plain_waits, default=None),
             error=max(errors, key=errors.__getitem__, default=""),
-            stale_reads=bisect_left(self.stale_at, until) - bisect_left(self.stale_at, since)
-            if self.has_read
-            else None,
+            stale_reads=stale_reads,
             title=self.figures.title,
         )
 
     def _requests_in(self, since: int, until: int) -> list[Request]:
-        """The requests that ended or became slow in this window. One may time out much later, after another fault."""
-        first = bisect_left(self.requests, since - self.patience, key=lambda each: each.began)
-        last = bisect_left(self.requests, until, key=lambda each: each.began)
-        near = self.requests[first:last]
-        return [each for each in near if since <= min(each.ended, each.began + self.patience) < until]
+        """Return the requests that ended or became slow in this window.
+
+        A slow request is not placed by its end, because it may time out much later, after another fault.
+        """
+        first = bisect_left(self.requests, since - self.patience, key=lambda request: request.began)
+        last = bisect_left(self.requests, until, key=lambda request: request.began)
+
+        inside = []
+        for request in self.requests[first:last]:
+            counts_at = min(request.ended, request.began + self.patience)
+            if since <= counts_at < until:
+                inside.append(request)
+        return inside
 
     def times_behind(self) -> list[Unread]:
-        """Each time in which a group left records unread for long, unless their shard was down then."""
+        """Return the periods in which a consumer group lagged for long, unless an outage of its shard explains it."""
         return _times_behind(self.unread, self.log)
 
     def was_asked_in(self, times: Iterable[range]) -> bool:
-        """Whether a request was under way in any of these times. That is assumed once some are forgotten."""
+        """Return whether a request was open in any of these periods. Once some are forgotten, assume that one was."""
         if self.forgotten_until:
             return True
-        return any(one.began < time.stop and one.ended > time.start for time in times for one in self.requests)
+        for period in times:
+            if any(request.began < period.stop and request.ended > period.start for request in self.requests):
+                return True
+        return False
 
     def untested(self) -> Experience:
-        """A service that nobody has asked under the faults has no figure for outages."""
+        """Return a copy without outage figures, for a service that got no request during the faults."""
         figures = replace(
             self.figures,
             longest_outage=None,
@@ -107,136 +133,192 @@ class Experience(NamedTuple):
         return self._replace(figures=figures)
 
     def served_within(self, deadline: int) -> float | None:
-        """The share of the requests that were served within this time (us), in percent."""
-        decided = [met for request in self.requests if (met := request.meets(deadline)) is not None]
-        return 100 * sum(decided) / len(decided) if decided else None
+        """Return the percentage of requests served within the `deadline`; None if none has met or missed it."""
+        verdicts = (request.meets(deadline) for request in self.requests)
+        decided = [is_met for is_met in verdicts if is_met is not None]
+        if not decided:
+            return None
+        return 100 * sum(decided) / len(decided)
 
 
 def _times_behind(unread: Sequence[Unread], log: OutageLog) -> list[Unread]:
-    left = sorted((wait for wait in unread if wait.length >= LONG_UNREAD), key=lambda wait: -wait.length)
-    found = []
-    while left:
-        whole = time_behind(left[0], left)
-        left = [it for it in left if it.group != whole.group or it.until < whole.since or it.since > whole.until]
-        down = (each for each in log.outages if each.shard == whole.shard)
-        if whole.is_open or whole.length - covered(whole.since, whole.until, down) >= LONG * log.witness.patience:
-            found.append(whole)
-    return sorted(found, key=lambda wait: wait.since)
+    """Merge adjoining long waits of each group into periods, and keep those that no outage of the shard explains."""
+    remaining = [wait for wait in unread if wait.length >= LONG_UNREAD]
+    remaining.sort(key=lambda wait: -wait.length)
+
+    periods = []
+    while remaining:
+        period = time_behind(remaining[0], remaining)
+        remaining = [wait for wait in remaining if not _overlaps(wait, period)]
+
+        shard_outages = (outage for outage in log.outages if outage.shard == period.shard)
+        unexplained = period.length - covered(period.since, period.until, shard_outages)
+        if period.is_open or unexplained >= LONG * log.witness.patience:
+            periods.append(period)
+    return sorted(periods, key=lambda period: period.since)
+
+
+def _overlaps(wait: Unread, period: Unread) -> bool:
+    return wait.group == period.group and wait.until >= period.since and wait.since <= period.until
+
+
+def _stale_read_counter(checkers: Sequence[object], meter: ServiceMeter) -> Any:
+    """Return the object whose `stale_reads` to trust: the first checker that counts them, or else the meter."""
+    for checker in checkers:
+        if hasattr(checker, "stale_reads"):
+            return checker
+    return meter
 
 
 class Measurement:
-    """The meter of one service, with its requests, or the `most` recent ones. Give `observe` what the meter needs.
+    """Wraps the meter of one service, and keeps its requests: all of them, or the `most` recent ones.
 
-    One of the `checkers` that has the attribute `stale_reads` knows them better than the meter.
+    Give `observe` the observations that the meter needs. If one of the `checkers` has the attribute `stale_reads`, its
+    count is used instead of the meter's.
     """
 
     def __init__(self, meter: ServiceMeter, checkers: Sequence[object] = (), most: int | None = None) -> None:
         self.meter = meter
-        self._counts_stale: Any = next((each for each in checkers if hasattr(each, "stale_reads")), meter)
-        self._stale = 0
-        self._stale_at: deque[int] = deque(maxlen=most)
         self._requests: deque[Request] = deque(maxlen=most)
+        self._stale_counter = _stale_read_counter(checkers, meter)
+        self._stale_reads_seen = 0
+        self._stale_at: deque[int] = deque(maxlen=most)
         self._held: Experience | None = None
-        self._start_with_meter()
+        """The snapshot that `hold` has taken."""
+        self._reset()
 
-    def _start_with_meter(self) -> None:
+    def _reset(self) -> None:
+        """Forget all requests, and start at the same instant as the meter."""
         self._since = self.meter.since
         self._requests.clear()
-        self._past = HistoryRecorder(self.meter.patience)
-        self._past_by_client: dict[str, HistoryRecorder] = {}
+        self._recorder = HistoryRecorder(self.meter.patience)
+        self._client_recorders: dict[str, HistoryRecorder] = {}
+
+    # ------------------------------------------------------------ observing the run
 
     def observe(self, seen: Observation) -> None:
+        """Record one observation. This is `take` in the form of an `Observer`, which returns nothing."""
         self.take(seen)
 
     def take(self, seen: Observation) -> Sequence[Request]:
-        """Observe, and return the requests that have ended."""
+        """Record one observation, and return the requests that have ended with it."""
         ended = self.meter.observe(seen)
-        if self.meter.since != self._since:
-            self._start_with_meter()
-        if ended:
-            for request in filter(self.meter.counts, ended):
+        if self.meter.since != self._since:  # The meter has dropped the service's startup from its figures.
+            self._reset()
+        if not ended:
+            return ended
+
+        for request in ended:
+            if self.meter.counts(request):
                 self._keep(request)
-            self._stale_at.extend([seen.at] * (self._counts_stale.stale_reads - self._stale))
-            self._stale = self._counts_stale.stale_reads
+
+        stale_reads = self._stale_counter.stale_reads
+        newly_stale = stale_reads - self._stale_reads_seen
+        self._stale_at.extend([seen.at] * newly_stale)
+        self._stale_reads_seen = stale_reads
         return ended
 
     def _keep(self, request: Request) -> None:
         if request.began < self._since:
             return
         self._requests.append(request)
-        self._past.add(request)
-        if request.client not in self._past_by_client:
-            self._past_by_client[request.client] = HistoryRecorder(self.meter.patience)
-        self._past_by_client[request.client].add(request)
+        self._recorder.add(request)
+        if request.client not in self._client_recorders:
+            self._client_recorders[request.client] = HistoryRecorder(self.meter.patience)
+        self._client_recorders[request.client].add(request)
 
-    def history(self, now: int) -> RequestHistory:
-        """The strip of the service. Without the rest of the `experience`, it is cheap enough for a frame."""
-        return self._history(self.meter.log(now))
-
-    def _history(self, log: OutageLog) -> RequestHistory:
-        meter = self.meter
-        now = log.until
-        history = self._past.history(log, meter.overdue(now))
-        waits = (*_times_behind(meter.backlog.waits(now), log), *meter.held_back(now)) if meter.backlog else ()
-        stopped = ((each.since, each.until) for each in meter.further_stoppages(log))
-        return replace(
-            history,
-            unread=tuple((wait.since, wait.until) for wait in waits),
-            partly_down=(*history.partly_down, *stopped),
-        )
-
-    def _history_of(self, client: str, log: OutageLog) -> RequestHistory:
-        overdue = [request for request in self.meter.overdue(log.until) if request.client == client]
-        past = self._past_by_client.get(client) or HistoryRecorder(self.meter.patience)
-        return past.history(log, overdue).with_outages(log.of_clients[client], log)
+    # ------------------------------------------------------------ snapshots
 
     def hold(self, now: int) -> None:
-        """Let the `experience` end here. Otherwise the requests after the final healing would flatter the service."""
-        self._held = self._until(now)
+        """Freeze the `experience` here. Otherwise the requests after the final healing would flatter the service."""
+        self._held = self._snapshot(now)
 
     def experience(self, now: int) -> Experience:
-        return self._held or self._until(now)
+        """Return what the clients have seen until `now`, or until `hold` was called."""
+        if self._held is not None:
+            return self._held
+        return self._snapshot(now)
 
-    def _until(self, now: int) -> Experience:
+    def _snapshot(self, now: int) -> Experience:
         meter = self.meter
-        figures = self.meter.figures(now)
+        figures = meter.figures(now)
         log = meter.final_log(now)
+        requests = sorted((*self._requests, *meter.overdue(now)), key=lambda request: request.began)
+        unread = meter.backlog.waits(now) if meter.backlog else ()
         is_full = len(self._requests) == self._requests.maxlen
+        forgotten_until = self._requests[0].ended if is_full else 0
+
         return Experience(
             figures=figures,
-            requests=sorted((*self._requests, *meter.overdue(now)), key=lambda request: request.began),
+            requests=requests,
             log=log,
-            unread=meter.backlog.waits(now) if meter.backlog else (),
+            unread=unread,
             patience=meter.patience,
             has_read=meter.has_read,
             stale_at=tuple(self._stale_at),
             elected=meter.later_leaders,
-            history=self._history(log),
-            client_histories={client: self._history_of(client, log) for client in log.of_clients},
-            forgotten_until=self._requests[0].ended if is_full else 0,
+            history=self._service_history(log),
+            client_histories={client: self._client_history(client, log) for client in log.of_clients},
+            forgotten_until=forgotten_until,
         )
+
+    def history(self, now: int) -> RequestHistory:
+        """Return the service's strip alone. Unlike the whole `experience`, it is cheap enough for every frame."""
+        return self._service_history(self.meter.log(now))
+
+    def _service_history(self, log: OutageLog) -> RequestHistory:
+        """Return the service's strip, with the periods in which consumers lagged or some work had stopped."""
+        meter = self.meter
+        now = log.until
+        history = self._recorder.history(log, meter.overdue(now))
+
+        waits: list[Unread] = []
+        if meter.backlog:
+            waits += _times_behind(meter.backlog.waits(now), log)
+            waits += meter.held_back(now)
+        unread = tuple((wait.since, wait.until) for wait in waits)
+        stopped = [(stoppage.since, stoppage.until) for stoppage in meter.further_stoppages(log)]
+        return replace(history, unread=unread, partly_down=(*history.partly_down, *stopped))
+
+    def _client_history(self, client: str, log: OutageLog) -> RequestHistory:
+        """Return one client's strip, with its own outages."""
+        overdue = [request for request in self.meter.overdue(log.until) if request.client == client]
+        recorder = self._client_recorders.get(client)
+        if recorder is None:  # None of its requests has ended yet.
+            recorder = HistoryRecorder(self.meter.patience)
+        history = recorder.history(log, overdue)
+        return history.with_outages(log.of_clients[client], log)
+
+    # ------------------------------------------------------------ what the checkers add
 
     def with_harm(
         self, experience: Experience, checking: Checking, checkers: Sequence[Checker], checks: Sequence[CheckResult]
     ) -> ServiceFigures:
-        """The figures with all lost writes and stale reads so far. A zero needs requests, or reads, to count."""
-        lost = checking.lost_writes(checkers, checks)
-        stale = self._count_stale(checkers, checks)
-        was_asked = experience.figures.longest_wait is not None
-        return replace(
-            experience.figures,
-            lost_writes=lost if lost or was_asked else None,
-            stale_reads=stale if stale or experience.has_read else None,
-        )
+        """Return the figures of the `experience` with the lost writes and stale reads found so far.
 
-    def _count_stale(self, checkers: Sequence[Checker], checks: Sequence[CheckResult]) -> int | None:
-        """A checker with the attribute `stale_reads` knows better than the meter."""
-        for checker in checkers:
-            if hasattr(checker, "stale_reads"):
-                return int(checker.stale_reads)
+        Zero lost writes means nothing without requests, and zero stale reads nothing without reads. Such a zero
+        becomes None, "not measured".
+        """
+        lost_writes = checking.lost_writes(checkers, checks)
+        was_asked = experience.figures.longest_wait is not None
+        if not lost_writes and not was_asked:
+            lost_writes = None
+
+        stale_reads = self._count_stale_reads(checkers, checks)
+        if not stale_reads and not experience.has_read:
+            stale_reads = None
+
+        return replace(experience.figures, lost_writes=lost_writes, stale_reads=stale_reads)
+
+    def _count_stale_reads(self, checkers: Sequence[Checker], checks: Sequence[CheckResult]) -> int | None:
+        """Return the number of stale reads, from a checker if one counts them; None if it cannot be known."""
+        counter = _stale_read_counter(checkers, self.meter)
+        if counter is not self.meter:
+            return int(counter.stale_reads)
         if not self.meter.has_written:
             return None
-        # The requests reveal only those on keys with plain writes, so finding none proves nothing by itself.
+
+        # The meter sees stale reads only on keys with plain writes, so finding none proves nothing by itself.
         is_in_doubt = any(check.name == LINEARIZABLE and not check.holds for check in checks)
         if is_in_doubt and not self.meter.stale_reads:
             return None
@@ -244,10 +326,7 @@ class Measurement:
 
 
 def with_misread(figures: ServiceFigures, misread: Sequence[Misread]) -> ServiceFigures:
-    """The figures with the records that have not reached a group exactly once."""
-    return replace(
-        figures,
-        never_read=sum(each.count for each in misread if each.kind == NEVER_READ),
-        read_twice=sum(each.count for each in misread if each.kind == READ_TWICE),
-        misread=tuple(misread),
-    )
+    """Add the numbers of records that a consumer group never read, or read twice."""
+    never_read = sum(records.count for records in misread if records.kind == NEVER_READ)
+    read_twice = sum(records.count for records in misread if records.kind == READ_TWICE)
+    return replace(figures, never_read=never_read, read_twice=read_twice, misread=tuple(misread))

@@ -13,8 +13,8 @@ from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.figures.experience import Measurement
 from playground.figures.measure.intervals import Interval
 from playground.figures.measure.requests import End, Kind, Request
-from playground.figures.meter import MOST_ERRORS
 from playground.figures.record import GroupFigures, Outage, ServiceFigures
+from playground.figures.tally import MOST_ERRORS
 from playground.status.backlog import Unread
 from playground.status.state import WHOLE
 
