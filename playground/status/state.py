@@ -1,4 +1,12 @@
-"""What one service looks like now, to someone who sees the whole cluster."""
+"""Describes one service at one moment, as someone who can see inside every node would.
+
+`ServiceState` answers the questions of tiles, reports and selectors such as `leader(raft)`: who the members are, who
+leads, what is down and why, and how healthy the service is. It is a base class: each system overrides the answers that
+it knows better. The service's `Timeline` makes the states, and remembers what they need to know of the past.
+
+A *shard* is a part of the data that can fail alone, such as a partition of a topic. A *stoppage* is work that the
+servers cannot do, whoever asks. A *clause* is a piece of a sentence, which the caller builds into a whole one.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +30,7 @@ WHOLE = ""
 
 
 class Past(Protocol):
-    """What a state may read of the `Timeline` that makes it."""
+    """The part of a `Timeline` that a state may read. It is a protocol because `timeline` imports this module."""
 
     servers: Servers
     spec: Any
@@ -34,17 +42,21 @@ class Past(Protocol):
     behind: tuple[str, ...]
 
     @property
-    def elections(self) -> int: ...
+    def elections(self) -> int:
+        """How many elections were won."""
 
-    def progress_before(self, age: int) -> Mapping[Any, int]: ...
+    def progress_before(self, age: int) -> Mapping[Any, int]:
+        """Return the newest sample of the progress that is at least this old (us); empty if there is none."""
 
-    def timeout(self, setting: str, client: str = "") -> str: ...
+    def timeout(self, setting: str, client: str = "") -> str:
+        """Return a timeout setting in words, by its real name and with its value; empty if it has no real name."""
 
-    def decided_by(self, cause: str, setting: str, client: str = "") -> str: ...
+    def decided_by(self, cause: str, setting: str, client: str = "") -> str:
+        """Return the `cause`, followed by the `timeout` that decides how long it lasts."""
 
 
 class Member(NamedTuple):
-    """One server, by its own account."""
+    """One server's role and progress, as it sees them itself."""
 
     role: str | None = None
     """The answer to `role(NODE)`."""
@@ -56,7 +68,7 @@ class Member(NamedTuple):
 
 
 class Leader(NamedTuple):
-    """A server that thinks that it leads. It `works` if it can also commit."""
+    """A server that believes it is the leader. It `works` if it can also commit."""
 
     node: str
     term: int
@@ -66,7 +78,7 @@ class Leader(NamedTuple):
 
 
 class Heading(NamedTuple):
-    """What a system is, as the title of its tile, and the real system that it is like."""
+    """The heading of a service's tile: what the system is, and the real system that it models."""
 
     title: str
     model: str
@@ -108,92 +120,108 @@ class ServiceState:
 
     @classmethod
     def title_with(cls, settings: Any) -> str:
-        """The `title` of a service with these settings. One that runs a user's code is called after that."""
+        """Return the `title` of a service with these settings. One that runs a user's code is named after that."""
         return cls.title
 
     @classmethod
     def heading_with(cls, settings: Any) -> Heading | None:
-        """The heading of a tile with these settings; None if the `title` says enough."""
+        """Return the heading of the service's tile with these settings; None if the `title` says enough."""
         return None
 
     # ------------------------------------------------------------ one machine
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:
-        """What a machine of the service is; None if it is no server."""
+        """Return the role and term of one of the service's machines; None if it is no server."""
         view = machine.view()
         role = getattr(view, "role", None)
         term = getattr(view, "term", None)
-        return Member(role, term if isinstance(term, int) else None, leads=role == "leader")
+        if not isinstance(term, int):
+            term = None
+        return Member(role, term, leads=role == "leader")
 
     @classmethod
     def mark(cls, machine: Any) -> object:
-        """A value that changes whenever a server's turn can change who leads. It is taken after every turn."""
+        """Return a value that changes whenever a server's turn can change who leads. It is taken after every turn."""
         member = cls.member(machine)
-        return member and member.leads and (member.term,)
+        if member is None:
+            return None
+        if not member.leads:
+            return False
+        return (member.term,)  # In a tuple, so that a leader's term of 0 or None differs from the answers above.
 
     @classmethod
     def is_served(cls, outcome: str, reason: str) -> bool:
-        """Whether a request with this outcome in a history, and this reason if it failed, got a proper answer."""
-        return outcome in ("ok", "refused") or (outcome == "fail" and reason.startswith(cls.refusals))
+        """Return whether a request got a proper answer, given its `outcome` in a history and any failure's `reason`."""
+        if outcome == "fail":
+            return reason.startswith(cls.refusals)
+        return outcome in ("ok", "refused")
 
     # ------------------------------------------------------------ members and leaders
 
     @classmethod
     def members_in(cls, world: World, service: str) -> dict[str, Member]:
-        """The `member` of each server by name, for callers that have a world and no session."""
-        found = {}
+        """Return the `member` of each server by name, for callers that have a world and no session."""
+        members = {}
         for name, node in world.nodes.items():
-            if service in node.machines and (member := cls.member(node.machines[service])) is not None:
-                found[name] = member
-        return found
+            if service not in node.machines:
+                continue
+            member = cls.member(node.machines[service])
+            if member is not None:
+                members[name] = member
+        return members
 
     @classmethod
     def with_role(cls, members: Mapping[str, Member], role: str) -> tuple[str, ...]:
-        """The members that have this role, newest term first."""
-        found = [name for name, member in members.items() if member.role == role]
-        return tuple(sorted(found, key=lambda name: -(members[name].term or 0)))
+        """Return the names of the `members` that have this role, newest term first."""
+        names = [name for name, member in members.items() if member.role == role]
+        names.sort(key=lambda name: members[name].term or 0, reverse=True)
+        return tuple(names)
 
     @cached_property
     def members(self) -> dict[str, Member]:
-        """The servers whose machines exist, also those that are paused."""
-        found = self.members_in(self.world, self.service)
+        """The servers that are running or paused, by name."""
+        members = self.members_in(self.world, self.service)
         clients = self.servers.clients
-        return {name: member for name, member in found.items() if name not in clients}
+        return {name: member for name, member in members.items() if name not in clients}
 
     def in_role(self, role: str) -> tuple[str, ...]:
-        """The servers that a selector such as `leader(raft)` stands for, newest term first."""
+        """Return the servers that a selector such as `leader(raft)` stands for, newest term first."""
         return self.with_role(self.members, role)
 
     @cached_property
     def leaders(self) -> tuple[Leader, ...]:
-        """All who think that they lead, newest first. The others have been replaced, and may not know it yet."""
-        found = (self.as_leader(name) for name, member in self.members.items() if member.leads)
-        return tuple(sorted(found, key=lambda leader: (leader.term, leader.node), reverse=True))
+        """Every server that believes it leads, newest first. The older ones are deposed, and may not know it yet."""
+        leaders = [self.as_leader(name) for name, member in self.members.items() if member.leads]
+        leaders.sort(key=lambda leader: (leader.term, leader.node), reverse=True)
+        return tuple(leaders)
 
     def as_leader(self, name: str) -> Leader:
-        """The leadership of a member that `leads`."""
+        """Describe a member that `leads` as a `Leader`."""
         term = self.members[name].term or 0
         return Leader(name, term, f"{self.term_noun} {term}", self.servers.runs(name))
 
     @cached_property
     def leader(self) -> str:
-        """The newest leader that works; empty if there is none."""
-        return next((leader.node for leader in self.leaders if leader.works), "")
+        """The name of the newest leader that works; empty if there is none."""
+        for leader in self.leaders:
+            if leader.works:
+                return leader.node
+        return ""
 
     @property
     def why_leaderless(self) -> str:
-        """A clause that says what prevents an election; empty if nothing does."""
+        """What prevents an election, as a clause; empty if nothing does."""
         return ""
 
     @property
     def shard_leaders(self) -> Mapping[Any, str]:
-        """For each part of the data that has a leader of its own: that leader, or "" unless it works."""
+        """The leader of each shard that has its own; "" for a shard whose leader does not work."""
         return {}
 
     @property
     def has_stuck_shards(self) -> bool:
-        """Whether some or all data takes no writes. The `status` says why, and a stray success changes nothing."""
+        """Whether some or all shards take no writes. The `status` says why, and a stray success changes nothing."""
         return False
 
     @property
@@ -202,14 +230,16 @@ class ServiceState:
         return ()
 
     def has_quorum(self, names: Collection[str]) -> bool:
-        """Whether those of these servers that run could elect a leader."""
-        return 2 * sum(name in names and self.servers.runs(name) for name in self.voters) > len(self.voters)
+        """Return whether the running servers among `names` could elect a leader."""
+        voters = self.voters
+        votes = sum(voter in names and self.servers.runs(voter) for voter in voters)
+        return 2 * votes > len(voters)
 
     # ------------------------------------------------------------ shards, and why they are down
 
     @classmethod
     def shards_of(cls, timeline: Past, client: str, request_id: int, command: Record) -> tuple[str, ...]:
-        """The `shards` that a request needs, which the client has just begun."""
+        """Return the `shards` needed by a request that the client has just begun."""
         return ()
 
     @property
@@ -218,119 +248,157 @@ class ServiceState:
         return ()
 
     def why_down(self, is_read: bool) -> Mapping[str, Cause]:
-        """The shards that can serve no client's reads, or writes, each with its cause. `WHOLE` stands for all."""
+        """Return the shards that can serve no client's reads (or writes), with causes. `WHOLE` stands for all."""
         servers = self.servers
-        if any(map(servers.runs, servers.names)):
+        if any(servers.runs(name) for name in servers.names):
             return {}
-        return {WHOLE: Cause(Reason.NO_SERVER, missing_among(servers, servers.names), subject="server")}
+        missing = missing_among(servers, servers.names)
+        return {WHOLE: Cause(Reason.NO_SERVER, missing, subject="server")}
 
     def out_of_reach(self, client: str, is_read: bool) -> Mapping[str, Cause]:
-        """If this client reaches a quorum for only some of the shards that work: the others, each with its cause."""
+        """Return the working shards whose quorum this client cannot reach, with causes, if it can reach others."""
         return {}
 
     def why_stranded(self, client: str) -> Cause | None:
-        """If this client uses one server at a time: why it has none that works."""
+        """Return why a client that uses one server at a time has none that works; None if that is not so."""
         return None
 
     @classmethod
     def held_up(cls, timeline: Past, contacts: Mapping[str, str], down: Collection[str]) -> Mapping[str, Cause]:
-        """The shards that are not `down`, and whose writes wait for a reason that only the clients' state shows.
+        """Return the shards that are not `down`, but whose writes wait for a reason that only the clients' state shows.
 
-        It is asked at every look, so it must be cheap.
+        This is called at every routine diagnosis of the servers, so it must be cheap.
         """
         return {}
 
     def down_shards(self, is_read: bool) -> Mapping[str, str]:
-        """`why_down` in words. A plug-in may override this instead, with clauses that stay the same while they hold."""
+        """Return `why_down` with each cause as a clause.
+
+        A plug-in may override this instead of `why_down`. Its clauses must stay the same for as long as they hold.
+        """
         return {shard: in_words(cause) for shard, cause in self.why_down(is_read).items()}
 
     @classmethod
     def states_causes(cls) -> bool:
-        """Whether it gives its own clauses in `down_shards`."""
+        """Return whether the subclass words its causes itself, by overriding `down_shards`."""
         return cls.down_shards is not ServiceState.down_shards
 
     @cached_property
     def causes(self) -> Mapping[bool, Mapping[str, Cause]]:
-        """For reads (True) and for writes: the answer of `why_down`, or of a plug-in's `down_shards`."""
+        """The shards that are down, with their causes: for reads under the key True, and for writes under False."""
+        return {is_read: self._causes_for(is_read) for is_read in (False, True)}
+
+    def _causes_for(self, is_read: bool) -> Mapping[str, Cause]:
+        """Ask `why_down`, or `down_shards` if a plug-in has overridden that instead."""
         if not self.states_causes():
-            return {is_read: self.why_down(is_read) for is_read in (False, True)}
-        return {
-            is_read: {shard: Cause(Reason.STATED, subject=text) for shard, text in self.down_shards(is_read).items()}
-            for is_read in (False, True)
-        }
+            return self.why_down(is_read)
+        clauses = self.down_shards(is_read)
+        return {shard: Cause(Reason.STATED, subject=clause) for shard, clause in clauses.items()}
 
     @classmethod
     def inputs(cls, machine: Any) -> object:
-        """A cheap value that changes whenever a turn of this machine can change `why_down` or `stoppages`.
+        """Return a cheap cache key that changes whenever this machine's turn can change `why_down` or `stoppages`.
 
-        The figures keep those answers until a fault comes or one of these values changes. A subclass that has its
-        own answers, and not this method, is asked at every look.
+        The figures cache those answers until a fault comes or one of the keys changes. A subclass that overrides the
+        answers, but not this method, is asked afresh at every diagnosis.
         """
         has_own_answers = cls.why_down is not ServiceState.why_down or cls.stoppages is not ServiceState.stoppages
-        return object() if has_own_answers or cls.has_leaders else None
+        if has_own_answers or cls.has_leaders:
+            return object()  # It equals no earlier key, so nothing is cached.
+        return None
 
     @property
     def contacts(self) -> Mapping[str, str]:
-        """By shard: the one server to which clients must send its requests, if there is such a server."""
-        return {WHOLE: self.leader} if self.has_leaders and self.leader and not self.clients_take_turns else {}
+        """The one server to which clients must send a shard's requests, for each shard that has such a server."""
+        if self.has_leaders and self.leader and not self.clients_take_turns:
+            return {WHOLE: self.leader}
+        return {}
 
     def stoppages(self) -> list[Stoppage]:
-        """The work that the servers cannot do now, whoever asks. By default, that of the `down_shards`."""
-        found = []
-        told: set[str] = set()
+        """Return the work that the servers cannot do now, whoever asks. By default, that of the `down_shards`.
+
+        A shard that is down for both writes and reads is listed only under writes.
+        """
+        stoppages = []
+        listed: set[str] = set()
         for work in (Work.WRITES, Work.READS):
-            if not (down := self.causes[work is Work.READS]):
+            down = self.causes[work is Work.READS]
+            shards = tuple(shard for shard in self._expand_whole(down) if shard not in listed)
+            if not shards:
                 continue
-            names = (self.shards or down) if WHOLE in down else down
-            if shards := tuple(name for name in names if name not in told):
-                cause = down.get(WHOLE) or common_cause(down[shard] for shard in shards)
-                stoppage = self.stoppage_of(work, in_words(cause))
-                found.append(replace(stoppage, shards=shards, shard_count=len(self.shards), why=cause))
-                told.update(shards)
-        return found
+            listed.update(shards)
+
+            cause = down.get(WHOLE)
+            if cause is None:
+                cause = common_cause(down[shard] for shard in shards)
+            stoppage = self.stoppage_of(work, in_words(cause))
+            stoppages.append(replace(stoppage, shards=shards, shard_count=len(self.shards), why=cause))
+        return stoppages
+
+    def _expand_whole(self, shards: Collection[str]) -> Collection[str]:
+        """Replace `WHOLE` with the names of all shards, if the service has any."""
+        if WHOLE in shards and self.shards:
+            return self.shards
+        return shards
 
     def stoppage_of(self, work: Work, cause: str) -> Stoppage:
-        """What the `down_shards` lack for their reads or their writes."""
+        """Return the `Stoppage` that says what the `down_shards` lack for their reads or their writes."""
         return Stoppage(work, Lack.REPLICAS, cause)
 
     def servers_of(self, shard: str) -> list[str]:
-        """The servers that requests to this shard wait for. `WHOLE` stands for any shard."""
+        """Return the servers that requests to this shard wait for. `WHOLE` stands for any shard."""
         return self.servers.names
+
+    # ------------------------------------------------------------ clients
 
     @cached_property
     def retry_time(self) -> int | None:
-        """After how long a client sends an unanswered request again (us); None if it never does."""
-        return getattr(self.timeline.spec.client, self.client_timeout.removeprefix("client."), None)
+        """The time after which a client sends an unanswered request again (us); None if it never does."""
+        setting = self.client_timeout.removeprefix("client.")
+        return getattr(self.timeline.spec.client, setting, None)
 
     def retried_requests(self) -> int:
-        """How many open requests their clients have sent more than once.
+        """Count the open requests that their clients have sent more than once.
 
         The settings cannot tell: a client whose deadline is shorter than its `retry_time` never retries.
         """
-        return sum(tries > 1 for client in self.servers.clients for tries in self._tries_at(client))
+        retried = 0
+        for client in self.servers.clients:
+            retried += sum(tries > 1 for tries in self._tries_at(client))
+        return retried
 
     def _tries_at(self, client: str) -> Iterable[int]:
         machine = self.world.nodes[client].machines.get(self.service)
-        return () if machine is None else self.tries_of(getattr(machine, "client", machine))
+        if machine is None:
+            return ()
+        unwrapped = getattr(machine, "client", machine)
+        return self.tries_of(unwrapped)
 
     @classmethod
     def tries_of(cls, client: Any) -> Iterable[int]:
-        """For each open request of a client's machine: how often it has been sent. By default, as its view says."""
+        """Return how often a client's machine has sent each of its open requests. By default, its view says so."""
         outstanding = getattr(client.view(), "outstanding", ())
-        return [getattr(request, "tries", 1) for request in outstanding] if isinstance(outstanding, tuple) else ()
+        if not isinstance(outstanding, tuple):
+            return ()
+        return [getattr(request, "tries", 1) for request in outstanding]
 
     def why_overloaded(self) -> Cause | None:
-        """If the servers queue work themselves, after the node's processor: why requests cannot avoid a long queue."""
+        """Return why requests cannot avoid a long queue; None if they can.
+
+        This is for servers that queue work themselves, after the node's processor.
+        """
         return None
 
     @cached_property
     def client_timeout(self) -> str:
-        """The setting that says how long a client waits for a silent server."""
+        """The name of the setting that says how long a client waits for a silent server."""
         return "client.try_timeout"
 
     def timeout_of(self, client: str) -> int:
-        """This client's own value of the `client_timeout` (us); 0 if it has none."""
-        return getattr(self.timeline.spec.client_settings(client), self.client_timeout.removeprefix("client."), 0)
+        """Return this client's own value of the `client_timeout` (us); 0 if it has none."""
+        settings = self.timeline.spec.client_settings(client)
+        setting = self.client_timeout.removeprefix("client.")
+        return getattr(settings, setting, 0)
 
     @property
     def clients_take_turns(self) -> bool:
@@ -341,7 +409,7 @@ class ServiceState:
 
     @property
     def progress(self) -> Mapping[Any, int]:
-        """How much is committed: under "" in the whole service, or by shard. The timeline keeps recent values."""
+        """How much is committed, by shard, or under "" for the whole service. The timeline keeps recent values."""
         return {"": max((member.progress for member in self.members.values()), default=0)}
 
     @property
@@ -350,27 +418,30 @@ class ServiceState:
         return ()
 
     def blocked_moves(self) -> tuple[str, ...]:
-        """A clause for each change of members or replicas that cannot end now: whom it waits for, and the way out."""
+        """Return a clause for each blocked change of members or replicas: whom it waits for, and the way out."""
         return ()
 
     @property
     def memory(self) -> Any:
-        """What later states find as `timeline.memory`, for what the servers forget while they are down."""
+        """What to keep for later states, as `timeline.memory`, since servers forget it while they are down."""
         return None
 
     @property
     def status(self) -> Status:
         """The health of the servers, and its reason. The monitor lowers it if clients are stuck."""
         servers = self.servers
-        names = self.servers.names
+        names = servers.names
         missing = servers.missing(names)
+
         if len(missing) == len(names):
             return Status(Health.DOWN, "no server runs", "No server is running.")
         if missing:
             return Status(Health.DEGRADED, servers.short_absence(missing), f"{servers.absence(missing)}.")
         if cut := servers.broken_link(names):
             return Status(Health.DEGRADED, servers.short_cuts(names), f"{cut}.")
-        return Status(Health.OK, "healthy", f"{self.leader} leads." if self.leader else "All servers are running.")
+
+        sentence = f"{self.leader} leads." if self.leader else "All servers are running."
+        return Status(Health.OK, "healthy", sentence)
 
     @property
     def unsettled(self) -> str:
