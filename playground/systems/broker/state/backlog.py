@@ -1,16 +1,20 @@
-"""How long records lie unread, and how many: the figures of the simulated consumer groups.
+"""Measures consumer lag: how many records each simulated consumer group has yet to read, and for how long.
 
-A record waits from when its leader would hand it out until a member of the group has delivered it to its application.
+A record *waits* from when its leader would hand it out until a member of the group has delivered it to its application.
 A record that is delivered again after a rebalance has been read already. Times are microseconds of true time.
 
-This module measures. `lag_causes` explains and `narration.lag` words; they are loaded once a group falls behind.
+`GroupBacklog.observe` samples the logs and the consumers' positions. For each group and partition, a `_Reader` notes
+when the log grew beyond the group's position. When the position passes that offset, the wait is over.
+
+This module only measures. `lag_causes` finds why a group lags, and `narration.lag` puts that into words. Both are
+imported once a group falls behind.
 """
 
 from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
@@ -34,110 +38,161 @@ if TYPE_CHECKING:
     from playground.systems.broker.state.lag_causes import LagCause
 
 SAMPLE = 50_000
+"""The longest time between two samples of the logs and the positions."""
 LOOK = 100_000
-"""The longest time between two readings of logs and positions, and the least between two searches for a cause."""
+"""The least time between two searches for the cause of a lag."""
 MOST_MARKS = 2_000
+"""How many marks are kept for one group in one partition. Further records extend the newest mark."""
 MOST_WAITS = 1_000
+"""How many long waits are remembered. The oldest are dropped first."""
+
+_GroupPartition = tuple[str, TopicPartition]
+
+
+class _Mark(NamedTuple):
+    """Says that the records before `offset` have been readable since the instant `at`."""
+
+    offset: int
+    at: int
 
 
 class _Reader:
-    """One group in one partition."""
+    """The progress of one consumer group in one partition."""
 
     def __init__(self, topic_id: int, position: int) -> None:
         self.topic_id = topic_id
         self.position = position
-        self.marks: deque[tuple[int, int]] = deque()
-        """Each end of the log that lies beyond the position, and when the log reached it."""
+        """The offset of the first record that the group has not read."""
+        self.marks: deque[_Mark] = deque()
+        """One for each time that the log grew beyond the position, oldest first."""
         self.causes: Counter[Cause | LagCause] = Counter()
-        """What was seen at each look since the group has last kept up."""
+        """How often each cause of lag was sampled since the group last kept up."""
         self.phases: Phases[Cause | LagCause] = Phases()
+        """The same causes in the order of time."""
 
     @property
     def lag(self) -> int:
-        return self.marks[-1][0] - self.position if self.marks else 0
+        """How many readable records the group has not read."""
+        if not self.marks:
+            return 0
+        return self.marks[-1].offset - self.position
 
     def follow_log(self, replica: Replica, now: int) -> None:
-        while self.marks and self.marks[-1][0] > replica.log.end_offset:  # A new leader lacks these records.
+        """Adjust to the log of the partition's leader, which may have grown, or lost records at either end."""
+        log = replica.log
+        while self.marks and self.marks[-1].offset > log.end_offset:  # A new leader lacks these records.
             self.marks.pop()
-        self.position = max(min(self.position, replica.log.end_offset), replica.log.start_offset)
-        if replica.last_stable_offset > self.position + self.lag:
-            at = self.marks.pop()[1] if len(self.marks) >= MOST_MARKS else now
-            self.marks.append((replica.last_stable_offset, at))
+        self.position = min(self.position, log.end_offset)
+        self.position = max(self.position, log.start_offset)
+
+        has_grown = replica.last_stable_offset > self.position + self.lag
+        if has_grown:
+            readable_since = now
+            if len(self.marks) >= MOST_MARKS:
+                readable_since = self.marks.pop().at
+            self.marks.append(_Mark(replica.last_stable_offset, readable_since))
 
 
 class GroupBacklog:
-    """Implements `status.backlog.Backlog`. A group counts from when one of its members first subscribes."""
+    """Follows the lag of a broker's consumer groups. It implements `status.backlog.Backlog`.
+
+    A group counts from when one of its members first subscribes.
+    """
 
     def __init__(self, timeline: Past) -> None:
         self._timeline = timeline
         self._servers = timeline.servers
-        self._topics: dict[tuple[str, str], bool] = {}
-        """By group and topic: whether it begins with the oldest record."""
+
+        self._subscriptions: dict[tuple[str, str], bool] = {}
+        """By group and topic: whether the group begins with the oldest record."""
         self._members: dict[str, dict[str, None]] = {}
-        """By group: the clients that have been in it."""
-        self._changed = set(self._servers.clients)
-        """The clients that have had a turn since the last reading."""
-        self._readers: dict[tuple[str, TopicPartition], _Reader] = {}
-        self._repeating: set[str] = set()
+        """By group: the clients that have ever been in it."""
+        self._readers: dict[_GroupPartition, _Reader] = {}
+        self._rereading: set[str] = set()
         """The members whose last poll had mostly records that their group had read already."""
-        self._peaks: dict[str, int] = {}
-        self._longest: dict[str, Unread] = {}
-        self._long: deque[Unread] = deque(maxlen=MOST_WAITS)
+
+        self._peak_lags: dict[str, int] = {}
+        self._longest_waits: dict[str, Unread] = {}
+        """By group: the longest wait that has ended."""
+        self._long_waits: deque[Unread] = deque(maxlen=MOST_WAITS)
         self._held_back = HeldBack(timeline)
-        self._next_sample = self._next_look = 0
+
+        self._active = set(self._servers.clients)
+        """The clients that have had a turn since the last sample."""
+        self._next_sample = 0
+        self._next_cause_search = 0
+
+    # ------------------------------------------------------------ results
 
     @property
     def peak_lags(self) -> Mapping[str, int]:
-        return self._peaks
+        """By group: the most records that were unread at one moment."""
+        return self._peak_lags
 
     def waits(self, now: int) -> list[Unread]:
-        unfinished = (self._wait(key, reader, now, True) for key, reader in self._readers.items() if reader.marks)
-        return [*self._long, *self._longest.values(), *unfinished]
-
-    def held_back(self, now: int) -> list[Unread]:
-        return self._held_back.waits(now)
-
-    def observe(self, turn: Turn) -> None:
-        """Records become readable just before they are acknowledged, and are read in polls. Both end with an answer."""
-        self._changed.add(turn.node)
-        if turn.at < self._next_sample and Answer not in map(type, turn.effects):
-            return
-        self._next_sample = turn.at + SAMPLE
-        consumers = self._consumers(name for name in self._servers.clients if name in self._changed)
-        self._changed.clear()
-        for name, client in consumers.items():
-            self._subscribe(name, client)
-        if self._follow_logs(turn.at):
-            consumers = self._consumers(self._servers.clients)
-        self._held_back.observe(turn.node, turn.at)
-        if turn.node in consumers:
-            self._note_repeats(turn, consumers[turn.node].consumer.group)
-        for client in consumers.values():
-            group = client.consumer.group
-            for read in client.consumer.consumed_view():
-                if reader := self._readers.get((group, read.partition)):
-                    reader.position = max(reader.position, read.position)
-        lags = dict.fromkeys(self._peaks, 0)
+        """Return the waits of `LONG_UNREAD` or more, each group's longest, and those that have not ended."""
+        waits = [*self._long_waits, *self._longest_waits.values()]
         for key, reader in self._readers.items():
             if reader.marks:
-                self._end_waits(key, reader, turn.at)
-                lags[key[0]] += reader.lag
-        self._peaks = {group: max(peak, lags[group]) for group, peak in self._peaks.items()}
-        if turn.at >= self._next_look:
-            self._look(turn.at)
+                waits.append(self._oldest_wait(key, reader, now, is_open=True))
+        return waits
 
-    def _note_repeats(self, turn: Turn, group: str) -> None:
-        for effect in turn.effects:
-            if type(effect) is Answer and type(effect.result) is Polled:
-                records = effect.result.records
-                readers = ((each.offset, self._readers.get((group, each.partition))) for each in records)
-                repeats = sum(reader is not None and offset < reader.position for offset, reader in readers)
-                if 2 * repeats > len(records):
-                    self._repeating.add(turn.node)
-                else:
-                    self._repeating.discard(turn.node)
+    def held_back(self, now: int) -> list[Unread]:
+        """Return the long waits of records that were acknowledged, but not yet readable."""
+        return self._held_back.waits(now)
+
+    def _oldest_wait(self, key: _GroupPartition, reader: _Reader, now: int, is_open: bool) -> Unread:
+        """Describe the wait of the reader's oldest unread record, with its causes if any were sampled."""
+        group, partition = key
+        wait = Unread(group, write_partition(partition), since=reader.marks[0].at, until=now, is_open=is_open)
+        if not reader.causes:
+            return wait
+        from playground.systems.broker.narration.lag import lag_in_words
+
+        main_cause = max(reader.causes, key=reader.causes.__getitem__)
+        first_cause = next(iter(reader.causes))
+        return replace(
+            wait,
+            cause=lag_in_words(main_cause),
+            first_cause=lag_in_words(first_cause),
+            phases=reader.phases.told(main_cause, with_first=True, words=lag_in_words),
+        )
+
+    # ------------------------------------------------------------ sampling
+
+    def observe(self, turn: Turn) -> None:
+        """Take a client's turn, and sample the lag if the turn has an answer or a sample is due.
+
+        Records become readable just before they are acknowledged, and are read in polls. Both end with an answer.
+        """
+        now = turn.at
+        self._active.add(turn.node)
+        if now < self._next_sample and Answer not in map(type, turn.effects):
+            return
+        self._next_sample = now + SAMPLE
+
+        # Only a client that has had a turn can have a new subscription or position.
+        consumers = self._consumers(name for name in self._servers.clients if name in self._active)
+        self._active.clear()
+        for name, client in consumers.items():
+            self._note_subscriptions(name, client)
+
+        needs_all_positions = self._follow_logs(now)
+        if needs_all_positions:
+            consumers = self._consumers(self._servers.clients)
+        self._held_back.observe(turn.node, now)
+
+        # Rereads are found by comparing with the old positions, so this comes before those advance.
+        if turn.node in consumers:
+            self._note_rereads(turn, consumers[turn.node].consumer.group)
+        self._advance_positions(consumers.values())
+        self._update_lags(now)
+
+        if now >= self._next_cause_search:
+            self._sample_causes(now)
 
     def _consumers(self, names: Iterable[str]) -> dict[str, BrokerClient]:
+        """Return those of the named clients that are in a consumer group."""
         consumers = {}
         for name in names:
             client = client_of(self._servers.world, name, self._servers.service)
@@ -145,80 +200,121 @@ class GroupBacklog:
                 consumers[name] = client
         return consumers
 
-    def _subscribe(self, name: str, client: BrokerClient) -> None:
+    def _note_subscriptions(self, name: str, client: BrokerClient) -> None:
         group = client.consumer.group
-        self._peaks.setdefault(group, 0)
-        self._members.setdefault(group, {})[name] = None
+        self._peak_lags.setdefault(group, 0)
+        members = self._members.setdefault(group, {})
+        members[name] = None
         for topic in client.consumer.topics:
-            self._topics.setdefault((group, topic), client.session.settings.auto_offset_reset == "earliest")
+            is_from_start = client.session.settings.auto_offset_reset == "earliest"
+            self._subscriptions.setdefault((group, topic), is_from_start)
 
     def _follow_logs(self, now: int) -> bool:
-        """Returns whether a reader is new or was set back, so that it needs the positions of all members again."""
-        if (image := self._timeline.memory) is None:
+        """Bring each reader up to date with the log of its partition's leader.
+
+        Returns whether a reader is new or was set back, so that it needs the positions of all members again.
+        """
+        metadata = self._timeline.memory
+        if metadata is None:
             return False
-        needs_positions = False
-        for key in [key for key, reader in self._readers.items() if image.is_deleted(key[1].topic, reader.topic_id)]:
-            del self._readers[key]
-        for (group, topic), is_from_start in self._topics.items():
-            for record in image.of_topic(topic):
+
+        for (group, partition), known in list(self._readers.items()):
+            if metadata.is_deleted(partition.topic, known.topic_id):
+                del self._readers[group, partition]
+
+        needs_all_positions = False
+        for (group, topic), is_from_start in self._subscriptions.items():
+            for record in metadata.of_topic(topic):
                 partition = record.partition
-                replica = leading_replica(self._servers.world, self._servers.service, partition, image)
+                replica = leading_replica(self._servers.world, self._servers.service, partition, metadata)
                 if replica is None:
                     continue
+
                 reader = self._readers.get((group, partition))
                 if reader is None:
                     position = 0 if is_from_start else replica.last_stable_offset
-                    reader = self._readers[group, partition] = _Reader(replica.topic_id, position)
-                    needs_positions = True
-                if reader.marks or reader.position != replica.log.end_offset:  # Most partitions have nothing new.
-                    needs_positions |= reader.position > replica.log.end_offset
-                    reader.follow_log(replica, now)
-        return needs_positions
+                    reader = _Reader(replica.topic_id, position)
+                    self._readers[group, partition] = reader
+                    needs_all_positions = True
 
-    def _end_waits(self, key: tuple[str, TopicPartition], reader: _Reader, now: int) -> None:
-        if reader.marks[0][0] > reader.position:
+                if reader.marks or reader.position != replica.log.end_offset:  # Most partitions have nothing new.
+                    needs_all_positions |= reader.position > replica.log.end_offset
+                    reader.follow_log(replica, now)
+        return needs_all_positions
+
+    def _note_rereads(self, turn: Turn, group: str) -> None:
+        """Note whether this member's poll has mostly returned records that its group had read already."""
+        for effect in turn.effects:
+            if type(effect) is not Answer or type(effect.result) is not Polled:
+                continue
+            records = effect.result.records
+            rereads = 0
+            for record in records:
+                reader = self._readers.get((group, record.partition))
+                if reader is not None and record.offset < reader.position:
+                    rereads += 1
+
+            if 2 * rereads > len(records):
+                self._rereading.add(turn.node)
+            else:
+                self._rereading.discard(turn.node)
+
+    def _advance_positions(self, consumers: Iterable[BrokerClient]) -> None:
+        """Move each reader to the furthest position that any of these members has consumed."""
+        for client in consumers:
+            group = client.consumer.group
+            for consumed in client.consumer.consumed_view():
+                reader = self._readers.get((group, consumed.partition))
+                if reader is not None:
+                    reader.position = max(reader.position, consumed.position)
+
+    def _update_lags(self, now: int) -> None:
+        """End the waits of the records that have been read, and raise each group's peak lag."""
+        lags = dict.fromkeys(self._peak_lags, 0)
+        for key, reader in self._readers.items():
+            if reader.marks:
+                self._end_waits(key, reader, now)
+                group, _ = key
+                lags[group] += reader.lag
+        self._peak_lags = {group: max(peak, lags[group]) for group, peak in self._peak_lags.items()}
+
+    def _end_waits(self, key: _GroupPartition, reader: _Reader, now: int) -> None:
+        """Drop the marks that the reader has passed, and record the wait of the oldest."""
+        if reader.marks[0].offset > reader.position:
             return
-        wait = self._wait(key, reader, now, False)
-        if wait.group not in self._longest or wait.length > self._longest[wait.group].length:
-            self._longest[wait.group] = wait
+
+        wait = self._oldest_wait(key, reader, now, is_open=False)
+        longest = self._longest_waits.get(wait.group)
+        if longest is None or wait.length > longest.length:
+            self._longest_waits[wait.group] = wait
         if wait.length >= LONG_UNREAD:
-            self._long.append(wait)
-        while reader.marks and reader.marks[0][0] <= reader.position:
+            self._long_waits.append(wait)
+
+        while reader.marks and reader.marks[0].offset <= reader.position:
             reader.marks.popleft()
         if not self._is_behind(reader, now):
             reader.causes.clear()
             reader.phases = Phases()
 
-    def _wait(self, key: tuple[str, TopicPartition], reader: _Reader, now: int, is_open: bool) -> Unread:
-        group, partition = key
-        wait = Unread(group, write_partition(partition), since=reader.marks[0][1], until=now, is_open=is_open)
-        if not reader.causes:
-            return wait
-        from playground.systems.broker.narration.lag import lag_in_words
-
-        main = max(reader.causes, key=reader.causes.__getitem__)
-        return replace(
-            wait,
-            cause=lag_in_words(main),
-            first_cause=lag_in_words(next(iter(reader.causes))),
-            phases=reader.phases.told(main, with_first=True, words=lag_in_words),
-        )
-
     def _is_behind(self, reader: _Reader, now: int) -> bool:
-        return bool(reader.marks) and now - reader.marks[0][1] >= LONG * self._timeline.patience
+        """Return whether the reader's oldest unread record has waited long enough to need a cause."""
+        if not reader.marks:
+            return False
+        return now - reader.marks[0].at >= LONG * self._timeline.patience
 
-    def _look(self, now: int) -> None:
-        """Note the present cause for each reader that is behind."""
+    def _sample_causes(self, now: int) -> None:
+        """Note the present cause of lag for each reader that is behind."""
         behind = {key: reader for key, reader in self._readers.items() if self._is_behind(reader, now)}
         if not behind:
             return
         from playground.systems.broker.state.lag_causes import Members, why_unread
 
-        self._next_look = now + LOOK
+        self._next_cause_search = now + LOOK
         state = BrokerState(self._timeline)
         consumers = self._consumers(self._servers.clients)
         for (group, partition), reader in behind.items():
             present = {name: client for name, client in consumers.items() if client.consumer.group == group}
-            cause = why_unread(state, Members(group, present, self._members[group], self._repeating), partition)
+            members = Members(group, present, self._members[group], self._rereading)
+            cause = why_unread(state, members, partition)
             reader.causes[cause] += 1
             reader.phases.add(cause, now)

@@ -1,8 +1,19 @@
-"""The lines of the ring under "what happened"."""
+"""Writes the ring's lines in the dashboard's list "what happened".
+
+`RingNarrator.narrate` is called after each turn that cites one of the `cues`, and routinely in between. It compares
+the `RingState` with what it has already reported, and says what is new. Each `_report_*` method follows one subject:
+
+- changes of membership, and the keys that they move;
+- failure detection: a silent node is first *suspected*, then declared *dead*, and may return;
+- *hints*: the writes that a node keeps for a replica that did not answer, and hands over later;
+- network partitions (*splits*), whose sides take each other for dead;
+- deleted values that come back, because a node has dropped their *tombstone*.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
+from itertools import chain
 from typing import Any, ClassVar
 
 from algorithms.machine import Record, TimerFired, counted
@@ -35,9 +46,12 @@ from playground.systems.ring.narration.eviction import Countdown, HeldBack
 from playground.systems.ring.narration.since_fault import Placement, Traces, placement_of, ring_response
 from playground.systems.ring.state import RingState
 
+_MOST_LISTED = 5
+"""How many nodes the line about a healed partition names."""
+
 
 class RingNarrator(Narrator):
-    """Tells of suspicions, hints, ranges that move, and deleted values that come back."""
+    """Reports suspicions, hints, moving key ranges and resurrected values, each once."""
 
     cues = (
         rules.SUSPECTED, rules.DEAD, rules.ALIVE, rules.HINTS_DELIVERED, rules.HINTS_EXPIRED, rules.EPOCH,
@@ -50,207 +64,300 @@ class RingNarrator(Narrator):
         super().__init__(*given)
         state = RingState(self.timeline)
         self._ring = state.ring
-        if state.ring.coming:  # It begins during a change, and must know that to tell its end.
+        """The newest ring that has been reported."""
+        if state.ring.coming:  # The narrator starts during a change, and must know that to report its end.
             self.timeline.memory = state.change()
         self._traces = Traces(self._ring)
+
+        # Membership
         self._is_replanned = False
         """Whether the latest change got a new goal on its way. Copies for the old goal are in no count."""
         self._eviction: Countdown | HeldBack | None = None
         self._disputed: set[str] = set()
-        """The nodes that are members by their own table, and not by the newest."""
+        """The nodes that are members according to their own ring, but not according to the newest."""
+
+        # Failure detection
         self._suspected: list[str] = []
         self._dead: list[str] = []
+        self._sides: list[list[str]] = []
+        """The sides of a partition, until they have found each other again."""
+        self._is_estranged = False
+        """Whether those sides have come to take each other for dead."""
+
+        # Hints
         self._hinted: list[str] = []
         """The nodes that have missed writes, until they have them."""
-        self._kept: Counter[tuple[str, str]] = Counter()
-        """The hints that each node had when it last ran. They are no news when it finds them on its disk."""
+        self._known_hints: Counter[tuple[str, str]] = Counter()
+        """By holder and target: the hints when the holder last ran. They are no news when it finds them on its disk."""
         self._has_delivered = False
         """Whether hints have been handed over since the last line about a return."""
         self._dropping: list[str] = []
         """The nodes that have dropped old hints, until nobody is `_hinted` any more."""
-        self._sides: list[list[str]] = []
-        """The sides of a partition, until they have found each other again."""
-        self._is_estranged = False
-        self._forgotten: dict[tuple[str, str], VectorClock] = {}
-        """By node and key: what the latest tombstones that were dropped had replaced."""
+
+        # Deleted values
+        self._dropped_tombstones: dict[tuple[str, str], VectorClock] = {}
+        """By node and key: the versions that the most recently dropped tombstones had replaced."""
         self._revived: dict[str, VectorClock] = {}
+        """By key: the same, for each deleted value that has come back."""
 
     def status(self, state: RingState) -> Status:
+        """Return the ring's health. A healthy ring counts as degraded while a node holds a deleted value."""
         status = state.status
-        for key, clock in self._revived.items() if status.health is Health.OK else ():
-            if any(_holds(state, name, key, clock) for name in state.present):
+        if status.health is not Health.OK:
+            return status
+        for key, clock in self._revived.items():
+            if any(_holds_deleted(state, name, key, clock) for name in state.present):
                 return Status(Health.DEGRADED, "deleted data is back", f"A deleted value of {visible(key)} is back.")
         return status
 
     def note_standing(self, state: RingState) -> Placement:
+        """Record where the keys are placed before a fault, for `response` to compare with."""
         return placement_of(state)
 
     def response(self, state: RingState, before: Placement | None) -> Response:
+        """Sum up what the servers have done about the latest faults."""
         return ring_response(state, self.status(state), before, self._traces)
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
-        """A hint travels like any other write, but under the number of its parcel.
+        """Return the episode that a message in flight belongs to, so that time slows down for it; empty for routine.
 
-        Time slows down while the nodes learn of new tokens, and until the first keys arrive. These first two beats of
-        a change take a few milliseconds.
+        A rebalance is slowed while the nodes learn of the new tokens, and until the first keys arrive. These first two
+        steps of a change take only a few milliseconds.
         """
         sender = self.world.machine(packet.source, self.service)
         if type(packet.message) is Store and isinstance(sender, RingMachine):
+            # A hint travels like any other write, but under the number of its parcel.
             parcel = sender.state.hints.parcels.get(packet.target)
-            return "hand-off" if parcel is not None and parcel.number == packet.message.operation else ""
+            is_hint = parcel is not None and parcel.number == packet.message.operation
+            return "hand-off" if is_hint else ""
+
         if type(payload) is RingIs and payload.ring.coming:
             return "rebalance"
         if isinstance(payload, Compare | Differ | FetchKeys | KeysFetched):
-            ends = (sender, self.world.machine(packet.target, self.service))
-            moves = (each.state.moving for each in ends if isinstance(each, RingMachine))
-            return "rebalance" if any(each and not each.keys and not each.done for each in moves) else ""
+            receiver = self.world.machine(packet.target, self.service)
+            is_starting = _awaits_first_keys(sender) or _awaits_first_keys(receiver)
+            return "rebalance" if is_starting else ""
         return super().episode_of(packet, payload)
 
     def narrate(self, state: RingState, turn: Turn | None) -> None:
+        """Say what has changed since the last call. `turn` is None for a routine call."""
         self._traces.note(state, turn)
-        self._tell_epoch(state, turn)
-        self._tell_rivals(state)
-        self._has_delivered |= turn is not None and cites(turn, rules.HINTS_DELIVERED)
-        self._tell_suspicion(state, turn)
-        self._tell_hints(state)
-        self._tell_expiry(state, turn)
-        self._tell_resurrection(state, turn)
+        self._report_new_ring(state, turn)
+        self._report_disputed_members(state)
+
+        if turn is not None and cites(turn, rules.HINTS_DELIVERED):
+            self._has_delivered = True
+        self._report_suspicion(state, turn)
+        self._report_hints(state)
+        self._report_expired_hints(turn)
+        self._report_resurrection(state, turn)
+
         if state.is_split:
-            self._tell_split(state)
+            self._report_split(state)
         elif self._sides:
-            self._tell_reunion(state)
+            self._report_reunion(state)
         else:
-            self._tell_deaths(state)
-            self._tell_returns(state)
-        self._tell_eviction(state)
+            self._report_deaths(state)
+            self._report_returns(state)
+        self._report_eviction(state)
 
-    def _tell_eviction(self, state: RingState) -> None:
-        before = self._eviction
-        self._eviction = state.eviction
-        if isinstance(state.eviction, Countdown) and not isinstance(before, Countdown):
-            self.say(state.eviction.sentence, (state.eviction.node,), Health.DEGRADED)
-        elif isinstance(state.eviction, HeldBack) and state.eviction != before:
-            self.say(state.eviction.sentence, state.eviction.nodes, Health.DEGRADED)
+    # ------------------------------------------------------------ membership
 
-    def _tell_epoch(self, state: RingState, turn: Turn | None) -> None:
+    def _report_new_ring(self, state: RingState, turn: Turn | None) -> None:
+        """Report a newer ring: it removes nodes by force, or it begins, cancels or completes a change of members."""
         before = self._ring
         ring = state.ring
         if (ring.epoch, ring.proposer) <= (before.epoch, before.proposer):
             return
-        by = (turn.node,) if turn is not None else ()
-        side = f"On {ring.proposer}'s side: " if state.is_split and self.settings.membership == "gossip" else ""
-        if expelled := newly_expelled(before, ring):
-            text = f"{side}{they(expelled, 'is', 'are')} removed by force, and no keys are copied first."
-            self.say(text, (*by, *expelled), Health.DEGRADED, is_outcome=not ring.coming)
+        actors = (turn.node,) if turn is not None else ()
+
+        expelled = newly_expelled(before, ring)
+        if expelled:
+            text = f"{self._side_prefix(state)}{they(expelled, 'is', 'are')} removed by force"
+            text += ", and no keys are copied first."
+            self.say(text, (*actors, *expelled), Health.DEGRADED, is_outcome=not ring.coming)
             self.timeline.memory = None
+
         if ring.coming:
             self._is_replanned = bool(before.coming) and (before.members == ring.members or bool(expelled))
-            change = self.timeline.memory = state.change()  # The picture must show the same figures.
-            moves = f", so {change.movement.words()} of keys must move" if change.movement.copies > 1 else ""
-            text = f"{side}{_change(ring, self.settings.placement == 'modulo')}{moves}."
-            self.say(text, by, Health.DEGRADED, kind=LineKind.REBALANCING, subjects=_changing(ring))
+            self._report_change_begun(state, actors)
         elif before.coming and ring.members == before.members:
-            self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
-        elif before.coming and isinstance(latest := self.timeline.memory, Change):
-            moved = state.copies[0]
-            by_modulo = latest.movement.by_modulo
-            self._is_replanned |= latest.after != ring.members
-            if self._is_replanned or moved < latest.movement.moved:  # The last plan's figures are not what happened.
-                self.timeline.memory = None
-                by_modulo = 0
-            text = f"The store has {counted(len(ring.members), 'node')} now"
-            text = text if before.names != ring.names else "The new weights are in force"
-            text += "" if self._is_replanned else f"; {copies_of(moved)} {'was' if moved == 1 else 'were'} made"
-            if not self._has_modulo() and by_modulo > moved and before.names != ring.names:
-                text += f" ({by_modulo:,} if placed by hash mod {len(ring.names)} instead of a ring)"
-            self.say(f"{side}{text}.", by, is_outcome=True, kind=LineKind.REBALANCED, subjects=_changing(before))
-            if moved and not self._is_replanned:
-                self.say("A node deletes a key that has moved away once all of the key's replicas have it.", by)
+            text = "The change of members is taken back, and the keys stay where they were."
+            self.say(text, actors, is_outcome=True)
+        elif before.coming and isinstance(self.timeline.memory, Change):
+            self._report_change_done(state, before, self.timeline.memory, actors)
         self._ring = ring
 
-    def _tell_rivals(self, state: RingState) -> None:
-        """With gossip, each side of a split can have its own table. The other lines go by the newest."""
-        for name, own in state.states.items() if self.settings.membership == "gossip" else ():
-            table = f"the ring that {state.ring.proposer} has announced"
-            if state.is_split and name in {*own.everyone} - {*state.ring.everyone, *self._disputed}:
+    def _report_change_begun(self, state: RingState, actors: tuple[str, ...]) -> None:
+        change = state.change()
+        self.timeline.memory = change  # The picture must show the same figures.
+
+        text = self._side_prefix(state)
+        text += _describe_change(state.ring, is_modulo=self.settings.placement == "modulo")
+        if change.movement.copies > 1:
+            text += f", so {change.movement.words()} of keys must move"
+        self.say(f"{text}.", actors, Health.DEGRADED, kind=LineKind.REBALANCING, subjects=_changing_nodes(state.ring))
+
+    def _report_change_done(self, state: RingState, before: Ring, plan: Change, actors: tuple[str, ...]) -> None:
+        """Report the new size of the store, and how many copies it took, compared with placement by hash mod n."""
+        ring = state.ring
+        moved, _ = state.copies
+        moved_by_modulo = plan.movement.by_modulo
+        self._is_replanned |= plan.after != ring.members
+        if self._is_replanned or moved < plan.movement.moved:  # The last plan's figures are not what happened.
+            self.timeline.memory = None
+            moved_by_modulo = 0
+
+        has_other_nodes = before.names != ring.names
+        text = self._side_prefix(state)
+        if has_other_nodes:
+            text += f"The store has {counted(len(ring.members), 'node')} now"
+        else:
+            text += "The new weights are in force"
+        if not self._is_replanned:
+            verb = "was" if moved == 1 else "were"
+            text += f"; {copies_of(moved)} {verb} made"
+        if has_other_nodes and moved_by_modulo > moved and not self._has_modulo_store():
+            text += f" ({moved_by_modulo:,} if placed by hash mod {len(ring.names)} instead of a ring)"
+        self.say(f"{text}.", actors, is_outcome=True, kind=LineKind.REBALANCED, subjects=_changing_nodes(before))
+
+        if moved and not self._is_replanned:
+            self.say("A node deletes a key that has moved away once all of the key's replicas have it.", actors)
+
+    def _side_prefix(self, state: RingState) -> str:
+        """Return the words that say whose ring a line is about, if each side of a split can have its own."""
+        if state.is_split and self.settings.membership == "gossip":
+            return f"On {state.ring.proposer}'s side: "
+        return ""
+
+    def _has_modulo_store(self) -> bool:
+        """Return whether this store or one beside it places keys by hash mod n. That one reports its own figure."""
+        for node in self.world.nodes.values():
+            for machine in node.machines.values():
+                if isinstance(machine, RingMachine) and machine.state.settings.placement == "modulo":
+                    return True
+        return False
+
+    def _report_disputed_members(self, state: RingState) -> None:
+        """Report a node that is a member only in its own ring, and later that it has adopted the newest.
+
+        With gossip, each side of a split can have its own ring. All other lines go by the newest.
+        """
+        if self.settings.membership != "gossip":
+            return
+        newest = f"the ring that {state.ring.proposer} has announced"
+        for name, server in state.states.items():
+            if name in self._disputed:
+                if server.ring == state.ring:
+                    self._disputed.remove(name)
+                    ending = "" if name in server.everyone else ", and is no longer a member"
+                    self.say(f"{name} adopts {newest}{ending}.", (name,))
+            elif state.is_split and name in server.everyone and name not in state.ring.everyone:
                 self._disputed.add(name)
-                self.say(f"{name} takes itself for a member, but is not in {table}.", (name,), Health.DEGRADED)
-            elif name in self._disputed and own.ring == state.ring:
-                self._disputed.remove(name)
-                self.say(f"{name} adopts {table}{', and is no longer a member' * (name not in own.everyone)}.", (name,))
+                self.say(f"{name} takes itself for a member, but is not in {newest}.", (name,), Health.DEGRADED)
 
-    def _has_modulo(self) -> bool:
-        """Whether this store or one beside it uses hash mod n. That one has its own figure."""
-        machines = (each for node in self.world.nodes.values() for each in node.machines.values())
-        return any(isinstance(each, RingMachine) and each.state.settings.placement == "modulo" for each in machines)
+    def _report_eviction(self, state: RingState) -> None:
+        """Report that the countdown to remove a dead node has begun, or that the removal is held back."""
+        before = self._eviction
+        eviction = state.eviction
+        self._eviction = eviction
+        if isinstance(eviction, Countdown) and not isinstance(before, Countdown):
+            self.say(eviction.sentence, (eviction.node,), Health.DEGRADED)
+        elif isinstance(eviction, HeldBack) and eviction != before:
+            self.say(eviction.sentence, eviction.nodes, Health.DEGRADED)
 
-    def _tell_suspicion(self, state: RingState, turn: Turn | None) -> None:
-        """Nodes that go missing together share their lines. Hearsay gets none, nor does an outdated probe."""
-        prober = turn.node if turn is not None and type(turn.event) is TimerFired else ""
+    # ------------------------------------------------------------ failure detection
+
+    def _report_suspicion(self, state: RingState, turn: Turn | None) -> None:
+        """Note each new suspect, and report the first. Nodes that go missing together share their lines."""
         for name, watcher in state.suspected.items():
-            if name not in (*self._suspected, *self._dead) and (name in state.missing or not self._hinted):
-                is_silent = not self.servers.talk(watcher, name) or self.servers.are_hindered((watcher, name))
-                if watcher == prober and is_silent and not self._suspected and not self._is_estranged:
-                    text = f"{watcher} gets no answer from {name}, and suspects it."
-                    self.say(text, (watcher, name), Health.DEGRADED)
-                self._suspected.append(name)
+            if name in self._suspected or name in self._dead:
+                continue
+            if self._hinted and name not in state.missing:
+                continue
 
-    def _tell_hints(self, state: RingState) -> None:
-        members = state.ring.everyone
-        stuck = [it for it in state.hints - state.owed if it[1] in members and not self.servers.full(it[:1])]
-        if (new := [pair for pair in stuck if state.hints[pair] > self._kept[pair]]) and not self._hinted:
-            holder = state.holders(new)[0]  # It may be a stand-in or a coordinator, and speaks for no other.
-            targets = state.targets(pair for pair in stuck if pair[0] == holder)
-            text = f"{self.servers.gap(holder, *targets)}, and keeps unconfirmed writes as hints."
-            self.say(text, (holder, *targets), Health.DEGRADED)
-            self._has_delivered = False
-        self._kept = state.hints + Counter({it: n for it, n in self._kept.items() if not self.servers.runs(it[0])})
-        hinted = {*self._hinted, *(target for _, target in stuck)}
-        self._hinted = [name for name in members if name in hinted]
+            # A suspicion that the watcher has only heard of gets no line, nor does one from an outdated probe.
+            is_own_probe = turn is not None and type(turn.event) is TimerFired and turn.node == watcher
+            is_silent = not self.servers.talk(watcher, name) or self.servers.are_hindered((watcher, name))
+            is_first = not self._suspected and not self._is_estranged
+            if is_own_probe and is_silent and is_first:
+                text = f"{watcher} gets no answer from {name}, and suspects it."
+                self.say(text, (watcher, name), Health.DEGRADED)
+            self._suspected.append(name)
 
-    def _tell_expiry(self, state: RingState, turn: Turn | None) -> None:
-        """Without this, the hints that are handed over later would seem to be all."""
-        if turn is not None and cites(turn, rules.HINTS_EXPIRED) and turn.node not in self._dropping:
-            self._dropping.append(turn.node)
-            self.say(f"{turn.node} drops hints that are too old by its clock.", (turn.node,), Health.DEGRADED)
-        self._dropping = self._dropping if self._hinted else []
+    def _report_deaths(self, state: RingState) -> None:
+        """Report the suspects in one line, once all of them have been declared dead."""
+        doubted = _doubted(state)
+        self._suspected = [name for name in self._suspected if name in doubted]
+        dead = [name for name in state.ring.everyone if name in self._suspected and name in state.dead]
+        if not dead or len(dead) != len(self._suspected):
+            return
 
-    def _tell_resurrection(self, state: RingState, turn: Turn | None) -> None:
-        """To the nodes it is a value like any other, so nothing else on the screen would show it."""
-        if turn is not None and turn.node in state.states and cites(turn, rules.TOMBSTONE):
-            dropped = state.states[turn.node].tombstones.forgotten()
-            self._forgotten |= {(turn.node, key): clock for key, clock in dropped.items()}
-            self._forgotten = dict([*self._forgotten.items()][-MAX_KEYS:])
-        for (name, key), clock in self._forgotten.items():
-            if _holds(state, name, key, clock):
-                self._revived[key] = clock
-                text = f"A deleted value of {visible(key)} is back: {name} had dropped its tombstone."
-                self.say(text, (name,), Health.DEGRADED, is_outcome=True)
-                self._forgotten = {place: it for place, it in self._forgotten.items() if place[1] != key}
-                break
+        running = [name for name in dead if self.servers.runs(name)]
+        if running:  # The fault may as well be the watcher's.
+            watcher = state.dead[running[0]]
+            text = f"{running[0]} still runs, but is declared dead by {watcher}."
+        else:
+            watcher = state.dead[self._suspected[-1]]
+            verb = "is" if len(dead) == 1 else "are"
+            text = f"{they(dead, 'has', 'have')} stayed silent, and {verb} declared dead."
+        self.say(text, (watcher, *dead), Health.DEGRADED, is_outcome=True, kind=LineKind.DECLARED_DEAD, subjects=dead)
+        self._suspected = []
+        self._dead = [*self._dead, *dead]
 
-    def _tell_split(self, state: RingState) -> None:
-        """A kill can leave only nodes that have made up their minds. That is no news of the split."""
-        is_same = self._sides == state.sides
+    def _report_returns(self, state: RingState) -> None:
+        """Report the nodes that have got their hints, and the dead ones that everybody knows to be alive again."""
+        awaiting_hints = state.targets(state.hints)
+        caught_up = [name for name in self._hinted if name in state.present and name not in awaiting_hints]
+        if caught_up and self._has_delivered:
+            text = f"The running nodes have handed over their hints for {listed(caught_up)}."
+            self.say(text, caught_up, is_outcome=True)
+            self._dead = [name for name in self._dead if name not in caught_up]
+        self._hinted = [name for name in self._hinted if name not in caught_up]
+
+        doubted = _doubted(state)
+        not_back = (*doubted, *self._hinted)
+        back = [name for name in state.present if name in self._dead and name not in not_back]
+        if back:
+            text = f"{they(back, 'answers', 'answer')} again, and every running node knows it."
+            self.say(text, back, is_outcome=True)
+
+        still_dead = []
+        for name in self._dead:
+            is_still_dead = name in doubted if self.servers.runs(name) else name in state.dead
+            if is_still_dead:
+                still_dead.append(name)
+        self._dead = still_dead
+
+    # ------------------------------------------------------------ partitions
+
+    def _report_split(self, state: RingState) -> None:
+        """Report when the sides of a partition have come to take each other for dead."""
+        have_sides_changed = self._sides != state.sides
         self._sides = state.sides
-        self._is_estranged |= not is_same and state.is_estranged
-        if not self._is_estranged and state.is_estranged:
-            text = "No answer crosses the split, so the sides take each other for dead."
-            everyone = [name for side in state.sides for name in side]
-            cut_off = [name for name in everyone if name not in max(state.sides, key=len)]
-            self.say(text, everyone, Health.DEGRADED, is_outcome=True, kind=LineKind.DECLARED_DEAD, subjects=cut_off)
-            self._is_estranged = True
+        if self._is_estranged or not state.is_estranged:
+            return
+        self._is_estranged = True
+        if have_sides_changed:  # A kill can leave only nodes that had made up their minds. That is no news.
+            return
 
-    def _tell_reunion(self, state: RingState) -> None:
-        (running,) = state.sides or [[]]
-        if sum(any(name in running for name in side) for side in self._sides) > 1:
-            is_doubted = any(name in (*state.suspected, *state.dead) for name in running)
+        everyone = list(chain.from_iterable(state.sides))
+        largest_side = max(state.sides, key=len)
+        cut_off = [name for name in everyone if name not in largest_side]
+        text = "No answer crosses the split, so the sides take each other for dead."
+        self.say(text, everyone, Health.DEGRADED, is_outcome=True, kind=LineKind.DECLARED_DEAD, subjects=cut_off)
+
+    def _report_reunion(self, state: RingState) -> None:
+        """Report the end of a partition once its sides have made up, and then forget the partition."""
+        running = state.sides[0] if state.sides else []
+        surviving_sides = [side for side in self._sides if not set(side).isdisjoint(running)]
+        if len(surviving_sides) > 1:
+            is_doubted = any(name in state.suspected or name in state.dead for name in running)
             if state.owed or is_doubted or self.servers.cuts(running):  # A bridge carries gossip, but no hints.
                 return
             if self._is_estranged or self._has_delivered:
-                hints = ", and have handed over their hints" if self._has_delivered and not state.missing else ""
-                who = listed(running, 5) if state.missing else "The sides"
-                self.say(f"{who} have found each other again{hints}.", running, is_outcome=True)
+                self.say(self._reunion_sentence(state, running), running, is_outcome=True)
+
         self._dead = [name for name in state.dead if name not in running]
         self._hinted = state.targets(state.hints - state.owed)
         self._suspected = [name for name in self._suspected if name not in self._dead]
@@ -258,62 +365,133 @@ class RingNarrator(Narrator):
         self._is_estranged = False
         self._has_delivered = False
 
-    def _tell_deaths(self, state: RingState) -> None:
-        self._suspected = [name for name in self._suspected if name in (*state.missing, *state.suspected, *state.dead)]
-        dead = [name for name in state.ring.everyone if name in self._suspected and name in state.dead]
-        if dead and len(dead) == len(self._suspected):
-            text = f"{they(dead, 'has', 'have')} stayed silent, and {'are' if dead[1:] else 'is'}"
-            text = f"{text} declared dead."
-            watcher = state.dead[self._suspected[-1]]
-            if name := next(filter(self.servers.runs, dead), ""):  # The fault may as well be the watcher's.
-                watcher = state.dead[name]
-                text = f"{name} still runs, but is declared dead by {watcher}."
-            self.say(
-                text, (watcher, *dead), Health.DEGRADED, is_outcome=True, kind=LineKind.DECLARED_DEAD, subjects=dead
-            )
-            self._suspected = []
-            self._dead = [*self._dead, *dead]
+    def _reunion_sentence(self, state: RingState, running: list[str]) -> str:
+        if state.missing:
+            return f"{listed(running, _MOST_LISTED)} have found each other again."
+        if self._has_delivered:
+            return "The sides have found each other again, and have handed over their hints."
+        return "The sides have found each other again."
 
-    def _tell_returns(self, state: RingState) -> None:
-        doubted = (*state.missing, *state.suspected, *state.dead)
-        awaited = state.targets(state.hints)
-        back = [name for name in self._hinted if name in state.present and name not in awaited]
-        if back and self._has_delivered:
-            text = f"The running nodes have handed over their hints for {listed(back)}."
-            self.say(text, back, is_outcome=True)
-            self._dead = [name for name in self._dead if name not in back]
-        self._hinted = [name for name in self._hinted if name not in back]
-        if back := [name for name in state.present if name in self._dead and name not in (*doubted, *self._hinted)]:
-            text = f"{they(back, 'answers', 'answer')} again, and every running node knows it."
-            self.say(text, back, is_outcome=True)
-        self._dead = [name for name in self._dead if name in (doubted if self.servers.runs(name) else state.dead)]
+    # ------------------------------------------------------------ hints
+
+    def _report_hints(self, state: RingState) -> None:
+        """Report the first node that keeps hints which it cannot hand over, and note whom they are for."""
+        members = state.ring.everyone
+        undeliverable = state.hints - state.owed
+        stuck = []
+        for holder, target in undeliverable:
+            if target in members and not self.servers.full((holder,)):
+                stuck.append((holder, target))
+
+        grown = [pair for pair in stuck if state.hints[pair] > self._known_hints[pair]]
+        if grown and not self._hinted:
+            first = state.holders(grown)[0]  # It may be a stand-in or a coordinator, and speaks for no other.
+            targets = state.targets((holder, target) for holder, target in stuck if holder == first)
+            text = f"{self.servers.gap(first, *targets)}, and keeps unconfirmed writes as hints."
+            self.say(text, (first, *targets), Health.DEGRADED)
+            self._has_delivered = False
+
+        of_stopped_nodes: Counter[tuple[str, str]] = Counter()
+        for (holder, target), count in self._known_hints.items():
+            if not self.servers.runs(holder):
+                of_stopped_nodes[holder, target] = count
+        self._known_hints = state.hints + of_stopped_nodes
+
+        hinted = {*self._hinted, *(target for _, target in stuck)}
+        self._hinted = [name for name in members if name in hinted]
+
+    def _report_expired_hints(self, turn: Turn | None) -> None:
+        """Report that a node drops old hints. Otherwise those that it hands over later would seem to be all."""
+        if turn is not None and cites(turn, rules.HINTS_EXPIRED) and turn.node not in self._dropping:
+            self._dropping.append(turn.node)
+            self.say(f"{turn.node} drops hints that are too old by its clock.", (turn.node,), Health.DEGRADED)
+        if not self._hinted:
+            self._dropping = []
+
+    # ------------------------------------------------------------ deleted values
+
+    def _report_resurrection(self, state: RingState, turn: Turn | None) -> None:
+        """Report a deleted value that is back. To the nodes it is an ordinary value, so nothing else would show it."""
+        if turn is not None and turn.node in state.states and cites(turn, rules.TOMBSTONE):
+            self._note_dropped_tombstones(state, turn.node)
+
+        for (name, key), clock in self._dropped_tombstones.items():
+            if _holds_deleted(state, name, key, clock):
+                self._revived[key] = clock
+                text = f"A deleted value of {visible(key)} is back: {name} had dropped its tombstone."
+                self.say(text, (name,), Health.DEGRADED, is_outcome=True)
+                self._stop_watching(key)
+                return
+
+    def _note_dropped_tombstones(self, state: RingState, name: str) -> None:
+        for key, clock in state.states[name].tombstones.forgotten().items():
+            self._dropped_tombstones[name, key] = clock
+        newest = list(self._dropped_tombstones.items())[-MAX_KEYS:]
+        self._dropped_tombstones = dict(newest)
+
+    def _stop_watching(self, revived_key: str) -> None:
+        """Forget the key's tombstones on all nodes, so that its return is reported only once."""
+        self._dropped_tombstones = {
+            (name, key): clock for (name, key), clock in self._dropped_tombstones.items() if key != revived_key
+        }
 
 
-def _holds(state: RingState, name: str, key: str, clock: VectorClock) -> bool:
-    """Whether the node has a value that a tombstone with this clock had replaced."""
-    return name in state.states and any(covers(clock, it.dot) for it in alive(state.states[name].storage.get(key)))
+def _doubted(state: RingState) -> tuple[str, ...]:
+    """Return the members that do not run, or that a running member suspects or takes for dead."""
+    return (*state.missing, *state.suspected, *state.dead)
 
 
-def _changing(ring: Ring) -> list[str]:
-    """The nodes that are about to join, to leave, or to get another weight."""
-    return sorted({member.name for member in {*ring.members} ^ {*ring.coming}})
+def _awaits_first_keys(machine: object) -> bool:
+    """Return whether this is a server whose transfer of key ranges has begun, but has brought nothing yet."""
+    if not isinstance(machine, RingMachine):
+        return False
+    transfer = machine.state.moving
+    if not transfer:
+        return False
+    return not transfer.keys and not transfer.done
 
 
-def _change(ring: Ring, is_modulo: bool) -> str:
-    """What a ring with coming members is about to do. With hash mod n there is no ring to join."""
+def _holds_deleted(state: RingState, name: str, key: str, clock: VectorClock) -> bool:
+    """Return whether the node has a value that a tombstone with this clock had replaced."""
+    if name not in state.states:
+        return False
+    versions = alive(state.states[name].storage.get(key))
+    return any(covers(clock, version.dot) for version in versions)
+
+
+def _changing_nodes(ring: Ring) -> list[str]:
+    """Return the nodes that are about to join, to leave, or to get another weight."""
+    differing = set(ring.members) ^ set(ring.coming)
+    return sorted({member.name for member in differing})
+
+
+def _describe_change(ring: Ring, is_modulo: bool) -> str:
+    """Describe the change of members that a ring has begun. With hash mod n there is no ring to join or leave."""
     coming = [member.name for member in ring.coming]
     joining = [name for name in coming if name not in ring.names]
     leaving = [name for name in ring.names if name not in coming]
-    changes = [they(joining, "joins", "join")] if joining else []
-    if not joining and len(leaving) == 1 and any(member.name in leaving for member in ring.evicted):
-        return f"A majority removes {leaving[0]}{'' if is_modulo else ' from the ring'}"
-    changes += [they(leaving, "leaves", "leave")] if leaving else []
-    if not changes:
+    if not joining and not leaving:
         return "The weights of the nodes change"
-    if len({*ring.coming} - {*ring.members}) > len(joining):
-        changes.insert(0, "The weights change")
+
+    evicted = [member.name for member in ring.evicted]
+    if not joining and len(leaving) == 1 and leaving[0] in evicted:
+        place = "" if is_modulo else " from the ring"
+        return f"A majority removes {leaving[0]}{place}"
+
+    changes = []
+    new_or_reweighted = set(ring.coming) - set(ring.members)
+    if len(new_or_reweighted) > len(joining):
+        changes.append("The weights change")
+    if joining:
+        changes.append(they(joining, "joins", "join"))
+    if leaving:
+        changes.append(they(leaving, "leaves", "leave"))
+    text = " and ".join(changes)
     if not is_modulo:
-        return f"{' and '.join(changes)} the ring"
-    old = divisor(ring.members)
-    new = divisor(ring.coming)
-    return " and ".join(changes) + f": hash mod {old} becomes hash mod {new}" * (old != new)
+        return f"{text} the ring"
+
+    old_divisor = divisor(ring.members)
+    new_divisor = divisor(ring.coming)
+    if old_divisor != new_divisor:
+        text += f": hash mod {old_divisor} becomes hash mod {new_divisor}"
+    return text
