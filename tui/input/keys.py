@@ -1,12 +1,16 @@
-"""The table of all keys. Bindings, footer, help and palette are made from it.
+"""Defines every key of the dashboard, in one table from which the bindings, footer, help and palette are made.
 
-The footer offers only those in `FOOTER`; the palette finds the others. No other module names a key, and menus and hints
-begin with its label. Nothing is only on a function key or a chord, because terminals intercept those.
+A `Key` ties keys to an *action*, such as "kill". Pressing one calls the method `action_kill` of the first controller
+that has it (see `tui.control.controls`). `KEYS` is the whole table, and `LESSON_KEYS` has what differs in a lesson.
+`rebound` applies the user's own key settings.
+
+The footer offers only the actions in `FOOTER`; the command palette finds the others. No other module names a key, and
+menus and hints begin with its label. No action is only on a function key or a chord, because terminals intercept those.
 """
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping
+from collections.abc import Container, Iterable, Mapping
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -18,67 +22,191 @@ from playground.io.errors import BadInput, nearest
 
 
 class Key(Struct, frozen=True):
-    """One row of the table of keys.
-
-    `action` names a method of a view or a controller, `keys` are Textual's names, and `shown` is the user's.
-    """
+    """One action of the dashboard, with its keys and the texts that describe it."""
 
     action: str
+    """Names the method `action_NAME` of a view or a controller. With the prefix "app.", it is Textual's own."""
     keys: str
+    """Textual's names for the keys, separated by commas."""
     shown: str
+    """The key as the user sees it."""
     label: str
+    """A word or two, for the footer and for menus."""
     help: str
+    """A sentence, for the help and the palette."""
     opens: bool = False
-    """The action opens something that takes keys: the next keys must go there, however fast they come."""
+    """Whether the action opens something that takes keys. The next keys must go there, however fast they come."""
     is_listed: bool = True
-    """Whether the palette lists it. Of a row of like keys it lists the first."""
+    """Whether the palette lists it. Of a series of similar keys, such as the digits, it lists only the first."""
 
     def binding(self) -> Binding:
-        """The binding for Textual. Its id is the action, so that a keymap can change it."""
+        """Return the binding for Textual. Its id is the action, so that a keymap can change it."""
         action = self.action if self.action.startswith("app.") else f"perform('{self.action}')"
         return Binding(self.keys, action, self.label, show=False, key_display=self.shown, id=self.action)
 
     def first_binding(self) -> Binding:
-        """The same binding with priority: it runs before any widget sees the key, and before the next key is read."""
+        """Return a binding with priority: it runs before any widget sees the key, and before the next key is read."""
         return Binding(self.keys, f"at_once('{self.action}')", show=False, priority=True, id=self.action)
 
+
+def _digit_key(number: int) -> Key:
+    """Return the key that selects the node with this number."""
+    digit = str(number)
+    sentence = "Select a node by its number, 1 to 9."
+    return Key(f"select_node({number})", digit, digit, "Node by number", sentence, is_listed=number == 1)
+
+
+# ---------------------------------------------------------------- the table of keys
 
 TWELVE: tuple[Key, ...] = (
     Key("forth", "right", "arrows", "Select", "Pick a node; with Shift, a tile."),
     Key("kill", "x", "x", "Kill", "Kill that node, or restart it."),
-    Key("partition", "p", "p", "Partition", "Cut the network into sides, or cut one link.", True),
+    Key("partition", "p", "p", "Partition", "Cut the network into sides, or cut one link.", opens=True),
     Key("heal", "H", "H", "Heal", "Heal every link of the network."),
     Key("grow", "n", "n", "Add node", "Add a node to the cluster."),
     Key("add_consumer", "m", "m", "Add consumer", "Add a reader to the broker's group."),
     Key("pause", "space", "space", "Pause", "Pause time, or resume."),
     Key("jump_back", "less_than_sign", "<", "Back", "Go back to before the last fault or repair."),
     Key("zoom", "F,enter", "enter", "Zoom", "Look closer at what you selected."),
-    Key("library", "L", "L", "Library", "Open a lesson or a scenario.", True),
+    Key("library", "L", "L", "Library", "Open a lesson or a scenario.", opens=True),
     Key("follow_write", "f", "f", "Follow write", "Watch one write, step by step."),
-    Key("help", "question_mark,f1", "?", "Help", "Explain the keys and the signs.", True),
+    Key("help", "question_mark,f1", "?", "Help", "Explain the keys and the signs.", opens=True),
 )  # fmt: skip
-"""The keys that a list of all begins with."""
+"""The twelve most important keys, with which every list of all keys begins."""
+
+KEYS: tuple[Key, ...] = (
+    *TWELVE,
+    # Looking into the run
+    Key("console", "colon,c", ":", "Console",
+        "Type a command. Tab completes, up and down show the history.", opens=True),
+    Key("node_menu", "asterisk", "*", "Node menu",
+        "List what can be done to the selected node (right click).", opens=True),
+    Key("why", "w", "w", "Why", "Explain the role of the selected node, or the selected event.", opens=True),
+    Key("violation", "exclamation_mark", "!", "Check",
+        "Run all checks now, and explain the first that fails.", opens=True),
+    Key("events", "E", "E", "Events", "Show the event log in place of the tiles, or go back."),
+    Key("filter", "slash", "/", "Filter events",
+        "Show only those of some nodes, services, rules or words.", opens=True),
+    Key("routine", "D", "D", "Routine events", "Show or hide routine events, such as each new commit index."),
+    Key("everything", "a", "a", "Show all", "Show or hide internal state, and other services' messages and events."),
+    Key("overview", "o", "o", "Overview", "Show the report of the run so far."),
+    Key("diagram", "d", "d", "Diagram", "Show who said what to whom after the last action.", opens=True),
+    Key("inspect", "I", "I", "Inspect", "Pause, and zoom into the selected node to act on its messages and timers."),
+    Key("follow_read", "G", "G", "Follow read", "Read the followed write back, and stop at each step."),
+    # Changing the cluster
+    Key("freeze", "z", "z", "Pause node", "Freeze the selected node's process (its clock runs on), or resume it."),
+    Key("links", "l", "l", "Cut a link", "Cut, slow down, disturb or heal a link of the selected node.", opens=True),
+    Key("calm", "C", "C", "End all faults", 'Mend links, disks, nodes and drifting clocks, like the command "calm".'),
+    Key("elect", "e", "e", "Elect", "Ask the leader to hand over to the selected node."),
+    Key("voter", "J", "J", "Voter", "Let the selected node join the voters, or leave them if it has a vote."),
+    Key("shrink", "N", "N", "Remove node", "Remove the selected node from the ring, or add it again."),
+    Key("remove_consumer", "M", "M", "Remove consumer", "Let the selected consumer, or the last one, leave its group."),
+    Key("more_load", "u", "u", "More load", "Raise the rate at which the clients send requests."),
+    Key("less_load", "U", "U", "Less load", "Lower the rate at which the clients send requests."),
+    # Time
+    Key("faster", "plus,equals_sign", "+", "Faster", "Speed up virtual time."),
+    Key("slower", "minus", "-", "Slower", "Slow down virtual time."),
+    Key("automatic_pace", "A", "A", "Automatic speed", "Let time slow down for elections and rebalances by itself."),
+    Key("step", "full_stop", ".", "Step", "Run to the selected system's next change."),
+    Key("step_back", "comma", ",", "Step back", "Undo its last change, or one step of a walk."),
+    Key("jump_forth", "greater_than_sign", ">", "Forward", 'Go to the next fault or repair, or repeat "go next".'),
+    Key("repeat", "R", "R", "Replay", "Show again what your last action caused, step by step."),
+    Key("present", "P", "P", "Present", "For a lecture: stop at each outcome, and go back by outcome."),
+    Key("branches", "b", "b", "Branches", "List the branches: a command in the past starts one.", opens=True),
+    Key("compare", "V", "V", "Compare", "Show this branch beside the one that it came from.", opens=True),
+    Key("breakpoints", "B", "B", "Breakpoints", "List, set and delete breakpoints.", opens=True),
+    Key("run_on", "r", "r", "Run on", "Run at full speed to the next breakpoint."),
+    # Other runs and tiles
+    Key("what_if", "W", "W", "What if",
+        "Replay your faults under other settings: size, replication, timeouts.", opens=True),
+    Key("home", "h", "h", "Home", "Go to the default dashboard, or back to an earlier run.", opens=True),
+    Key("choose_tiles", "O", "O", "Tiles", "Choose the systems that have a tile on the dashboard.", opens=True),
+    # Selecting
+    Key("service", "v,shift+right", "v", "Next tile", "Select the next service, also one that has no tile yet."),
+    Key("previous_service", "shift+left", "shift+left", "Previous tile",
+        "Select the previous service.", is_listed=False),
+    Key("back", "left", "left", "Previous", "Select the previous node; on the timeline, the previous event."),
+    Key("select_next", "tab,j,down", "tab", "Next node", "Select the next node (also j)."),
+    Key("select_previous", "shift+tab,k,up", "shift+tab", "Previous node", "Select the previous node (also k)."),
+    *(_digit_key(number) for number in range(1, 10)),
+    Key("next_item", "K", "K", "Next key", "Select the next key, partition or znode of a picture."),
+    Key("next_pane", "right_square_bracket", "]", "Next part", "Move the focus on: tiles, story, timeline, node."),
+    Key("previous_pane", "left_square_bracket", "[", "Previous part", "Move the focus back."),
+    Key("out", "escape", "esc", "Out", "Go back from a menu, a zoom, a mode or the tour.", is_listed=False),
+    # Lessons and the tour
+    Key("lesson_hint", "i", "i", "Hint", "In a lesson: show a hint for the goal."),
+    Key("lesson_solution", "g", "g", "Solution", "In a lesson: show the solution."),
+    Key("tutor", "t", "t", "Tour", "Start or leave the tour, or hide and show a lesson."),
+    # The application
+    Key("theme", "T", "T", "Theme", "Switch between dark, light and high contrast."),
+    Key("copy", "y", "y", "Copy", "Copy the focused part, or the selected event, to the clipboard."),
+    Key("screenshot", "s", "s", "Screenshot", "Save a picture of the screen (SVG)."),
+    Key("save", "S", "S", "Save", hint("Save this run as a script in this folder, and as a recording.",
+        "Download this run and its script. Drop a file on the page to open it again.")),
+    Key("palette", "ctrl+p", "ctrl+p", "Palette", "Search all actions by name.", opens=True, is_listed=False),
+    Key("app.suspend_process", "ctrl+z", "ctrl+z", "Suspend",
+        hint("Go to the shell; `fg` comes back.", "This works only in a terminal.")),
+    Key("leave", "q,ctrl+q", "q", "Quit", "Leave the playground."),
+)  # fmt: skip
+"""Every key of the dashboard."""
+
+LESSON_KEYS: tuple[Key, ...] = (
+    Key("onward", "enter", "enter", "Go on", "Go on like n, or type an answer."),
+    Key("branches", "b", "b", "Back", 'Go back one scene. "page 3" in the console goes to an earlier page.'),
+    Key("repeat", "R", "R", "Repeat", "Repeat the page, with the cluster as the lesson expects it."),
+    Key("commands", "X", "X", "Commands", "Show what runs next as commands, or as sentences again."),
+    Key("read(1)", "pagedown", "pgdn", "More", "Show the page's next scene (also space)."),
+    Key("read(-1)", "pageup", "pgup", "Up", "Show the page's previous scene."),
+    Key("read(-9999)", "home", "home", "Top", "Show the page's first scene."),
+    Key("read(9999)", "end", "end", "End", "Show the page's last scene."),
+    Key("practice", "Q", "Q", "Practice", "Answer questions on fresh cases of the lesson's system.", opens=True),
+    Key("deeper", "Y", "Y", "Deeper", "At the end of a lesson: open the deeper lesson that builds on it."),
+    Key("hunt", "Z", "Z", "Puzzle", "At the end of a lesson: open its bug hunt."),
+)
+"""Keys that exist only in a lesson, or mean something else there."""
+
+BY_ACTION = {key.action: key for key in KEYS}
+
+# ---------------------------------------------------------------- what the help and the footer show
 
 FIRST_PAGE = {
     "Break and mend": {
-        "kill": "Kill or restart the node", "freeze": "Pause or resume the node", "links": "Cut or slow down a link",
-        "partition": "Partition the network", "heal": "Heal all links", "calm": "End all faults",
-        "grow": "Add a node", "add_consumer": "Add a consumer",
+        "kill": "Kill or restart the node",
+        "freeze": "Pause or resume the node",
+        "links": "Cut or slow down a link",
+        "partition": "Partition the network",
+        "heal": "Heal all links",
+        "calm": "End all faults",
+        "grow": "Add a node",
+        "add_consumer": "Add a consumer",
     },
     "Understand": {
-        "diagram": "Diagram: who said what", "why": "Why did that happen?", "repeat": "Replay it step by step",
-        "overview": "Overview: the run's report", "what_if": "What if: other settings",
-        "follow_write": "Follow one write", "zoom": "Zoom into a tile or node", "events": "Event log",
+        "diagram": "Diagram: who said what",
+        "why": "Why did that happen?",
+        "repeat": "Replay it step by step",
+        "overview": "Overview: the run's report",
+        "what_if": "What if: other settings",
+        "follow_write": "Follow one write",
+        "zoom": "Zoom into a tile or node",
+        "events": "Event log",
     },
     "Time": {
-        "pause": "Pause or resume", "faster": "Faster", "slower": "Slower", "step": "Step to the next change",
-        "step_back": "Step back", "jump_back": "Back to before the fault",
+        "pause": "Pause or resume",
+        "faster": "Faster",
+        "slower": "Slower",
+        "step": "Step to the next change",
+        "step_back": "Step back",
+        "jump_back": "Back to before the fault",
     },
     "Get around": {
-        "forth": "Select a node", "service": "Select the next tile", "console": "Console: type a command",
-        "library": "Lessons and scenarios", "save": "Save the run", "tutor": "Tour",
+        "forth": "Select a node",
+        "service": "Select the next tile",
+        "console": "Console: type a command",
+        "library": "Lessons and scenarios",
+        "save": "Save the run",
+        "tutor": "Tour",
     },
-}  # fmt: skip
+}
 """What help shows before any search: groups of actions, each in a few words. It must fit into 80 by 24 cells."""
 
 FOOTER = (
@@ -91,128 +219,81 @@ OPTIONAL = (
     "follow_write", "slower", "faster", "add_consumer", "library", "jump_back", "calm", "overview", "zoom", "forth",
     "grow", "repeat", "links", "partition",
 )  # fmt: skip
-"""The footer leaves these out, the first one first, until the others fit into one row."""
+"""The actions that the footer drops, in this order, until the others fit into one row."""
 
 SHORT_LABELS = {"forth": "Pick", "links": "Link", "grow": "Add"}
 """By action: what the footer says in place of the key's label, so that more keys fit."""
 
 LONGEST_LABELS = {"kill": "Restart", "zoom": "Zoom", "pause": "Resume"}
-"""For the actions whose labels change. The footer keeps room for these, so that no key moves."""
+"""The longest label of each action whose label changes. The footer keeps room for these, so that no key moves."""
 
-KEYS: tuple[Key, ...] = (
-    *TWELVE,
-    Key("console", "colon,c", ":", "Console", "Type a command. Tab completes, up and down show the history.", True),
-    Key("node_menu", "asterisk", "*", "Node menu", "List what can be done to the selected node (right click).", True),
-    Key("why", "w", "w", "Why", "Explain the role of the selected node, or the selected event.", True),
-    Key("violation", "exclamation_mark", "!", "Check", "Run all checks now, and explain the first that fails.", True),
-    Key("events", "E", "E", "Events", "Show the event log in place of the tiles, or go back."),
-    Key("filter", "slash", "/", "Filter events", "Show only those of some nodes, services, rules or words.", True),
-    Key("routine", "D", "D", "Routine events", "Show or hide routine events, such as each new commit index."),
-    Key("everything", "a", "a", "Show all", "Show or hide internal state, and other services' messages and events."),
-    Key("overview", "o", "o", "Overview", "Show the report of the run so far."),
-    Key("diagram", "d", "d", "Diagram", "Show who said what to whom after the last action.", True),
-    Key("inspect", "I", "I", "Inspect", "Pause, and zoom into the selected node to act on its messages and timers."),
-    Key("follow_read", "G", "G", "Follow read", "Read the followed write back, and stop at each step."),
-    Key("freeze", "z", "z", "Pause node", "Freeze the selected node's process (its clock runs on), or resume it."),
-    Key("links", "l", "l", "Cut a link", "Cut, slow down, disturb or heal a link of the selected node.", True),
-    Key("calm", "C", "C", "End all faults", 'Mend links, disks, nodes and drifting clocks, like the command "calm".'),
-    Key("elect", "e", "e", "Elect", "Ask the leader to hand over to the selected node."),
-    Key("voter", "J", "J", "Voter", "Let the selected node join the voters, or leave them if it has a vote."),
-    Key("shrink", "N", "N", "Remove node", "Remove the selected node from the ring, or add it again."),
-    Key("remove_consumer", "M", "M", "Remove consumer", "Let the selected consumer, or the last one, leave its group."),
-    Key("more_load", "u", "u", "More load", "Raise the rate at which the clients send requests."),
-    Key("less_load", "U", "U", "Less load", "Lower the rate at which the clients send requests."),
-    Key("faster", "plus,equals_sign", "+", "Faster", "Speed up virtual time."),
-    Key("slower", "minus", "-", "Slower", "Slow down virtual time."),
-    Key("automatic_pace", "A", "A", "Automatic speed", "Let time slow down for elections and rebalances by itself."),
-    Key("step", "full_stop", ".", "Step", "Run to the selected system's next change."),
-    Key("step_back", "comma", ",", "Step back", "Undo its last change, or one step of a walk."),
-    Key("jump_forth", "greater_than_sign", ">", "Forward", 'Go to the next fault or repair, or repeat "go next".'),
-    Key("repeat", "R", "R", "Replay", "Show again what your last action caused, step by step."),
-    Key("present", "P", "P", "Present", "For a lecture: stop at each outcome, and go back by outcome."),
-    Key("branches", "b", "b", "Branches", "List the branches: a command in the past starts one.", True),
-    Key("compare", "V", "V", "Compare", "Show this branch beside the one that it came from.", True),
-    Key("breakpoints", "B", "B", "Breakpoints", "List, set and delete breakpoints.", True),
-    Key("run_on", "r", "r", "Run on", "Run at full speed to the next breakpoint."),
-    Key("what_if", "W", "W", "What if", "Replay your faults under other settings: size, replication, timeouts.", True),
-    Key("home", "h", "h", "Home", "Go to the default dashboard, or back to an earlier run.", True),
-    Key("choose_tiles", "O", "O", "Tiles", "Choose the systems that have a tile on the dashboard.", True),
-    Key("service", "v,shift+right", "v", "Next tile", "Select the next service, also one that has no tile yet."),
-    Key("previous_service", "shift+left", "shift+left", "Previous tile", "Select the previous service.", False, False),
-    Key("back", "left", "left", "Previous", "Select the previous node; on the timeline, the previous event."),
-    Key("select_next", "tab,j,down", "tab", "Next node", "Select the next node (also j)."),
-    Key("select_previous", "shift+tab,k,up", "shift+tab", "Previous node", "Select the previous node (also k)."),
-    *(Key(f"select_node({n})", str(n), str(n), "Node by number", "Select a node by its number, 1 to 9.",
-          is_listed=n == 1) for n in range(1, 10)),
-    Key("next_item", "K", "K", "Next key", "Select the next key, partition or znode of a picture."),
-    Key("next_pane", "right_square_bracket", "]", "Next part", "Move the focus on: tiles, story, timeline, node."),
-    Key("previous_pane", "left_square_bracket", "[", "Previous part", "Move the focus back."),
-    Key("out", "escape", "esc", "Out", "Go back from a menu, a zoom, a mode or the tour.", is_listed=False),
-    Key("lesson_hint", "i", "i", "Hint", "In a lesson: show a hint for the goal."),
-    Key("lesson_solution", "g", "g", "Solution", "In a lesson: show the solution."),
-    Key("tutor", "t", "t", "Tour", "Start or leave the tour, or hide and show a lesson."),
-    Key("theme", "T", "T", "Theme", "Switch between dark, light and high contrast."),
-    Key("copy", "y", "y", "Copy", "Copy the focused part, or the selected event, to the clipboard."),
-    Key("screenshot", "s", "s", "Screenshot", "Save a picture of the screen (SVG)."),
-    Key("save", "S", "S", "Save", hint("Save this run as a script in this folder, and as a recording.",
-        "Download this run and its script. Drop a file on the page to open it again.")),
-    Key("palette", "ctrl+p", "ctrl+p", "Palette", "Search all actions by name.", True, False),
-    Key("app.suspend_process", "ctrl+z", "ctrl+z", "Suspend",
-        hint("Go to the shell; `fg` comes back.", "This works only in a terminal.")),
-    Key("leave", "q,ctrl+q", "q", "Quit", "Leave the playground."),
-)  # fmt: skip
 
-LESSON_KEYS: tuple[Key, ...] = (
-    Key("onward", "enter", "enter", "Go on", "Go on like n, or type an answer."),
-    Key("branches", "b", "b", "Back", 'Go back one scene. "page 3" in the console goes to an earlier page.'),
-    Key("repeat", "R", "R", "Repeat", "Repeat the page, with the cluster as the lesson expects it."),
-    Key("commands", "X", "X", "Commands", "Show what runs next as commands, or as sentences again."),
-    Key("read(1)", "pagedown", "pgdn", "More", "Show the page's next scene (also space)."),
-    Key("read(-1)", "pageup", "pgup", "Up", "Show the page's previous scene."),
-    Key("read(-9999)", "home", "home", "Top", "Show the page's first scene."),
-    Key("read(9999)", "end", "end", "End", "Show the page's last scene."),
-    Key("practice", "Q", "Q", "Practice", "Answer questions on fresh cases of the lesson's system.", True),
-    Key("deeper", "Y", "Y", "Deeper", "At the end of a lesson: open the deeper lesson that builds on it."),
-    Key("hunt", "Z", "Z", "Puzzle", "At the end of a lesson: open its bug hunt."),
-)
-"""Keys that exist only in a lesson, or mean something else there."""
-
-BY_ACTION = {key.action: key for key in KEYS}
+# ---------------------------------------------------------------- the user's own keys
 
 
 def rebound(wanted: Mapping[str, str]) -> tuple[Key, ...]:
-    """`KEYS` with other keys for some actions; several keys for one are separated by commas. Raises BadInput.
+    """Return `KEYS` with the user's keys in place of the defaults.
 
-    A wanted key beats a default, so that a release can add keys without breaking anybody's settings.
+    `wanted` maps an action to its keys, separated by commas. A wanted key beats a default, so that a release can add
+    keys without breaking anybody's settings. Raises BadInput for an unknown action or key, or a key wanted twice.
     """
-    table = dict(BY_ACTION)
-    for action, text in wanted.items():
-        if action not in table:
-            raise BadInput(
-                f'there is no action "{action}"{nearest(action, table) or "; there are " + ", ".join(table)}'
-            )
-        names = ["comma"] if text == "," else [each.strip() for each in text.split(",")]
-        table[action] = replace(table[action], keys=",".join(map(_textual_name, names)), shown=names[0])
-    taken: dict[str, str] = {}
-    for action in wanted:
-        for name in table[action].keys.split(","):
-            if taken.setdefault(name, action) != action:
-                raise BadInput(f'"{name}" is the key of both {taken[name]} and {action}; give one of them another')
-    return tuple(key if key.action in wanted else _without(key, taken) for key in table.values())
+    custom = {action: _with_keys(_key_of(action), text) for action, text in wanted.items()}
+    taken = _actions_by_key(custom.values())
+
+    keys = []
+    for default in BY_ACTION.values():
+        if default.action in custom:
+            keys.append(custom[default.action])
+        else:
+            keys.append(_without(default, taken))
+    return tuple(keys)
+
+
+def _key_of(action: str) -> Key:
+    """Look up an action that the user has named. Raises BadInput if there is none."""
+    if action in BY_ACTION:
+        return BY_ACTION[action]
+    advice = nearest(action, BY_ACTION)
+    if not advice:
+        advice = "; there are " + ", ".join(BY_ACTION)
+    raise BadInput(f'there is no action "{action}"{advice}')
+
+
+def _with_keys(key: Key, text: str) -> Key:
+    """Bind the action to the keys that the user has listed in `text`."""
+    if text == ",":  # The comma key itself, and no separator.
+        text = "comma"
+    names = [name.strip() for name in text.split(",")]
+    textual_names = [_textual_name(name) for name in names]
+    return replace(key, keys=",".join(textual_names), shown=names[0])
+
+
+def _actions_by_key(keys: Iterable[Key]) -> dict[str, str]:
+    """Map the name of each key to its action. Raises BadInput if two actions share a key."""
+    actions: dict[str, str] = {}
+    for key in keys:
+        for name in key.keys.split(","):
+            owner = actions.setdefault(name, key.action)
+            if owner != key.action:
+                raise BadInput(f'"{name}" is the key of both {owner} and {key.action}; give one of them another')
+    return actions
 
 
 def _without(key: Key, taken: Container[str]) -> Key:
-    """The action with those of its default keys that are still free. With none, it stays in the palette."""
+    """Remove the `taken` keys from an action's defaults. An action that loses all its keys stays in the palette."""
     names = key.keys.split(",")
-    left = [name for name in names if name not in taken]
-    if not left:
+    free = [name for name in names if name not in taken]
+    if not free:
         return replace(key, keys="", shown="no key")
-    shown = key.shown if left[0] == names[0] else format_key(left[0])
-    return replace(key, keys=",".join(left), shown=shown)
+    shown = key.shown if free[0] == names[0] else format_key(free[0])
+    return replace(key, keys=",".join(free), shown=shown)
 
 
 def _textual_name(name: str) -> str:
-    known = ["comma", *(each.value for each in Keys)]
-    if name not in known and not (len(name) == 1 and name.isprintable()):
+    """Translate a user's name for a key into Textual's, such as "?" into "question_mark". Raises BadInput."""
+    known = ["comma", *(key.value for key in Keys)]
+    is_character = len(name) == 1 and name.isprintable()
+    if name not in known and not is_character:
         raise BadInput(f'there is no key "{name}"{nearest(name, known)}')
-    return next(iter(Binding.make_bindings([(name, "")]))).key
+    bindings = Binding.make_bindings([(name, "")])
+    return next(iter(bindings)).key
