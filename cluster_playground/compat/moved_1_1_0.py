@@ -6,4 +6,8 @@ OF_1_1_0 = {
     "playground.runs.playing.shortcuts:SETTLING_LOAD": "playground.runs.playing.easing:AFTER_EARLY_END",
     "playground.session.load:TRICKLE": "playground.session.workload",
     "playground.systems.broker.state.settling:TRICKLE": "playground.session.workload",
+    "tui.screens.lesson_keys:DETOUR_ACTIONS": "tui.screens.lesson_ending",
+    "tui.screens.lesson_keys:FOR_A_GOAL": "tui.screens.lesson_footer",
+    "tui.screens.lesson_keys:GIVE_WAY": "tui.screens.lesson_footer",
+    "tui.screens.lesson_keys:YES_OR_NO": "tui.screens.lesson_yes_no",
 }

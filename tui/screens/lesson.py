@@ -23,7 +23,8 @@ from tui.dialogs.finder import Entry, has_all
 from tui.input.keys import LESSON_KEYS, Key
 from tui.live.lesson import LessonRun
 from tui.screens.help import Help
-from tui.screens.lesson_keys import FOR_A_GOAL, GIVE_WAY, LessonControl
+from tui.screens.lesson_footer import FOR_A_GOAL, GIVE_WAY
+from tui.screens.lesson_keys import LessonControl
 from tui.screens.lesson_typing import CommandTyping
 from tui.screens.lesson_walk import WalkControl
 from tui.screens.main import MainScreen

@@ -1,9 +1,13 @@
-"""The keys of a lesson. One key goes on: it shows each slide, and asks before it gives anything away."""
+"""Carries out the keys of a lesson. One key goes on: it shows each slide, and asks before it gives anything away.
+
+Each key makes a *move* of the `LessonPlayer`, through `LessonControl._move`. `lesson_footer` chooses the buttons that
+name the keys, `lesson_yes_no` has the keys `y` and `n`, and `lesson_ending` has the offers after the last slide.
+"""
 
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import suppress
 from time import monotonic
 
@@ -15,17 +19,18 @@ from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
 from playground.session.language.table import STEPS
 from playground.teaching.lessons import Stage
-from playground.teaching.lessons.guessing import NO, YES
-from playground.teaching.lessons.lesson import ENGLISH, Cover
-from playground.teaching.lessons.onward import GO_DEEPER, HUNT, Offer
+from playground.teaching.lessons.lesson import Cover
 from playground.teaching.lessons.player import is_step
 from playground.teaching.lessons.progress import Sitting
-from playground.teaching.lessons.sheet import Passage, in_english
-from playground.teaching.lessons.showing import PRESSABLE, first_command
+from playground.teaching.lessons.sheet import Passage
+from playground.teaching.lessons.showing import PRESSABLE
 from tui.control.controls import Controls
 from tui.input.completion import TIME_TRAVEL
-from tui.input.keys import BY_ACTION, LESSON_KEYS, SHORT_LABELS
+from tui.input.keys import LESSON_KEYS
 from tui.live.lesson import LessonRun, Taught
+from tui.screens.lesson_ending import Ending
+from tui.screens.lesson_footer import LessonFooter
+from tui.screens.lesson_yes_no import Confirmation, YesNoKeys, lacks_bet
 from tui.views.dashboard import DashboardView
 from tui.views.lesson import LessonView
 from tui.widgets.keybar import Button
@@ -33,17 +38,13 @@ from tui.widgets.typing_line import TypingLine
 
 FIELD = 6
 """Columns of the field for an answer."""
-YES_OR_NO = {"y": YES, "n": NO}
-GIVE_WAY = ("leave", "back")
-"""The words of the buttons that a full footer leaves out, the first one first."""
-FOR_A_GOAL = ("pause", "forth", "heal", "links", "partition", "grow", "kill")
-"""The dashboard's actions that the footer can offer for a goal. They give way next, in this order."""
-DETOUR_ACTIONS = {GO_DEEPER: "deeper", HUNT: "hunt"}
-"""The actions whose keys take these offers at the end of a lesson."""
 
 
 class LessonControl:
-    """Its actions come before all others. `replace_screen` is called with a run of another spec or another lesson."""
+    """Handles a lesson's actions, ahead of all other controllers.
+
+    `replace_screen` is called with a run of another spec or another lesson.
+    """
 
     reaction_time = 0.8
     """Real seconds after the end of a run in which the key that goes on was still meant to hurry it."""
@@ -65,19 +66,22 @@ class LessonControl:
         self.line = TypingLine(compact=True, id="answer-line", select_on_focus=False)
         """Takes the keys of an answer. It has no height: the caption shows its text, below the question."""
         self.line.cursor_blink = False
-        self._doubt = ""
-        """The question that the last key has raised, and that the same key confirms."""
+
+        self._confirmation = Confirmation(self.player, self._named)
+        self._yes_no = YesNoKeys(self.player, self.view, self._confirmation)
+        self._ending = Ending(taught, self.view, self._named)
+        self._footer = LessonFooter(controls, taught, self.view, self._ending, self._named)
+
         self._saved = len(self.player.attempt.moves)
         self._was_reacting = False
         self._last_key = ""
-        self._offers: list[Offer] = []
-        """Where the lesson leads, once it is over."""
         self._changed_at = self._file_time()
         self.was_running = False
         self._deaf_until = 0.0
+
         controls.console.readers.insert(0, self._read)
         controls.console.afterword = self._why_nothing_moves
-        controls.console.forms += [each for each in STEPS if is_step(each.example)]
+        controls.console.forms += [form for form in STEPS if is_step(form.example)]
         del controls.console.keys["grow"]  # It turns the page here.
         controls.faults.refusals["grow"] = self.words("cannot-grow", self._named["onward"])
         controls.playback.after_new_pace.append(lambda: self.run.keep_pace())
@@ -101,7 +105,7 @@ class LessonControl:
         self.view.show(show, everything)
         if self._saved != len(self.player.attempt.moves):
             self._saved = len(self.player.attempt.moves)
-            self._doubt = ""
+            self._confirmation.dismiss()
             self.sitting.save()
             self._playback.go_or_stand()
         if self._was_reacting != self.player.is_reacting:  # Free play makes no moves.
@@ -109,15 +113,15 @@ class LessonControl:
             self._playback.go_or_stand()
 
     def _turned(self) -> None:
-        self._doubt = ""
-        self._offers = []
+        self._confirmation.dismiss()
+        self._ending.offers = []
         if self.player.stage is not Stage.RUNNING:
             self.run.stop_following()
         self.run.relax()
         self.sitting.save()
         self._voice.say(self.sitting.trouble, "$text-error")
         if self.player.stage is Stage.OVER:
-            self._offers = self.sitting.offers()
+            self._ending.offers = self.sitting.offers()
         elif self._is_reached:
             self._clear_the_way()
 
@@ -133,30 +137,19 @@ class LessonControl:
             console.close()
             self.view.is_reading = True
 
-    def _offered(self) -> Iterator[Passage]:
-        for place, (phrase, cover) in enumerate(self._offers):
-            title = Passage("ask" if place == 0 else "muted", cover.title, self.words(phrase))
-            is_translated = self.sitting.course.language_of(cover.name) != ENGLISH
-            yield from (title,) if is_translated else in_english(title, self.player)
-        if self.sitting.practice:
-            yield Passage("muted", self.words("practice", self._named["practice"]))
-        if self.sitting.leads_to_labs:
-            yield Passage("ask", "", self.words("labs"))
-
-    @property
-    def _detours(self) -> dict[str, Offer]:
-        """The offers that have a key of their own, by its action. On the dashboard, the keys are the dashboard's."""
-        offers = self._offers if self.view.is_reading else []
-        return {DETOUR_ACTIONS[each.phrase]: each for each in offers if each.phrase in DETOUR_ACTIONS}
-
     def _closing_words(self) -> tuple[Passage, ...]:
+        """Return the text below the slide: the offers at the end, or else any answer field and confirmation."""
         if self.player.stage is Stage.OVER:
-            return (*self._offered(), Passage("muted", self.words("yours")))
-        doubt = (Passage("ask", "", self._doubt),) if self._doubt else ()
-        if not (self.line.display or self._wants_typing):
-            return doubt
-        field = Passage("ask", f"[{self.line.value + '_':_<{FIELD}}]", self.words("your-bet"))
-        return field, Passage("muted", self.words("open-field" if self.line.display else "empty-field")), *doubt
+            return tuple(self._ending.passages())
+
+        passages = []
+        if self.line.display or self._wants_typing:
+            typed = f"{self.line.value}_".ljust(FIELD, "_")
+            passages.append(Passage("ask", f"[{typed}]", self.words("your-bet")))
+            passages.append(Passage("muted", self.words("open-field" if self.line.display else "empty-field")))
+        if self._confirmation.question:
+            passages.append(Passage("ask", "", self._confirmation.question))
+        return tuple(passages)
 
     @property
     def _wants_typing(self) -> bool:
@@ -165,30 +158,14 @@ class LessonControl:
         return asked is not None and not asked.options and self.player.number not in self.player.bets
 
     def buttons(self) -> list[Button]:
-        """The lesson's keys that matter now."""
-        if self.line.display:  # A finger has no keys for digits.
-            digits = [Button(each, "", f"type('{each}')") for each in "1234567890.?"]
-            enter = self._button("onward", "type")._replace(action="submit")
-            return [*digits, Button("del", "", "type('')"), enter]
-        if self._screen.has_class("typing"):
-            return [self._button("out", "out")]
-        keys = self._keys_of_walk() or self._keys()
-        if not self.view.is_reading:
-            keys["tutor"] = "lesson"
-        if self._page or self.view.index or self.run.walk is not None:
-            keys["branches"] = "back"
-        buttons = [self._button(*each) for each in (keys | {"help": "help", "leave": "leave"}).items()]
-        if action := self.wanted_action:
-            verb = first_command(self.player.page).split()[0]
-            label = verb.capitalize() if verb in ("restart", "resume") else BY_ACTION[action].label
-            buttons.insert(0, Button(self._named[action], self.words.label(label), action))
-        return buttons
+        """Return the footer's buttons for the lesson's keys that matter now."""
+        if self.line.display:
+            return self._footer.keypad()
+        return self._footer.buttons(self._page, self.wanted_action)
 
-    def _button(self, action: str, word: str) -> Button:
-        """`word` is the id of its label. In place of an action, there may be keys that cannot be clicked."""
-        label = self.words(f"key-{word}").capitalize()
-        gives_way = GIVE_WAY.index(word) + 1 if word in GIVE_WAY else 0
-        return Button(self._named.get(action, action), label, action if action in self._named else "", gives_way)
+    def labels(self, usual: dict[str, str]) -> dict[str, str]:
+        """Return the labels of the dashboard's keys. The footer has only those that the open goal needs."""
+        return self._footer.labels(usual)
 
     @property
     def wanted_action(self) -> str:
@@ -200,57 +177,10 @@ class LessonControl:
             return PRESSABLE[player.page.focus.press].action
         return ""
 
-    def _keys_of_walk(self) -> dict[str, str]:
-        if (walk := self.run.walk) is None:
-            return {}
-        if self.run.is_page_held and not (walk.following.has_unseen or walk.back):
-            return {"onward": "next"}
-        return {"onward": "step", "out": "skip"}
-
     @property
     def _page(self) -> int:
         """The index of the page on the screen."""
         return self.player.number if self.run.walk is None else self.run.walk.page
-
-    def _keys(self) -> dict[str, str]:
-        player = self.player
-        asked = self.player.asked
-        if player.has_strayed:
-            return {"onward": "restore", "console": "console"}
-        onward = {} if self.wanted_action else {"onward": "next"}
-        if self.view.later and player.stage is not Stage.RUNNING:
-            return onward
-        more = {"onward": "more"} if self.view.has_more else {}
-        match player.stage:
-            case Stage.ASKING if asked is not None:
-                bet = {f"0-{len(asked.options)}": "bet"} if asked.options else {"onward": "type"}
-                return bet | (onward if player.number in player.bets else {}) | more
-            case Stage.RUNNING if self.run.following is not None:
-                return {"pause": "next", "onward": "hurry"}
-            case Stage.RUNNING:
-                return {"onward": "hurry"}
-            case Stage.TRYING:
-                own = {"console": "console", "lesson_hint": "hint", "lesson_solution": "solution", "repeat": "repeat"}
-                return (onward if player.was_reached else {}) | more | own
-            case Stage.CODING:
-                return {"onward": "try", "lesson_hint": "hint", "lesson_solution": "solution"}
-            case Stage.OVER:
-                practice = {"practice": "practice"} if self.sitting.practice else {}
-                following = {"onward": "next-lesson"} if self._offers else {}
-                detours = {action: offer.phrase for action, offer in self._detours.items()}
-                return following | detours | practice | {"tutor": "cluster"}
-            case _:
-                return onward | more
-
-    def labels(self, usual: dict[str, str]) -> dict[str, str]:
-        """Of the dashboard's keys, the footer has only those that the open goal needs."""
-        needed = []
-        if self.view.is_at_open_goal and not (self._screen.has_class("typing") or self.player.hides_commands):
-            needed = [action for action in self.view.actions_for_goal if action in FOR_A_GOAL]
-            needed += ["forth", "pause"] if needed else ["pause"]
-        named = usual | {"pause": "Run" if self.run.standing else "Pause"}
-        named |= {action: BY_ACTION[action].label for action in SHORT_LABELS}  # Translations know the full labels.
-        return {action: self.words.label(label) if action in needed else "" for action, label in named.items()}
 
     # ------------------------------------------------------------ going on
 
@@ -262,7 +192,7 @@ class LessonControl:
 
     def action_shrink(self) -> None:
         """At the end of some lessons, open the next by number. Elsewhere the key is the dashboard's."""
-        cover = self.sitting.following_by_number() if self._offers and self.view.is_reading else None
+        cover = self.sitting.following_by_number() if self._ending.offers and self.view.is_reading else None
         if cover is None:
             raise SkipAction
         self._move(lambda: self._take(cover))
@@ -276,7 +206,7 @@ class LessonControl:
         self._take_detour("hunt")
 
     def _take_detour(self, action: str) -> None:
-        offer = self._detours.get(action)
+        offer = self._ending.detours.get(action)
         if offer is None:
             raise SkipAction
         self._move(lambda: self._take(offer.cover))
@@ -328,8 +258,8 @@ class LessonControl:
         key = PRESSABLE.get(self.player.page.focus.press)
         # The key for "grow" also turns pages, and hurries a run.
         is_key_of_run = key is not None and action == key.action and action != "grow"
-        if self._is_no_marked and (is_key_of_run or action == "onward"):
-            self.action_answer(self._option_for("n"))
+        if self._yes_no.is_no_marked and (is_key_of_run or action == "onward"):
+            self.action_answer(self._yes_no.option_for("n"))
         if action == self.wanted_action:
             self._move(self.run.go_on)
             return True
@@ -357,25 +287,15 @@ class LessonControl:
         elif player.is_stuck:
             self._give_up(action)
         elif self.wanted_action:
-            if self._is_sure("sure-press", action, self.wanted_action):
+            if self._confirmation.ask("sure-press", action, self.wanted_action):
                 self.run.go_on()
-        elif not self._lacks_bet or self._is_no_marked or self._is_sure("sure-no-bet", action):
+        elif not lacks_bet(player) or self._yes_no.is_no_marked or self._confirmation.ask("sure-no-bet", action):
             self.run.go_on()
-
-    @property
-    def _lacks_bet(self) -> bool:
-        return self.player.asked is not None and self.player.number not in self.player.bets
-
-    def _is_sure(self, sentence: str, *actions: str) -> bool:
-        """False the first time, when it asks."""
-        asked = self._doubt
-        self._doubt = self.words(sentence, *(self._named[action] for action in actions))
-        return asked == self._doubt
 
     def _give_up(self, action: str) -> None:
         self.view.is_reading = True
         self._show_goal()
-        if not self.player.is_stuck or self.player.was_reached or self._is_sure("sure-solution", action):
+        if not self.player.is_stuck or self.player.was_reached or self._confirmation.ask("sure-solution", action):
             self.run.paused = False
             self.player.give_up()
 
@@ -385,6 +305,7 @@ class LessonControl:
         self._move(lambda: self._give_up("lesson_solution"))
 
     def action_lesson_hint(self) -> None:
+        """Show the next hint for the goal."""
         self.view.is_reading = True
         self._move(self.player.next_hint)
         self._show_goal()
@@ -398,7 +319,7 @@ class LessonControl:
 
     def _go_back(self) -> None:
         """From a run, that is the slide which started it. From the score, it is the last page's."""
-        self._doubt = ""
+        self._confirmation.dismiss()
         is_running = self.player.stage is Stage.RUNNING or self.run.walk is not None
         if not is_running and (self.view.index or self.view.tutor.is_scrolled):
             self.view.turn(-1)
@@ -534,13 +455,13 @@ class LessonControl:
         asked = self.player.asked
         character = event.character or ""
         if character == "y":
-            character = self._option_for("y")
+            character = self._yes_no.option_for("y")
         follows_yes = self._last_key == "y"
         self._last_key = event.key
         if self.line.display and event.key == "escape":
             self._close_line()
-        elif character == "n" and self._can_mark_no(follows_yes):
-            self._move(self._mark_no)
+        elif character == "n" and self._yes_no.can_mark_no(follows_yes):
+            self._move(self._yes_no.mark_no)
         elif asked is None or self.run.walk is not None or self.player.has_strayed or not character.isdigit():
             return
         elif self.view.later:
@@ -551,31 +472,6 @@ class LessonControl:
             self.action_type(character)
         event.stop()
 
-    def _option_for(self, key: str) -> str:
-        """For `y` or `n`: the number of the only option in sight that begins with Yes or No; empty if there is none."""
-        asked = self.player.asked
-        if asked is None or self.view.later or self.run.walk is not None or self.player.has_strayed:
-            return ""
-        fitting = [str(number) for number, each in enumerate(asked.options, 1) if YES_OR_NO[key].match(each.text)]
-        return fitting[0] if len(fitting) == 1 else ""
-
-    def _can_mark_no(self, follows_yes: bool) -> bool:
-        """Whether `n` may mean No. After a digit's bet, and after another `n`, it goes on."""
-        is_open = follows_yes or self._lacks_bet
-        return is_open and bool(self._option_for("n")) and not self._is_no_marked
-
-    def _mark_no(self) -> None:
-        """Offer No as the answer. `n` also turns pages, so only another key makes a bet of it."""
-        self._doubt = self._doubt_about_no
-
-    @property
-    def _doubt_about_no(self) -> str:
-        return self.words("sure-no", self._named["onward"], self._named["grow"])
-
-    @property
-    def _is_no_marked(self) -> bool:
-        return self._doubt == self._doubt_about_no and bool(self._option_for("n"))
-
     def action_answer(self, answer: str) -> None:
         """Place a bet."""
         self._move(lambda: self.player.answer(answer))
@@ -583,12 +479,15 @@ class LessonControl:
     def action_type(self, character: str) -> None:
         """Add a character to the typed answer; with none, take the last one away."""
         self._open_line()
-        self.line.insert_text_at_cursor(character) if character else self.line.action_delete_left()
+        if character:
+            self.line.insert_text_at_cursor(character)
+        else:
+            self.line.action_delete_left()
 
     def _open_line(self) -> None:
         self.view.is_reading = True
         self.line.display = True
-        self._doubt = ""
+        self._confirmation.dismiss()
         self._screen.set_focus(self.line)
         self._voice.paint()
         self.view.tutor.skip_to_end()
