@@ -8,6 +8,8 @@ from functools import cache, partial
 from msgspec.structs import replace
 
 from playground.debug.travel.keyframes import progress_of
+from playground.runs.commands.topology import Topology
+from playground.session.plugin.followed import Followed
 from tui.dashboard import layout
 from tui.dashboard.about import draw_about
 from tui.dashboard.charts import draw_charts
@@ -34,8 +36,9 @@ LOSS = 0.6
 """Seconds for which a lost message is shown: half of them on its way, half where it ended."""
 
 READABLE = 6
+"""A message has words only if it is on its way for at least this many frames."""
 MOST_WORDS = 40
-"""A message has words if it is on its way for so many frames, and is among the first so many."""
+"""Only the first so many messages have words."""
 
 LONGEST_FRAME = 0.1
 """Seconds. After a longer gap, animations go on from where they were."""
@@ -85,71 +88,65 @@ class Board:
         return self.take(run, view, None if run.standing else seconds)
 
     def take(self, run: LiveRun, view: Viewpoint, seconds: float | None = None) -> Picture:
-        """A picture of the run as it is now, `seconds` after the last one; None for a still picture."""
-        if run is not self._run:
-            self._run = run
-            self._memories = {}
-            self._time = ScreenTime()
-        spec = run.session.spec
-        world = run.session.world
-        log = run.log
-        self._time.advance(world.now, seconds)
-        if self._time.is_still:
-            run.readings.forget()  # A picture that stays is exact to the microsecond.
-        aim = Aim(
-            service=view.service,
-            selected=view.node,
-            clients=spec.clients,
-            services=spec.services,
-            nodes=spec.nodes,
-            chosen=view.chosen,
-            selected_link=view.link,
-            everything=view.everything,
-            hidden=view.hidden,
-            is_staged=view.staging is not None,
-        )
-        moment = Moment(world, aim, log.services, {name: display.view for name, display in log.displays.items()})
+        """Take a picture of the run as it is now, `seconds` after the last one; with None, a still picture."""
+        self._advance_animations(run, seconds)
+
+        moment = _moment_of(run, view)
         machines = machines_of(run.session)
         topology = topology_on_screen(run.session, machines)
-        specs = {each.name: each for each in spec.services}
-        followed = run.following.followed if run.following is not None else None
-        if followed is not None:
-            followed = ShortNames(run, followed.service).in_walk(followed)
-        if followed is not None and view.hides_plans:
-            followed = replace(followed, ahead=())
-
-        def scene(service: str) -> Scene:
-            if service not in self._memories:
-                self._memories[service] = Memory()
-            flights = partial(self._all_flights if view.everything and view.zoom else self._flights, run, service)
-            if view.staging is not None:
-                flights = partial(quoted, flights, view, view.staging, run, service)
-            request = followed if followed is not None and followed.service == service else None
-            watched = run.monitor.services[service]
-            return Scene(
-                session=run.session,
-                moment=moment,
-                spec=specs[service],
-                topology=topology,
-                time=self._time,
-                memory=self._memories[service],
-                flights=flights,
-                lines=log.lines,
-                followed=request,
-                sentence=run.readings.of(service).status.sentence,
-                before=watched.account.before,
-                stale_read=watched.harm.example_since(run.monitor.episode.since or 0),
-            )
+        followed = _followed_in(run, view)
 
         return Picture(
             run=run,
             view=view,
             machines=machines,
             topology=topology,
-            scene=scene,
+            scene=partial(self._scene, run, view, moment, topology, followed),
             age=self._time.age,
             followed=followed,
             progress=progress_of(run.session),
+        )
+
+    def _advance_animations(self, run: LiveRun, seconds: float | None) -> None:
+        """Move the animations on by `seconds`. They start afresh if the run is another than in the last picture."""
+        if run is not self._run:
+            self._run = run
+            self._memories = {}
+            self._time = ScreenTime()
+        self._time.advance(run.session.world.now, seconds)
+        if self._time.is_still:
+            run.readings.forget()  # A picture that stays is exact to the microsecond.
+
+    def _scene(
+        self, run: LiveRun, view: Viewpoint, moment: Moment, topology: Topology, followed: Followed | None, service: str
+    ) -> Scene:
+        """Collect what the tile of one service draws. A picture calls this only for the services that it shows."""
+        if service not in self._memories:
+            self._memories[service] = Memory()
+
+        list_flights = self._all_flights if view.everything and view.zoom else self._flights
+        flights = partial(list_flights, run, service)
+        if view.staging is not None:
+            flights = partial(quoted, flights, view, view.staging, run, service)
+
+        if followed is not None and followed.service != service:
+            followed = None
+        specs = {spec.name: spec for spec in moment.aim.services}
+        watched = run.monitor.services[service]
+
+        return Scene(
+            session=run.session,
+            moment=moment,
+            spec=specs[service],
+            topology=topology,
+            time=self._time,
+            memory=self._memories[service],
+            flights=flights,
+            lines=run.log.lines,
+            followed=followed,
+            sentence=run.readings.of(service).status.sentence,
+            before=watched.account.before,
+            stale_read=watched.harm.example_since(run.monitor.episode.since or 0),
         )
 
     def _all_flights(self, run: LiveRun, service: str) -> list[Flight]:
@@ -186,6 +183,36 @@ class Board:
             if lost.service == service and world.network.blocked(lost.source, lost.target):
                 flights.append(Flight(lost.source, lost.target, kind(lost.message), min(1.0, 2 * age), lost=True))
         return flights
+
+
+def _moment_of(run: LiveRun, view: Viewpoint) -> Moment:
+    """Pair the present state of the world with what the user has selected."""
+    spec = run.session.spec
+    aim = Aim(
+        service=view.service,
+        selected=view.node,
+        clients=spec.clients,
+        services=spec.services,
+        nodes=spec.nodes,
+        chosen=view.chosen,
+        selected_link=view.link,
+        everything=view.everything,
+        hidden=view.hidden,
+        is_staged=view.staging is not None,
+    )
+    views = {name: display.view for name, display in run.log.displays.items()}
+    return Moment(run.session.world, aim, run.log.services, views)
+
+
+def _followed_in(run: LiveRun, view: Viewpoint) -> Followed | None:
+    """Return the request or reaction that the user follows, as the screen shows it; None if there is none."""
+    followed = run.following.followed if run.following is not None else None
+    if followed is None:
+        return None
+    followed = ShortNames(run, followed.service).in_walk(followed)
+    if view.hides_plans:
+        return replace(followed, ahead=())
+    return followed
 
 
 def paint_part(name: str, picture: Picture, size: tuple[int, int], look: Look) -> Canvas:

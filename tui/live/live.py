@@ -59,8 +59,9 @@ QUICK_REPLAY = 0.11
 FEWEST_TURNS = 500
 """Between two keyframes. A slow-motion run spends its time between turns, and needs none for that."""
 LONG_JUMP = 3_000_000
+"""A jump has time for few keyframes. From this length on, it keeps one near its goal (us)."""
 LANDING = 350_000
-"""A jump has time for few keyframes. A long one keeps one this far before its goal, for questions asked there (us)."""
+"""How far before the goal that keyframe lies, for questions asked there (us)."""
 UNPICKLABLE = (PicklingError, TypeError, AttributeError)
 """What pickling another package's watcher may raise. Going back then starts at time 0."""
 
@@ -85,34 +86,70 @@ class LiveRun:
         monitor: Monitor | None = None,
         defers_host: bool = False,
     ) -> None:
-        """`watchers` and `monitor` are those that have watched the session so far, if it is not a new one. A run that
-        `defers_host` shows its first picture sooner, and its world must be run directly until `catch_up`."""
+        """Attach to a session, and start running its world.
+
+        `watchers` and `monitor` are those that have watched the session so far, if it is not a new one. A run that
+        `defers_host` shows its first picture sooner, and its world must be run directly until `catch_up`.
+        """
         self.session = session
         self.log = log
-        log.world = session.world
         """The run's event log. It has observed the session from the start."""
+        log.world = session.world
+
+        self._attach_observers(session, watchers, monitor)
+        self._init_narration(session)
+        self._init_time_travel(session)
+        self._init_stopping(paused)
+        self._init_pacing(session, pace)
+
+        session.world.add_observer(self._count)
+        if not defers_host:
+            self.pump.run()
+
+    def _attach_observers(self, session: Session, watchers: list[Watcher] | None, monitor: Monitor | None) -> None:
+        """Attach what checks, records and describes the run, unless the session has it already."""
         self.watchers = watching(session, watchers)
         """They report at once if an invariant of a system is broken."""
         if past_of(session) is NO_PAST:
             Journal(session)
-        self.monitor = monitor or Monitor(session.world, session.spec, self.watchers)
+
+        if monitor is None:
+            monitor = Monitor(session.world, session.spec, self.watchers)
+        self.monitor = monitor
         self.monitor.follow(session)
         self.monitor.attach()
-        self.watched = tuple(each.name for each in session.spec.services)
-        """The services on the screen. The automatic pace slows down for no others."""
+
         self._pacer = Pacer(self.monitor, session.world)
         self.readings = self._pacer.readings
+
+    def _init_narration(self, session: Session) -> None:
+        """Start with every service on the screen, and with nothing scripted, followed or awaited."""
+        self.watched = tuple(service.name for service in session.spec.services)
+        """The services on the screen. The automatic pace slows down for no others."""
         self.story: Story | None = None
+        self._due: int | None = None
+        """When the story acts next, as it said before the horizon was raised to that instant."""
         self.following: Following | None = None
         self.finale: Finale | None = None
         """Set for a scenario that is presented: it stops at its end, on its result."""
+        self.awaited: dict[int, str] = {}
+        """The user's requests whose answers are yet to be shown, by number."""
+
+    def _init_time_travel(self, session: Session) -> None:
+        """Start with one branch, and with no keyframe to go back to."""
         self.branches = Branches(session.spec)
         self._contents: Contents = {}
-        self._time_until_keyframe = self._work_until_keyframe = 0.0
-        """Real seconds: in all, and of the world's work."""
+        self._time_until_keyframe = 0.0
+        """Real seconds until the next keyframe is due."""
+        self._work_until_keyframe = 0.0
+        """The same, counting only the world's work."""
         self._keeping: Iterator[bool] | None = None
         self._landing_at: int | None = None
-        self.pace = pace
+        self._is_jumping = False
+        """Whether it runs to an instant that was asked for, so that nothing on the way stops it."""
+
+    def _init_stopping(self, paused: bool) -> None:
+        """Start with no breakpoint, and no instant to stop at."""
         self.paused = paused
         self.stops = Stops()
         self.rushing_to: int | None = None
@@ -124,6 +161,10 @@ class LiveRun:
         """The breakpoint that has paused the run, until the screen has reported it."""
         self._breaking = False
         """Whether breakpoints count. On the way to a given instant they do not."""
+
+    def _init_pacing(self, session: Session, pace: Pace) -> None:
+        """Start at the world's present instant, with no frame under way."""
+        self.pace = pace
         self.real_speed = 0.0
         """Virtual seconds per real second, over the last frame."""
         self._shortfall = Shortfall()
@@ -137,15 +178,6 @@ class LiveRun:
         self._stride = Stride()
         self._happened = 0
         self._hurrying = False
-        self._is_jumping = False
-        """Whether it runs to an instant that was asked for, so that nothing on the way stops it."""
-        self._due: int | None = None
-        """When the story acts next, as it said before the horizon was raised to that instant."""
-        self.awaited: dict[int, str] = {}
-        """The user's requests whose answers are yet to be shown, by number."""
-        session.world.add_observer(self._count)
-        if not defers_host:
-            self.pump.run()
 
     @cached_property
     def clock(self) -> SteppingClock:
