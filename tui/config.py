@@ -19,13 +19,13 @@ from tui.input.keys import rebound
 from tui.terminal.abilities import needs_ascii
 
 PREFIX = "PLAYGROUND_"
-NO_SETTINGS = (
-    DEBUG,
-    *(PREFIX + name for name in ("STORE", "LAB_SECRET", "RUN_PROGRAMS", "READ_FILES", "LIBRARIES", "MEMORY_GIB")),
-    *(PREFIX + name for name in ("APPROVED_PROGRAMS", "APPROVED_NODES")),
-    *(PREFIX + name for name in ("COMPUTE_SECONDS", "NO_LONG_COMPUTATIONS")),
-    *(PREFIX + name for name in ("CONTROL", "TOKEN", "NODE", "NODES", "SIMULATED", "NO_REAL_IO")),
-)
+_OTHER_VARIABLES = (
+    "STORE", "LAB_SECRET", "RUN_PROGRAMS", "READ_FILES", "LIBRARIES", "MEMORY_GIB",
+    "APPROVED_PROGRAMS", "APPROVED_NODES",
+    "COMPUTE_SECONDS", "NO_LONG_COMPUTATIONS",
+    "CONTROL", "TOKEN", "NODE", "NODES", "SIMULATED", "NO_REAL_IO",
+)  # fmt: skip
+NO_SETTINGS = (DEBUG, *(PREFIX + name for name in _OTHER_VARIABLES))
 """Variables that other parts of the playground read."""
 
 Plain = str | int | float | bool

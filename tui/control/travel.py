@@ -77,7 +77,9 @@ class Travel:
             self._voice.say("")
             return f"now at the end, {self._run.now / 1e6:.2f} s"
         branches = self._run.branches
-        instant = f"{at / 1e6:.2f} s" + f" of the branch {branches.current.name}" * (len(branches.all) > 1)
+        instant = f"{at / 1e6:.2f} s"
+        if len(branches.all) > 1:
+            instant += f" of the branch {branches.current.name}"
         if at < self._run.end or action is not None:
             before = f', just before "{action.text.removesuffix(".")}"' if action is not None else ""
             self._voice.say(text := f"Back at {instant}{before}. Space plays it again.")

@@ -83,7 +83,10 @@ class Field:
 
 def fields_of(spec: Spec, usual: Spec) -> Iterator[Field]:
     """Where a workload has a number of its own, that is the one that counts."""
-    for variable in (NODES, ZONES, LATENCY, *[LOAD] * bool(_rates(usual))):
+    variables = [NODES, ZONES, LATENCY]
+    if _rates(usual):
+        variables.append(LOAD)
+    for variable in variables:
         yield Field("", variable, variable.key, usual)
     for service in spec.services:
         for variable in system_of(service.kind).machines.variables:

@@ -15,14 +15,13 @@ DIAGRAM = "diagram"
 TILE = "tile"
 """As `Viewpoint.zoom`: the tile of the selected service."""
 
+# The values of `Viewpoint.telling`.
 REQUEST = "request"
 OPENING = "opening"
 RESULT = "result"
-"""As `Viewpoint.telling`."""
 
 BESIDE = 100
 """From so many columns on, a scenario's steps stand beside its description and its result."""
-
 
 NARROWEST = 26
 """Columns of a compact tile."""

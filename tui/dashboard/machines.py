@@ -21,8 +21,9 @@ from tui.frame.link_words import broken_links
 from tui.tiles.member import WALL
 
 WIDEST = 19
+"""The most columns for one server."""
 COMFORTABLE = 7
-"""Columns for one server: the most, and the fewest with which there is room for the names of all clients."""
+"""The fewest columns for one server with which there is room for the names of all clients."""
 
 PADDED = 3
 """Columns that a server needs besides its name: one on each side within its colour, and a gap."""

@@ -82,12 +82,17 @@ class Sides:
     @property
     def parts(self) -> list[Side]:
         """From left to right, also those that are empty."""
-        beyond = self.beyond or set()
-        groups = [{*self.servers, *self.clients} - self.across - self.apart, self.across - beyond, beyond]
-        return [
-            Side(*(tuple(name for name in names if name in group) for names in (self.servers, self.clients)))
-            for group in groups[: 2 if self.beyond is None else 3]
-        ]
+        before = {*self.servers, *self.clients} - self.across - self.apart
+        groups = [before, self.across]
+        if self.beyond is not None:
+            groups = [before, self.across - self.beyond, self.beyond]
+
+        parts = []
+        for group in groups:
+            servers = tuple(name for name in self.servers if name in group)
+            clients = tuple(name for name in self.clients if name in group)
+            parts.append(Side(servers, clients))
+        return parts
 
     @property
     def digits(self) -> dict[str, str]:

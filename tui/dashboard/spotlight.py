@@ -23,8 +23,9 @@ MOST_LIT = 3
 """A key that stands in more places, as in every entry of a log, is not lit: that would point nowhere."""
 
 REACH = 2
+"""The most columns between an arrow and what it points at."""
 LENGTH = 3
-"""An arrow stands at most so many columns from its thing, and is at most so long."""
+"""The greatest length of an arrow."""
 
 
 def draw_spotlight(canvas: Canvas, view: Viewpoint, service: str) -> None:

@@ -19,9 +19,10 @@ from tui.live.live import LiveRun
 AT_MOST = 8_000_000
 """After so long the tour goes on without a result, because other faults keep the service busy (us)."""
 
+# The parts that Raft and the ring play in the tour. A service is known by having a key for this action.
 ELECTING = "elect"
 GROWING = "grow"
-"""The parts that Raft and the ring play in the tour. A service is known by having a key for this action."""
+
 SHARDED = "sharded"
 """The part of the broker, which is known by having a leader for each shard."""
 

@@ -89,16 +89,23 @@ class Menu(Window):
         self._then(choice)
 
 
+def _rows_of(choices: Sequence[Choice], width: int) -> list[tuple[int, str, str]]:
+    """Wrap the labels into rows. A row has the index of its choice, the key if it is the first row, and its text."""
+    rows = []
+    for place, choice in enumerate(choices):
+        lines = wrap(choice.label, width) if cell_len(choice.label) > width else [choice.label]
+        for number, line in enumerate(lines):
+            key = choice.key if number == 0 else ""
+            rows.append((place, key, line))
+    return rows
+
+
 def draw_choices(canvas: Canvas, top: int, choices: Sequence[Choice], marked: int | None) -> int:
     """Fill a window from the row `top` on, with the `marked` choice in sight. Returns the height that shows all."""
     colors = canvas.colors
     left = 4 + max(1, *(len(choice.key) for choice in choices))
     width = max(1, canvas.width - left - 3)
-    rows = [
-        (place, "" if part else choice.key, line)
-        for place, choice in enumerate(choices)
-        for part, line in enumerate(wrap(choice.label, width) if cell_len(choice.label) > width else [choice.label])
-    ]
+    rows = _rows_of(choices, width)
     room = max(0, canvas.height - top - 1)
     end = max(room, sum(place <= (marked or 0) for place, _, _ in rows))
     for y, (place, key, line) in enumerate(rows[end - room : end], top):

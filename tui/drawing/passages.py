@@ -142,7 +142,9 @@ def _sentence(passage: Passage, text: str, inks: Inks) -> tuple[Text, Text]:
     content = Text(style={"muted": inks.muted, "chosen": "bold"}.get(passage.tone, ""))
     ink = {"good": inks.good, "bad": inks.bad, "plain": "", "value": inks.code}.get(passage.tone, inks.accent)
     if passage.tone in BOXES:
-        passage, ink = passage._replace(label=BOXES[passage.tone]), inks.good if passage.tone == "met" else ink
+        passage = passage._replace(label=BOXES[passage.tone])
+        if passage.tone == "met":
+            ink = inks.good
     is_listed = len(passage.label) == 1
     if passage.label and not is_listed:
         content.append(f"{passage.label} ", f"bold {ink}")

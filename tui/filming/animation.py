@@ -39,16 +39,19 @@ SLICE = 40
 """Columns that change together: the width of a tile."""
 
 FRAME = 1 / 30
+"""The run goes on in frames of a screen, each of this many seconds."""
 KEPT = 12
+"""One frame in so many is kept."""
 SHOWN = 0.25
-"""The run goes on in frames of a screen. Every twelfth is kept and shown for a quarter of a second."""
+"""Seconds for which a kept frame is shown."""
 
 READING = 16
 """Where the tour waits for the user, it is shown as so many pictures."""
 
 HELD = 8
+"""A step of the followed write is shown as so many pictures."""
 GLANCE = 50
-"""A step of the followed write is shown as so many pictures. The next one is looked for at this interval (us)."""
+"""The interval at which the next step is looked for (us)."""
 
 START = 500_000
 """By then the cluster works (us)."""

@@ -10,9 +10,10 @@ from functools import lru_cache
 
 from tui.drawing.dots import BITS, BRAILLE
 
+# The size of a cell, in the units of an outline.
 WIDTH = 10
 HEIGHT = 20
-"""The size of a cell, in the units of an outline."""
+
 
 Box = tuple[float, float, float, float]
 """Left, top, width and height."""

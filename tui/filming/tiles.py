@@ -32,8 +32,9 @@ CALM_FRAME = 0.25
 LONGEST_HOLD = 1.0
 
 CALM_PICTURES = 60
+"""Calm has so many pictures in the time of the whole run."""
 SHORTEST_CALM = 50_000
-"""Calm has so many pictures in the time of the whole run, but they are at least this far apart (us)."""
+"""The least time between two pictures of calm (us)."""
 
 BYTES_PER_TILE = 1_500
 """What the changed rows of one picture may take on average, before compression."""
@@ -188,15 +189,20 @@ class TileCamera:
         self._take(everything=True)
         run = self._run
         chars = sorted({char for row in self._rows for char in str(row[0])})
-        told = list(lines_of(run, run.watched))[::-1]
+        lines = list(lines_of(run, run.watched))[::-1]
+
+        tiles = [self._packed(tile) for tile in self._tiles]
+        strips = [self._packed(strip) for strip in self._strips]
+        outlines = {char: outline(char) for char in chars if outline(char)}
+        story = [(line.at, self._called(line.service), line.health.value, line.text) for line in lines]
         return {
-            "tiles": [self._packed(each) for each in self._tiles],
-            "strips": [self._packed(each) for each in self._strips],
+            "tiles": tiles,
+            "strips": strips,
             "beats": [*self._beats, (run.now, FRAME)],
             "rows": list(self._rows),
             "inks": self._colors,
-            "outlines": {char: outline(char) for char in chars if outline(char)},
-            "story": [(each.at, self._called(each.service), each.health.value, each.text) for each in told],
+            "outlines": outlines,
+            "story": story,
         }
 
     def _packed(self, reel: _Reel) -> dict[str, Any]:

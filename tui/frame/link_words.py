@@ -25,11 +25,13 @@ def badge_of(there: Link, back: Link) -> str:
 
 def disorder(link: Link) -> str:
     """The faults of one direction except cuts, in words."""
-    parts = (
-        latency_words(link.latency) if link.latency != link.usual else "",
-        *(each.badge(link) for each in NETWORK if each.badge),
-        *(f"{kind} {'cut' if own.cut else disorder(own)}" for kind, own in link.kinds.items()),
-    )
+    parts = []
+    if link.latency != link.usual:
+        parts.append(latency_words(link.latency))
+    parts += [fault.badge(link) for fault in NETWORK if fault.badge]
+    for kind, of_kind in link.kinds.items():
+        words = "cut" if of_kind.cut else disorder(of_kind)
+        parts.append(f"{kind} {words}")
     return ", ".join(part for part in parts if part)
 
 

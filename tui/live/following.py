@@ -21,8 +21,9 @@ CROSSING = 0.9
 """Real seconds in which a followed message crosses a link."""
 
 ATTENTION = 1.4
+"""Real seconds without news after which the speed begins to rise."""
 DOUBLING = 0.2
-"""After this many real seconds without news, the speed doubles in each further `DOUBLING`, up to `FASTEST`."""
+"""From then on, the speed doubles in this many real seconds, up to `FASTEST`."""
 FASTEST = 1.0
 WATCHING = 2.0
 """The speed while nothing is left to see but the outcome."""

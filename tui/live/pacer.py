@@ -44,11 +44,12 @@ LINGERING = 5.0
 """Real seconds after an action in which several services get their waits and holds. That is enough for one election."""
 
 ATTENTION = 2.8
-DOUBLING = 0.3
-"""After this many real seconds of slow motion without news, the speed doubles in each further `DOUBLING`.
+"""Real seconds of slow motion without news after which the speed begins to rise.
 
 Some exchanges have thousands of messages, and some never come to an end.
 """
+DOUBLING = 0.3
+"""From then on, the speed doubles in this many real seconds."""
 
 IMPATIENCE = 1.2
 """While something is awaited whose time is unknown, the speed doubles in each such span of real seconds."""

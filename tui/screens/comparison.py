@@ -31,8 +31,9 @@ from tui.screens.sheet import Sheet
 
 LETTERS = "AB"
 LABEL = 25
+"""Columns for the name of a figure."""
 GAP = 3
-"""Columns for the name of a figure, and between two figures."""
+"""Columns between two figures."""
 STRIDE = 50_000
 """How far an arrow key moves both runs at first (us)."""
 

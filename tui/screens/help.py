@@ -31,9 +31,10 @@ from tui.live.pace import LADDER, Pace
 Explained = tuple[str, Style, str]
 """A sign as it is on the screen, its style there, and its meaning."""
 
+# The searches that list what the first page leaves out.
 SIGNS = "signs"
 ALL_KEYS = "keys"
-"""The searches that list what the first page leaves out."""
+
 COLUMN = 35
 """Columns for a key and its words on the first page."""
 HEAD = 24

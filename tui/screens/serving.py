@@ -25,8 +25,9 @@ from tui.live.served import REAL_TIME, ServedRun
 from tui.screens.main import MainScreen
 
 BUSY = 0.001
+"""Real seconds between two looks at the sockets while there are clients."""
 IDLE = 0.01
-"""Real seconds between two looks at the sockets, with clients and without."""
+"""Real seconds between two looks at the sockets while there are no clients."""
 BANNER = 0.2
 """Real seconds between two updates of the banner. It counts down while no frames are drawn."""
 

@@ -104,7 +104,10 @@ class Tools:
         names = list(OWN)
         app.theme = names[(names.index(app.theme) + 1) % len(names) if app.theme in names else 0]
         is_overruled = self._controls.config.theme not in ("", app.theme)
-        self._voice.say(f"Theme: {app.theme}." + " Your settings choose another one at the next start." * is_overruled)
+        text = f"Theme: {app.theme}."
+        if is_overruled:
+            text += " Your settings choose another one at the next start."
+        self._voice.say(text)
 
     def action_leave(self) -> None:
         """Leave the program, or a lesson that was opened from the library."""

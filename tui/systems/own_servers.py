@@ -64,7 +64,9 @@ class Changes:
         for name, value in portrait.values.items():
             known, before, since = self._seen.setdefault((server, name), (value, value, 0))
             if known != value:
-                _, before, since = self._seen[server, name] = value, known, scene.world.now
+                before = known
+                since = scene.world.now
+                self._seen[server, name] = (value, before, since)
             if before != value and scene.is_news(since, STANDS_OUT):
                 replaced[name] = before
         return replaced

@@ -10,10 +10,10 @@ from playground.figures.measure.history import RequestHistory
 from playground.figures.record import Cost
 from playground.session.spec import ServiceSpec
 
+# The counts that come from moves: the copies that moved, the imbalance after them, and the partitions left unread.
 MOVED = "moved"
 FULLEST = "fullest"
 STOPPED = "stopped"
-"""The counts that come from moves: the copies that moved, the imbalance after them, and the partitions left unread."""
 
 
 class FaultKind(Enum):

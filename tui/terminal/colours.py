@@ -38,9 +38,9 @@ AMONG_16 = {
 """The colours that must differ on a terminal with sixteen. The nearest one would be grey for most of them."""
 
 FILLED = 45
+"""Without colours, a background is reversed if its brightness (0 to 255) differs from the screen's by more."""
 FAINT = 90
-"""Without colours, a background is reversed if its brightness (0 to 255) differs from the screen's by more than the
-first, and text is dim if it differs from its background by less than the second."""
+"""Without colours, text is dim if its brightness differs from that of its background by less."""
 
 
 class Pen(NamedTuple):

@@ -19,8 +19,9 @@ PATIENCE = 10.0
 BLOCKED = 0.08
 """A write that takes longer than this many seconds has found the system's buffer full."""
 SHARE = 0.6
+"""The share of the estimated speed that is used, so that the buffer empties."""
 SLOWEST = 4_000
-"""The share of the estimated speed that is used, so that the buffer empties, and the fewest bytes per second."""
+"""The fewest bytes per second."""
 RECOVERY = 20.0
 """Seconds after which that limit has doubled. It then rises quickly, in case the terminal was only held up."""
 

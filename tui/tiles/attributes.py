@@ -13,9 +13,10 @@ from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
 from tui.tiles.member import NEARLY_OUT, draw_rows, rows_of
 
+# A long value is cut to a number of columns between these.
 NARROWEST = 14
 WIDEST = 30
-"""A long value is cut to a number of columns between these."""
+
 BAR = 8
 GAP = 2
 

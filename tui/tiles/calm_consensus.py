@@ -22,12 +22,13 @@ OVERDUE = 2
 """After so many heartbeat intervals of silence, a server misses its leader although the link is not cut."""
 
 LOW_GRAPH = 7
+"""The rows that a graph keeps before the logs get any."""
 FULL_GRAPH = 12
-"""The rows that a graph keeps before the logs get any, and before they get more than `FEW_LOGS`."""
+"""The rows that a graph keeps before the logs get more than `FEW_LOGS`."""
 
+# Rows for the logs, with their heading. They depend on the size alone, so that the graph stays in place.
 FEW_LOGS = 2
 MOST_LOGS = 4
-"""Rows for the logs, with their heading. They depend on the size alone, so that the graph stays in place."""
 
 CAPTIONED = 7
 """With more servers, the word "follower" would fill the graph."""

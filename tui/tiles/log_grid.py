@@ -147,7 +147,8 @@ class LogGrid:
         x = 0
         for index in sorted(indexes):
             follows_gap = bool(cells) and index > cells[-1].at + 1
-            x += follows_gap * (len(GAP) + 1)
+            if follows_gap:
+                x += len(GAP) + 1
             cells.append(Cell(index, x, self._width(index, index >= first_command), follows_gap))
             x += cells[-1].width + 1
         return cells
@@ -246,7 +247,8 @@ class LogGrid:
         lag = self._logs.lag(name)
         wordings = list[str]()
         if name in self._conflicts(log.last):
-            wordings += [f"{CONFLICT} last {log.open_tail} {self._logs.terms.open}"] * bool(log.open_tail)
+            if log.open_tail:
+                wordings.append(f"{CONFLICT} last {log.open_tail} {self._logs.terms.open}")
             wordings += [f"{CONFLICT} differs", CONFLICT]
         wordings += [f"{lag} behind", f"-{lag}"] if lag else [f"ends at {self._logs.label(log.last)}"]
         room.text(0, 0, first_fit(wordings, room.width), room.colors.gold if lag > END else "")

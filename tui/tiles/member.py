@@ -152,7 +152,8 @@ def as_shown(scene: Scene, member: Member) -> Member:
     if scene.followed is None:
         is_quiet = scene.is_calm or scene.moment.aim.is_staged
         return member._replace(is_dim=is_quiet and member.name not in scene.moment.servers)
-    member, remark = member._replace(acts=member.name in scene.followed.acting), scene.followed.remark(member.name)
+    member = member._replace(acts=member.name in scene.followed.acting)
+    remark = scene.followed.remark(member.name)
     return member if remark is None else member._replace(remark=remark.text, tone=remark.tone)
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from tui.control.view import About
 from tui.dashboard import layout
 
+# Places of the focus that are no single part.
 TILES = "tiles"
 TIME = "time"
-"""Places of the focus that are no single part."""
 
 ABOUTS = {
     each.name: each

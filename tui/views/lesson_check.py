@@ -24,9 +24,10 @@ from tui.live.pace import Pace
 from tui.views.lesson_layout import TUTOR, band_rows, for_slide, rows_of
 from tui.views.lesson_stage import choose_pane, hide_details, staging_of
 
+# The smallest screen, without its footer.
 WIDTH = 80
 HEIGHT = 23
-"""The smallest screen, without its footer."""
+
 MOST_SLIDES = 50
 """How many slides of one page are drawn. A paragraph that was pasted by mistake can make thousands."""
 

@@ -17,8 +17,9 @@ from textual.strip import Strip
 from textual.widget import Widget
 
 ONE_ROW = 80
+"""From so many columns on, buttons give way until the bar has one row."""
 TWO_ROWS = 60
-"""From so many columns on, buttons give way until the bar has one row, or two."""
+"""From so many columns on, buttons give way until the bar has two rows."""
 
 AIRY = 140
 """From so many columns on, the gaps between the buttons are a column wider."""

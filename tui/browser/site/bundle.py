@@ -26,8 +26,9 @@ from tui.browser.site.packages import Files, program, run
 
 OURS = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
 APP = "/app/"
+"""Where the page has our packages and the wheels."""
 STANDARD = "/lib/python314.zip/"
-"""Where the page has our packages and the wheels, and the standard library."""
+"""Where the page has the standard library."""
 
 HEADER = 16
 """Bytes in a .pyc file before its code."""

@@ -43,6 +43,7 @@ OPEN = {"Ongoing": "open", "PrepareCommit": "commits", "PrepareAbort": "aborts"}
 MOST_NAMED = 6
 """Longer lists of partitions are only counted."""
 MOST_ROWS = 6
+"""The most rows for a group's members."""
 NARROWEST = 30
 """A narrower picture has no room for the targets, and leaves its rows to the partitions."""
 
@@ -136,7 +137,8 @@ def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False, 
     colors = flow.canvas.colors
     is_calm = group.state is not None and not group.is_rebalancing
     words = "no coordinator" if group.state is None else "rebalancing"
-    x = row.fitted(0, 0, f"group {group.name}: " if row.width > 34 + 3 * is_starved else f"{group.name}: ")
+    narrow_width = 37 if is_starved else 34
+    x = row.fitted(0, 0, f"group {group.name}: " if row.width > narrow_width else f"{group.name}: ")
     x = row.fitted(
         x, 0, counted(len(group.readers), "consumer") if is_calm else words, colors.text if is_calm else colors.gold
     )

@@ -127,7 +127,7 @@ def label_of(partition: Partition, with_topic: bool, is_roomy: bool) -> str:
 def _heading(canvas: Canvas, left: int, topic: str, has_consumers: bool) -> None:
     """The topic's name stands above its partitions, which begin in the column `left`. Several topics have none."""
     colors = canvas.colors
-    plural = "s" * (canvas.width >= len("producers topic consumers"))
+    plural = "s" if canvas.width >= len("producers topic consumers") else ""
     start = canvas.text(0, 0, f"producer{plural} " if left else "")
     end = canvas.right(0, f"consumer{plural}" if has_consumers else "")
     room = canvas.part(start, 0, end - start - 1, 1)
@@ -172,7 +172,8 @@ def _figure(number: int, width: int) -> str:
 
 def _lag(room: Canvas, lag: int, most: int, is_unread: bool) -> None:
     """A cell for each record, as long as the partition with the `most` has room for that."""
-    color = _lag_color(room, max(lag, MUCH_LAG // 4 * is_unread))
+    least_lag = MUCH_LAG // 4 if is_unread else 0
+    color = _lag_color(room, max(lag, least_lag))
     width = room.width - 3
     if width > 0:
         full = -(-width * lag // max(width, most))

@@ -32,8 +32,9 @@ RECORDS = LABEL + 4
 NARROWEST = 40
 ROOMY = 60
 AFTER_RECORDS = (9, 19)
+"""Columns of the wire and of the readers, in a picture that is `ROOMY`."""
 AFTER_FEW_RECORDS = (3, 9)
-"""Columns of the wire and of the readers, in a picture that is roomy and in one that is not."""
+"""Columns of the wire and of the readers, in a narrower picture."""
 AFTER_WORDS = (4, 12)
 LONGEST_RECORD = 16
 BELOW = 3

@@ -81,7 +81,9 @@ def draw_producers(canvas: Canvas, records: Records, rows: Mapping[TopicPartitio
     places = {name: ys[(2 * place + 1) * len(ys) // (2 * len(names))] for place, name in enumerate(names)}
     for y in range(ys[0], ys[-1] + 1):
         junction = JUNCTIONS.get((y > ys[0], y < ys[-1], y in places.values(), y in ys), "│")
-        canvas.text(bus, y, junction + "─" * (y in ys and has_chips), color)
+        if y in ys and has_chips:
+            junction += "─"
+        canvas.text(bus, y, junction, color)
     for name, y in places.items():
         canvas.text(0, y, "─" * bus, color)
         x = (canvas.chip if has_chips else canvas.name)(0, y, clip(name, LONGEST_PRODUCER))

@@ -28,9 +28,11 @@ from tui.tiles.member import Member
 from tui.tiles.traffic import UNSPOKEN
 
 LEAVING = 0.35
+"""How far a message has come in the step that sends it."""
 WAITING = 0.5
+"""How far it has come in the steps that it sits out."""
 ARRIVING = 0.9
-"""How far a message has come in the step that sends it, in those that it sits out, and in the one that delivers it."""
+"""How far it has come in the step that delivers it."""
 REMARKS = {"fire": "times out", "restart": "RESTARTS", "stall": "disk stalls"}
 """What stands below a server, by the kind of its step."""
 

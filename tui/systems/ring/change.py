@@ -79,10 +79,12 @@ def draw_change(canvas: Canvas, spread: Spread, move: Move, with_headline: bool)
         looks += [("·", colors.faint)] * (len(texts) - move.beat)
         every = [(sign, text, color) for text, (sign, color) in zip(texts, looks, strict=True)]
         now = [("", texts[move.beat - 1], present)]
-        rest = rest * (move.beat > LANDING)
+        if move.beat <= LANDING:
+            rest = []
     shorter = [head + every, head + now, head or now]
     if spread.is_named:  # Of a few keys, the names say more than a percentage.
-        shorter = [every + rest, now + rest, now + brief * bool(rest), now]
+        brief_rest = brief if rest else []
+        shorter = [every + rest, now + rest, now + brief_rest, now]
     for lines in (head + every + rest, *shorter):
         if (rows := sum(len(wrap(text, canvas.width - 2 * len(sign))) for sign, text, _ in lines)) <= canvas.height:
             break

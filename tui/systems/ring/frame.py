@@ -10,10 +10,10 @@ from enum import Enum
 
 from msgspec import Struct
 
+# The values of `KeyFace.verb`.
 LIVES_ON = "lives on"
 DELETED_ON = "deleted on"
 BELONGS_ON = "belongs on"
-"""The values of `KeyFace.verb`."""
 
 
 class Circle(Struct, frozen=True, eq=False):

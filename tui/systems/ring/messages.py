@@ -104,7 +104,8 @@ def _range_words(message: Record) -> str:
             return f"compare {counted(len(paths), 'digest')}"
         case Differ(paths=paths, keys=keys):
             differs = counted(len(keys), "key") if keys else counted(len(paths), "digest")
-            return f"{differs} differ{'s' * (len(keys or paths) == 1)}" if paths or keys else "all equal"
+            verb = "differs" if len(keys or paths) == 1 else "differ"
+            return f"{differs} {verb}" if paths or keys else "all equal"
         case FetchKeys(wanted=wanted, keys=keys):
             return f"wants {counted(len(wanted), 'key')}" + (f", brings {len(keys)}" if keys else "")
         case KeysFetched(keys=keys):

@@ -45,7 +45,8 @@ def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
     strays = [it for it in replicas if it.token is None and not _plus(face, it)]
     replicas = [each for each in replicas if each not in strays]
     room = canvas.width - x - sum(len(each.node) + 2 + len(_plus(face, each)) for each in replicas) + 1
-    wordings: tuple[str, ...] = (f"{face.verb} ", "on " * (face.verb == LIVES_ON), "")
+    short_verb = "on " if face.verb == LIVES_ON else ""
+    wordings: tuple[str, ...] = (f"{face.verb} ", short_verb, "")
     if has_walk and face.verb == LIVES_ON and not strays:
         wordings = ("walks clockwise to ", "walks to ", *wordings)
     x = canvas.text(x, y, next(each for each in wordings if len(each) <= max(0, room)))
@@ -64,7 +65,8 @@ def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
 
 def _plus(face: KeyFace, replica: Replica) -> str:
     """The sign of a future replica."""
-    return "+" * (replica.token is None and replica.node in face.coming and replica.copy is not Copy.HINT)
+    is_future = replica.token is None and replica.node in face.coming and replica.copy is not Copy.HINT
+    return "+" if is_future else ""
 
 
 def _sign(canvas: Canvas, x: int, y: int, replica: Replica) -> int:

@@ -13,8 +13,9 @@ from tui.tiles.band import Oval
 from tui.tiles.labels import Labels
 
 FEWEST_LINES = 6
+"""The limit on lines in a small ring."""
 MOST_LINES = 12
-"""For a small ring and a large one. Further lines would fill it. The bars still count their copies."""
+"""The limit in a large ring. Further lines would fill it. The bars still count their copies."""
 
 BEND = 0.6
 """How strongly the centre draws a line towards itself, from 0 to 1."""

@@ -15,8 +15,9 @@ COLUMN = 17
 """The least columns for one node with its bar."""
 
 WITH_SHARE = 19
+"""From so many columns on, a row has the node's share as well."""
 ROOMY = 24
-"""From so many columns on, a row has the node's share as well; and the one that it had before."""
+"""From so many columns on, a row also has the share that the node had before."""
 
 MOST_ROWS = 6
 
@@ -90,7 +91,8 @@ def _owned(spread: Spread, move: Move, names: tuple[str, ...], width: int) -> di
     for name in names:
         before, after = (f"{each.get(name, 0):.0%}" for each in (old, new))
         words[name] = f"{before[:-1]}→{after}" if before != after and width >= ROOMY else after
-    return {name: text.rjust(max(4 * (width >= ROOMY), *map(len, words.values()))) for name, text in words.items()}
+    least_width = 4 if width >= ROOMY else 0
+    return {name: text.rjust(max(least_width, *map(len, words.values()))) for name, text in words.items()}
 
 
 def _held(row: Canvas, spread: Spread, name: str) -> None:
@@ -113,7 +115,8 @@ def _held(row: Canvas, spread: Spread, name: str) -> None:
         row.explain(row.look.glyphs.bar_full, row.color_of(name), "the keys of which a node holds a copy")
         x = row.text(x, 0, f"{count:>{digits},}") + 1
     if own := spread.hints[name]:
-        row.text(x, 0, tail.format(mark, own, "s" * (own != 1)).lstrip(), colors.gold)
+        plural = "" if own == 1 else "s"
+        row.text(x, 0, tail.format(mark, own, plural).lstrip(), colors.gold)
         row.explain(mark, colors.gold, "hints: writes that a node keeps for a replica that did not answer")
 
 

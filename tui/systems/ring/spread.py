@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Mapping
 from functools import lru_cache
-from itertools import islice
+from itertools import chain, islice
 
 from msgspec import Struct
 
@@ -129,7 +129,8 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
             moves.setdefault(key, []).append(node)
     has_modulo = any(getattr(each.settings, "placement", "") == "modulo" for each in moment.aim.services)
     keepers = (Cells(moment.world.node(name), spec.name) for name, count in hints.items() if count)
-    hinted = {each.split("/", 2)[2]: None for cells in keepers for each in cells.names() if each.startswith(HINT_CELL)}
+    cell_names = chain.from_iterable(cells.names() for cells in keepers)
+    hinted = dict.fromkeys(name.split("/", 2)[2] for name in cell_names if name.startswith(HINT_CELL))
     tables = dict.fromkeys((ring, *rings.values()))
     return Spread(
         settings=settings,

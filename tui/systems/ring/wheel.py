@@ -33,13 +33,16 @@ from tui.tiles.band import THICK, THIN, USUAL, Arc, Oval, cells_of, draw_band
 from tui.tiles.labels import LONGEST, Labels, middle_of
 
 FLIGHT = 0.9
+"""Seconds in which a copy travels along its line."""
 LAP = 1.5
+"""Seconds in which a write runs past its nodes."""
 FLASH = 0.3
-"""Seconds in which a copy travels along its line, a write runs past its nodes, and a written key is lit."""
+"""Seconds for which a written key is lit."""
 
 OUTSIDE = -2.2
+"""The lane of the keys, in columns from the ring."""
 INSIDE = 2.5
-"""The lanes of the keys and of the walk, in columns from the ring."""
+"""The lane of the walk, in columns from the ring."""
 
 TOKEN = 3.5
 """A ring names all of its tokens if it has so many columns for each."""

@@ -60,7 +60,8 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         if scene.shows("notes"):
             _notes(Flow(table.part(0, len(rows_of(scene, table.height)) + 1, table.width, table.height)), scene, state)
 
-    if not draw_with_graph(canvas, scene, graph, draw_panel, servers + 1, servers + 1 + NOTES * scene.shows("notes")):
+    note_rows = NOTES if scene.shows("notes") else 0
+    if not draw_with_graph(canvas, scene, graph, draw_panel, servers + 1, servers + 1 + note_rows):
         draw_list(canvas, scene, graph, "accepted", lambda row, name: _acceptor(row, state, name, False))
 
 
