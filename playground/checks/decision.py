@@ -1,4 +1,15 @@
-"""The one rule by which every command decides: fail if a check has failed, and pass only with enough evidence."""
+"""Decides whether a run, or a set of runs, passes. Every command uses this one rule.
+
+`decide` takes the *verdicts* of the checks, and the *evidence*: counts of what the runs have exercised, such as
+successful requests and injected faults. The outcome is one of three:
+
+    fail       a check has failed
+    undecided  none has failed, but a verdict is unknown, or the evidence has a gap
+    pass       all checks pass, and the evidence is sufficient
+
+A *gap* is something that a pass needs and no run has shown. Without that rule, a cluster that never answers a request
+would pass every safety check.
+"""
 
 from __future__ import annotations
 
@@ -20,64 +31,89 @@ NO_FAULT = Remark("no-fault", "faults were asked for, and none was injected")
 
 
 class Decision(NamedTuple):
-    """`gaps` say what the evidence lacks, the most telling first. Only an undecided outcome has any."""
+    """The outcome of a run or a set of runs, and the reasons if it is undecided."""
 
     outcome: Outcome
     gaps: tuple[Remark, ...] = ()
+    """What the evidence lacks, the most important first. Only an undecided outcome has any."""
 
     @property
     def exit_code(self) -> int:
+        """The exit code of a command that ends with this decision."""
         return EXIT_CODES[self.outcome]
 
     @property
     def verdict(self) -> Verdict:
-        """The outcome as a check would state it, for a decision on several decisions."""
+        """The outcome as a check's verdict, so that `decide` can combine several decisions."""
         return "unknown" if self.outcome == "undecided" else self.outcome
 
     @property
     def mark(self) -> str:
+        """The symbol that reports print for the outcome."""
         return MARKS[self.outcome]
 
     @property
     def reason(self) -> str:
-        """The first gap as a clause; empty if there is none."""
+        """The most important gap, as a clause for a headline. It is empty if there is no gap."""
         return self.gaps[0].fact if self.gaps else ""
 
     def advice(self) -> list[str]:
-        """The sentences that follow a headline with the `reason`: what to do about it, and the other gaps."""
-        first = [replace(gap, fact=gap.advice, advice="").sentence for gap in self.gaps[:1] if gap.advice]
-        return [*first, *(gap.sentence for gap in self.gaps[1:])]
+        """Return the sentences that follow a headline with the `reason`: what to do about it, then the other gaps."""
+        if not self.gaps:
+            return []
+
+        main_gap, *other_gaps = self.gaps
+        sentences = []
+        if main_gap.advice:
+            # The headline has stated the fact, so the advice becomes a sentence of its own.
+            advice_alone = replace(main_gap, fact=main_gap.advice, advice="")
+            sentences.append(advice_alone.sentence)
+        sentences += [gap.sentence for gap in other_gaps]
+        return sentences
 
     def facts(self) -> dict[str, Any]:
-        """For JSON."""
+        """Return the decision as fields of a JSON report."""
         return {"verdict": self.outcome, "missing": [gap.facts() for gap in self.gaps]}
 
 
 def decide(verdicts: Iterable[Verdict], evidence: Evidence | None = None) -> Decision:
-    """The decision on the `verdicts` of checks or of whole runs, and on the sum of their evidence.
+    """Combine the `verdicts` of checks or of whole runs, and the sum of their `evidence`, into one decision.
 
-    `evidence` is None where none is demanded, as in a scenario that means to serve nothing.
+    Pass None for `evidence` where none is required, as in a scenario that is meant to serve no request.
     """
-    found = set(verdicts)
-    if "fail" in found:
+    distinct_verdicts = set(verdicts)
+    if "fail" in distinct_verdicts:
         return Decision("fail")
-    gaps = () if evidence is None else tuple(_gaps(evidence))
-    if gaps or "unknown" in found:
+
+    gaps = () if evidence is None else tuple(_gaps_in(evidence))
+    if gaps or "unknown" in distinct_verdicts:
         return Decision("undecided", gaps)
     return Decision("pass")
 
 
-def _gaps(evidence: Evidence) -> Iterator[Remark]:
+def _gaps_in(evidence: Evidence) -> Iterator[Remark]:
+    """Yield each reason why the evidence is not enough for a pass, the most important first."""
     yield from evidence.doubts
-    if evidence.doubts and not evidence.runs:  # No run has ended, so what was not seen says nothing about the code.
+    if evidence.doubts and not evidence.runs:
+        # No run has ended, so what was not seen says nothing about the code.
         return
-    if 2 * evidence.broken_off > evidence.runs:
-        runs = f"{evidence.broken_off:,} of {counted(evidence.runs, 'run')}"
-        fact = f"{runs} had to be broken off, because the servers never came to rest"
-        yield Remark("broken-off", fact, "look for messages that answer each other for ever")
-    unseen = [seen.if_never for seen in evidence.seen if seen.if_never is not None and not seen.times]
-    yield from unseen
-    if evidence.wants_work and not evidence.succeeded and not unseen:
+
+    most_were_broken_off = 2 * evidence.broken_off > evidence.runs
+    if most_were_broken_off:
+        yield _broken_off_gap(evidence)
+
+    never_seen = [seen.if_never for seen in evidence.seen if seen.if_never is not None and not seen.times]
+    yield from never_seen
+
+    # A check's own remark, such as "no write ever succeeded", is more precise than the general one.
+    if evidence.wants_work and not evidence.succeeded and not never_seen:
         yield NO_WORK
     if evidence.wants_faults and not evidence.injected:
         yield NO_FAULT
+
+
+def _broken_off_gap(evidence: Evidence) -> Remark:
+    """Describe the runs that were given up before their end, and so were never checked."""
+    runs = f"{evidence.broken_off:,} of {counted(evidence.runs, 'run')}"
+    fact = f"{runs} had to be broken off, because the servers never came to rest"
+    return Remark("broken-off", fact, "look for messages that answer each other for ever")
