@@ -1,4 +1,15 @@
-"""The command `playground run`. Standard output has the report and nothing else."""
+"""Implements the command `playground run`, which plays scenarios and reports on them.
+
+`run_all` is the entry point, and works in three steps:
+
+1. It makes a *plan* for each argument. A plan is either one `Scenario`, or a `Comparison` of many runs, as with
+   `--compare`, `--seeds` and `--each-fault`. A comparison has several *designs*, each a combination of settings.
+2. It refuses options that clash and files that cannot be written, so that no mistake shows only after a long run.
+3. It carries out the plans. `_run_one` plays and checks a single scenario, and writes its report and its files.
+
+Standard output has the report and nothing else: `say` writes there, and `tell` writes to standard error. Modules that
+only some options need are imported inside functions, so that a plain run starts quickly.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +21,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from nodes.observation import Observer
+from nodes.observation import Observer, Watch
 from playground.checks.decision import EXIT_CODES
 from playground.checks.verdict import CheckResult
 from playground.cli.commands import planting
@@ -32,7 +43,13 @@ from playground.runs.playing.suspects import with_suspects_tested
 from playground.runs.reports.json_report import as_json
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.built_in import is_built_in, source_of
-from playground.runs.scenarios.compared_designs import designs_of, first_design, read_alternatives, undecided
+from playground.runs.scenarios.compared_designs import (
+    Alternatives,
+    designs_of,
+    first_design,
+    read_alternatives,
+    undecided,
+)
 from playground.runs.scenarios.scenario import Scenario, load, name_for_ci
 from playground.runs.scenarios.single_fault import FAULT, KILL, NO_FAULT, SingleFault
 from playground.runs.scenarios.what_if import edited
@@ -51,17 +68,22 @@ if TYPE_CHECKING:
     from playground.debug.stored.saving import Notes
 
 INTERRUPTED = 130
+"""The exit code after Ctrl-C. As in a shell, it is 128 plus the number of SIGINT."""
 BY_GRAVITY = (EXIT_CODES["pass"], EXIT_CODES["undecided"], EXIT_CODES["fail"], BUG, INTERRUPTED)
-"""The exit codes of runs. Several runs end with the last of these that any of them has."""
+"""The exit codes of runs, from harmless to severe. A command with several runs exits with the most severe."""
 
 
 class Options(msgspec.Struct, frozen=True):
+    """The options of `playground run` that apply to each scenario. `json`, `save` and the like are paths to write."""
+
     seed: int | None = None
     json: str | None = None
     history: str | None = None
     save: str | None = None
     verify: bool = False
+    """Whether to repeat the run in another process, and compare the digests (`--verify-determinism`)."""
     given: str = ""
+    """The path of the file that steps call `input` (`--input`)."""
     force: bool = False
     verbose: bool = False
     events: EventOptions = EventOptions()
@@ -71,9 +93,14 @@ class Options(msgspec.Struct, frozen=True):
     tells_effort: bool = False
     """Whether a pass needs evidence in any scenario. It always does where `must_show_work` says so."""
 
+    @property
+    def prints_json(self) -> bool:
+        """Whether standard output has the JSON report and nothing else (`--json -`)."""
+        return self.json == "-"
+
 
 class JointReports:
-    """The reports that all runs of a command share: annotations, a JUnit file and a page."""
+    """Writes the reports that all runs of a command share: CI annotations, a JUnit file and an HTML page."""
 
     def __init__(self, outputs: dict[str, Output], speak: Callable[[str], None]) -> None:
         self._outputs = outputs
@@ -82,17 +109,23 @@ class JointReports:
         self._chapters: list[Chapter] = []
 
     def add(self, running: Run, result: RunResult, wall_seconds: float) -> None:
-        """Write them anew with this run, so that they are there however the next one ends."""
-        self._suites.append(suite_of(result, wall_seconds))
-        for case in self._suites[-1].cases:
+        """Add a finished run and rewrite the files, so that they exist however the next run ends."""
+        suite = suite_of(result, wall_seconds)
+        self._suites.append(suite)
+        for case in suite.cases:
             annotate(running.scenario, case, self._speak)
-        if output := self._outputs.get("--junit"):
-            output.write(junit(self._suites))
-        if output := self._outputs.get("--html"):
+
+        if junit_file := self._outputs.get("--junit"):
+            junit_file.write(junit(self._suites))
+
+        if html_file := self._outputs.get("--html"):
             from playground.debug.reports.page import chapter, page
 
             self._chapters.append(chapter(running, result))
-            output.write(page(self._chapters))
+            html_file.write(page(self._chapters))
+
+
+# ---------------------------------------------------------------- entry points
 
 
 def run_all(
@@ -102,178 +135,287 @@ def run_all(
     settings: Sequence[str] = (),
     comparing: Request | None = None,
 ) -> int:
-    """Run every scenario, once or under each design that it compares. Returns the gravest exit code."""
+    """Run every named scenario, once or under each design that it compares. Returns the most severe exit code."""
     options.events.check()
+
     is_varied = bool(profile or settings or comparing)
-    if not is_varied and (code := _retry_saved_failure(names, options)) is not None:
-        return code
+    if not is_varied:
+        exit_code = _retry_saved_failure(names, options)
+        if exit_code is not None:
+            return exit_code
+
     plans = [_plan(name, options, profile, settings, comparing) for name in names]
-    outputs = _outputs(options, names)
+    outputs = _output_files(options, names)
     _refuse_clashing_options(plans, options)
-    # With `--json -`, standard output has nothing but the JSON.
-    joint = JointReports(outputs, tell if options.json == "-" else say)
-    codes = []
+
+    joint_reports = JointReports(outputs, speak=tell if options.prints_json else say)
+    exit_codes = []
     freeze_loaded_code()
     with with_lazy_collector():
         for plan in plans:
             if isinstance(plan, Scenario):
-                as_typed = msgspec.structs.replace(plan, typed=plan.typed + planting())
-                codes.append(_run_one(as_typed, options, outputs, joint))
+                # The report's `repeat:` line must plant the same bug.
+                scenario = msgspec.structs.replace(plan, typed=plan.typed + planting())
+                exit_code = _run_one(scenario, options, outputs, joint_reports)
             else:
-                is_exact = bool(options.json or options.junit)
-                is_complete = plan.run(options.json == "-", options.verbose, is_exact)
-                code = plan.report(outputs, options.json == "-", options.verbose)
-                codes.append(code if is_complete else INTERRUPTED)
-            if codes[-1] == INTERRUPTED:
+                exit_code = _run_comparison(plan, options, outputs)
+            exit_codes.append(exit_code)
+            if exit_code == INTERRUPTED:
                 break
-    return max(codes, key=BY_GRAVITY.index)
+    return max(exit_codes, key=BY_GRAVITY.index)
 
 
 def print_script(names: Sequence[str]) -> int:
-    """Print the file of a built-in scenario. Returns the exit code."""
+    """Print the file of a built-in scenario (`--show-script`). Returns the exit code."""
     if len(names) != 1:
         raise BadInput("--show-script works with one scenario only")
-    name = name_for_ci(load(names[0]))  # A system stands for its first scenario.
+
+    name = name_for_ci(load(names[0]))  # The name of a system stands for its first scenario.
     if not is_built_in(name):
         raise BadInput(f'--show-script prints a scenario from "playground list", and {visible(names[0])} is none')
+
     say_file(source_of(name).rstrip("\n"))
     return 0
 
 
 def print_settings(names: Sequence[str], settings: Sequence[str]) -> int:
-    """Print the header of a script that has the scenario's cluster, with every setting. Returns the exit code."""
+    """Print a scenario's cluster as the header of a script, with every setting. Returns the exit code."""
     if len(names) != 1:
         raise BadInput("--show-settings works with one scenario only")
+
     scenario = edited(load(names[0], settings), settings)
-    use = [f"use {scenario.cluster}"] if scenario.cluster else []
-    say("\n".join(map(visible, (*use, *set_lines(scenario.spec)))))
+    lines = [f"use {scenario.cluster}"] if scenario.cluster else []
+    lines += set_lines(scenario.spec)
+    say("\n".join(visible(line) for line in lines))
     return 0
 
 
 def _retry_saved_failure(names: list[str], options: Options) -> int | None:
-    """`run FILE --node CODE` does what `test CODE FILE` does, if FILE is a saved failure. None if it does not apply."""
-    node = OPTIONS.get().node
-    if not node or len(names) != 1 or not os.path.isfile(names[0]):
+    """Treat `run FILE --node CODE` as `test CODE FILE`, if FILE is a saved failure.
+
+    Returns the exit code, or None if this does not apply.
+    """
+    node_options = OPTIONS.get()
+    names_one_file = len(names) == 1 and os.path.isfile(names[0])
+    if not node_options.node or not names_one_file:
         return None
-    if OPTIONS.get().changes or options.events.wanted or options.json or _outputs(options, names):
+    if node_options.changes or options.events.wanted or options.json or _output_files(options, names):
         return None
+
     from playground.cli.handlers.test import retried
 
-    return retried(names[0], node)
+    return retried(names[0], node_options.node)
 
 
-def _refuse_clashing_options(plans: Sequence[Scenario | Comparison], options: Options) -> None:
-    if len(plans) > 1 and (options.junit or options.html) and not all(isinstance(plan, Scenario) for plan in plans):
-        raise BadInput("with --seeds or a comparison, --junit and --html work with one scenario only")
-    if len(plans) > 1 and (options.json or options.history or options.save or options.given or options.events.file):
-        raise BadInput(f"--json, --history, --save, {FILE} and --input work with one scenario only")
-    if options.json == "-" and options.events.shown:
-        raise BadInput(f"--json - and --events both print; write the events to a file with {FILE} FILE")
+# ---------------------------------------------------------------- planning
 
 
 def _plan(
     name: str, options: Options, profile: str | None, settings: Sequence[str], comparing: Request | None
 ) -> Scenario | Comparison:
-    """What to run for one argument. `--compare` and `--set` overrule what a script says of the same setting."""
-    asked = read_alternatives(comparing.texts, "--compare") if comparing else ()
-    if twice := next((each.key for each in asked if each.key in asked_by(settings)), None):
-        raise BadInput(f"--set and --compare both have {visible(twice)}; leave one out")
-    stated = (*settings, *first_design(asked))
-    each_fault = comparing is not None and comparing.each_fault
-    scenario = load(name, (*stated, NO_FAULT.setting) if each_fault else stated).with_profile(profile)
-    alternatives = (*undecided(scenario.source.alternatives if scenario.source else (), stated), *asked)
-    if comparing and each_fault:
-        from playground.cli.handlers.each_fault import EachFault
+    """Decide what to run for one argument. `--compare` and `--set` overrule what a script says of the same setting."""
+    from_options = read_alternatives(comparing.texts, "--compare") if comparing else ()
+    for compared in from_options:
+        if compared.key in asked_by(settings):
+            raise BadInput(f"--set and --compare both have {visible(compared.key)}; leave one out")
 
-        if alternatives:
-            raise BadInput(f"--each-fault tries one design; choose it with{as_options(first_design(alternatives))}")
-        if FAULT in asked_by(settings):
-            raise BadInput(f"--set {FAULT} chooses one run of --each-fault; leave one out")
-        one = SingleFault(KILL, scenario.spec.nodes[0])
-        _refuse_options_for_one_run(options, f"{as_options([one.setting]).strip()} in place of --each-fault")
-        return EachFault(scenario, settings, comparing, options.seed)
+    stated = (*settings, *first_design(from_options))
+    tries_each_fault = comparing is not None and comparing.each_fault
+    settings_to_load = (*stated, NO_FAULT.setting) if tries_each_fault else stated
+    scenario = load(name, settings_to_load).with_profile(profile)
+
+    from_script = scenario.source.alternatives if scenario.source else ()
+    alternatives = (*undecided(from_script, stated), *from_options)
+
+    if comparing and tries_each_fault:
+        return _plan_each_fault(scenario, options, settings, alternatives, comparing)
+    if alternatives or comparing:
+        return _plan_comparison(scenario, options, settings, alternatives, comparing)
+    return edited(scenario, settings)
+
+
+def _plan_each_fault(
+    scenario: Scenario,
+    options: Options,
+    settings: Sequence[str],
+    alternatives: Sequence[Alternatives],
+    comparing: Request,
+) -> Comparison:
+    """Plan `--each-fault`, which runs the scenario once for every single fault."""
+    from playground.cli.handlers.each_fault import EachFault
+
+    if alternatives:
+        raise BadInput(f"--each-fault tries one design; choose it with{as_options(first_design(alternatives))}")
+    if FAULT in asked_by(settings):
+        raise BadInput(f"--set {FAULT} chooses one run of --each-fault; leave one out")
+
+    example_fault = SingleFault(KILL, scenario.spec.nodes[0])
+    example_option = as_options([example_fault.setting]).strip()
+    _refuse_options_for_one_run(options, f"{example_option} in place of --each-fault")
+    return EachFault(scenario, settings, comparing, options.seed)
+
+
+def _plan_comparison(
+    scenario: Scenario,
+    options: Options,
+    settings: Sequence[str],
+    alternatives: Sequence[Alternatives],
+    comparing: Request | None,
+) -> Comparison:
+    """Plan the runs of several designs, several seeds, or both."""
     if not alternatives and comparing and comparing.seeds is None:
         raise BadInput("--jobs and --dask share out several runs, so they need --seeds or --compare")
-    if not alternatives and not comparing:
-        return edited(scenario, settings)
+
     from playground.cli.handlers.compare import Comparison, Request
 
-    _refuse_options_for_one_run(options, as_options(first_design(alternatives)).strip() or "--seed in place of --seeds")
+    how_to_choose_one = as_options(first_design(alternatives)).strip()
+    if not how_to_choose_one:
+        how_to_choose_one = "--seed in place of --seeds"
+    _refuse_options_for_one_run(options, how_to_choose_one)
+
     designs = designs_of(alternatives, "--compare")
-    return Comparison(scenario, settings, designs, comparing or Request(), options.seed)
+    request = Request() if comparing is None else comparing
+    return Comparison(scenario, settings, designs, request, options.seed)
 
 
-def _refuse_options_for_one_run(options: Options, choice: str) -> None:
+def _refuse_options_for_one_run(options: Options, how_to_choose_one: str) -> None:
+    """Raise BadInput if a comparison has an option that makes sense only for a single run."""
     if options.history or options.save or options.given or options.verify or options.events.wanted or planting():
         flags = "--history, --save, --input, --events, --plant and --verify-determinism"
-        raise BadInput(f"{flags} are for one run; choose it with {choice}")
+        raise BadInput(f"{flags} are for one run; choose it with {how_to_choose_one}")
 
 
-def _outputs(options: Options, names: list[str]) -> dict[str, Output]:
-    """The files to write, by option. Raises BadInput before anything runs if one of them cannot be written."""
-    paths = {"--json": options.json, "--history": options.history, "--save": options.save, FILE: options.events.file}
-    paths |= {"--junit": options.junit, "--html": options.html}
-    asked = {option: path for option, path in paths.items() if (option, path) != ("--json", "-")}
-    return outputs(asked, options.force, (*names, options.given))
+def _refuse_clashing_options(plans: Sequence[Scenario | Comparison], options: Options) -> None:
+    """Raise BadInput if two results would go to the same file, or to standard output."""
+    if len(plans) > 1:
+        has_comparison = not all(isinstance(plan, Scenario) for plan in plans)
+        if has_comparison and (options.junit or options.html):
+            raise BadInput("with --seeds or a comparison, --junit and --html work with one scenario only")
+        if options.json or options.history or options.save or options.given or options.events.file:
+            raise BadInput(f"--json, --history, --save, {FILE} and --input work with one scenario only")
+
+    if options.prints_json and options.events.shown:
+        raise BadInput(f"--json - and --events both print; write the events to a file with {FILE} FILE")
 
 
-def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], joint: JointReports) -> int:
+def _output_files(options: Options, names: list[str]) -> dict[str, Output]:
+    """Return the files to write, by option. Raises BadInput if one of them cannot be written."""
+    paths = {
+        "--json": None if options.prints_json else options.json,
+        "--history": options.history,
+        "--save": options.save,
+        FILE: options.events.file,
+        "--junit": options.junit,
+        "--html": options.html,
+    }
+    return outputs(paths, force=options.force, inputs=(*names, options.given))
+
+
+# ---------------------------------------------------------------- running
+
+
+def _run_comparison(comparison: Comparison, options: Options, outputs: dict[str, Output]) -> int:
+    """Play the runs of a comparison, and report those that have finished. Returns the exit code."""
+    is_exact = bool(options.json or options.junit)
+    is_complete = comparison.run(options.prints_json, options.verbose, is_exact)
+    exit_code = comparison.report(outputs, options.prints_json, options.verbose)
+    return exit_code if is_complete else INTERRUPTED
+
+
+class _Recorders:
+    """The observers that options add to a run. Each is None, and its module is not imported, unless it is needed."""
+
+    def __init__(self, scenario: Scenario, options: Options, outputs: dict[str, Output]) -> None:
+        self.events: Recorder | None = None
+        """Logs the events, for `--events` and `--json`."""
+        self.notes: Notes | None = None
+        """Collects what `--save` stores beside the recording."""
+        self.first_run: FirstRun | None = None
+        """Keeps what `--verify-determinism` compares with a second run."""
+        self.observers: list[Observer | Watch] = []
+
+        if options.events.wanted or options.json:
+            from playground.cli.handlers import events
+
+            self.events = events.Recorder(scenario.spec, measured=options.json is not None)
+            self.observers += self.events.observers
+
+        if "--save" in outputs:
+            from playground.debug.stored import saving
+
+            seed = scenario.seed if options.seed is None else options.seed
+            self.notes = saving.Notes(scenario.under(seed).spec)
+            self.observers += self.notes.observers
+
+        self.observers += options.observers
+
+        if options.verify:
+            from playground.debug import determinism
+
+            self.first_run = determinism.FirstRun()
+            self.observers.append(self.first_run.observe)
+
+    def follow(self, running: Run) -> None:
+        """Give the recorders the run's session, which did not exist when they were made."""
+        if self.events is not None:
+            self.events.follow(running.session)
+        if self.notes is not None:
+            self.notes.follow(running.session)
+
+
+def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], joint_reports: JointReports) -> int:
+    """Play and check one scenario, and write its report and its files. Returns the exit code."""
     began = time.perf_counter()
-    recorder = _recorder(scenario.spec, options.json is not None) if options.events.wanted or options.json else None
-    notes = _notes(scenario, options.seed) if "--save" in outputs else None
-    observers = (*(recorder.observers if recorder else ()), *(notes.observers if notes else ()), *options.observers)
-    if first := _first_run() if options.verify else None:
-        observers = (*observers, first.observe)
+    recorders = _Recorders(scenario, options, outputs)
     progress = RunProgress(scenario)
+    observers = (*recorders.observers, *progress.observers)
+
     with (
         debugging_on_a_terminal(),
         contextlib.closing(progress),
-        Run.guarded(
-            scenario, options.seed, observers=(*observers, *progress.observers), given=options.given
-        ) as running,
+        Run.guarded(scenario, options.seed, observers=observers, given=options.given) as running,
         saved_after_an_error(
-            lambda: running, outputs, {FILE: lambda: _events_so_far(recorder, running, options, outputs)}
+            lambda: running,
+            outputs,
+            {FILE: lambda: _write_unchecked_events(recorders.events, running, options, outputs)},
         ),
     ):
-        if recorder is not None:
-            recorder.follow(running.session)
-        if notes is not None:
-            notes.follow(running.session)
+        recorders.follow(running)
         programs = ProgramWatcher(running)
         interrupted = _play(running, progress)
         result = running.result(interrupted=interrupted)
+
+    # Complete the result with what only a report needs.
     if not interrupted and (options.tells_effort or must_show_work(running)):
         result = decided(result, evidence_of(running, result, programs))
-    result = with_suspects_tested(running.with_overview(result), scenario)
-    counted: dict[str, Any] = {}
-    if recorder is not None:
-        from playground.cli.handlers.events import hand_out
-        from playground.debug.event_report import with_evidence
+    result = running.with_overview(result)
+    result = with_suspects_tested(result, scenario)
 
-        checks = with_evidence(result.checks, recorder.log, scenario.spec.clients)
-        result = msgspec.structs.replace(result, checks=checks)
-        hand_out(options.events, recorder.log, checks, scenario.spec, outputs.get(FILE))
-        counted = recorder.numbers()
-    took = time.perf_counter() - began
-    if notes is not None:
-        outputs["--save"].write(save(running.recording, notes.origin(running, result)) + b"\n")
-    remarks: Sequence[str] = ()
-    if first is not None and not interrupted:
-        result, remarks = _verified(first, scenario, options, result)
-    _hand_out(running, result, took, options, outputs, counted)
-    for line in remarks:
+    event_counts: dict[str, Any] = {}
+    if recorders.events is not None:
+        result = _write_events(recorders.events, scenario.spec, result, options, outputs)
+        event_counts = recorders.events.numbers()
+    wall_seconds = time.perf_counter() - began
+
+    if recorders.notes is not None:
+        saved_run = save(running.recording, recorders.notes.origin(running, result))
+        outputs["--save"].write(saved_run + b"\n")
+
+    determinism_lines: Sequence[str] = ()
+    if recorders.first_run is not None and not interrupted:
+        result, determinism_lines = _verify_determinism(recorders.first_run, scenario, options, result)
+
+    _write_reports(running, result, wall_seconds, options, outputs, event_counts)
+    for line in determinism_lines:
         tell(line)
-    joint.add(running, result, took)
-    if result.verdict != "pass" and not interrupted:
+    joint_reports.add(running, result, wall_seconds)
+
+    if interrupted:
+        return INTERRUPTED
+    if result.verdict != "pass":
+        # A program is not to blame if it has failed on a request that the simulator does not support.
         refuse_gap(programs.gap(result), "the run has failed")
-    return INTERRUPTED if interrupted else result.exit_code
-
-
-def _events_so_far(recorder: Recorder | None, running: Run, options: Options, outputs: dict[str, Output]) -> None:
-    from playground.cli.handlers.events import hand_out
-
-    assert recorder is not None, "events were asked for, and none were recorded"
-    hand_out(options.events, recorder.log, (), running.scenario.spec, outputs[FILE])
+    return result.exit_code
 
 
 def _play(running: Run, progress: RunProgress) -> bool:
@@ -290,74 +432,95 @@ def _play(running: Run, progress: RunProgress) -> bool:
     return False
 
 
-def _hand_out(
+def _verify_determinism(
+    first_run: FirstRun, scenario: Scenario, options: Options, result: RunResult
+) -> tuple[RunResult, list[str]]:
+    """Repeat the run in another process, and compare the digests.
+
+    Returns the result, with a failed check added if they differ, and the lines that report the comparison.
+    """
+    second_run = first_run.repeat(scenario, options.seed, options.given)
+    if second_run.digest == result.digest:
+        return result, ["  ✓ determinism: a second run gave the same digest"]
+
+    lines = [f"  ✗ determinism: a second run gave a different digest: {second_run.digest}"]
+    lines += [f"    {visible(line)}" for line in second_run.difference]
+
+    difference = [line.strip() for line in second_run.difference]
+    detail = " ".join(["a second run gave a different digest.", *difference])
+    checks = (*result.checks, CheckResult("determinism", "fail", detail))
+    return msgspec.structs.replace(result, verdict="fail", checks=checks), lines
+
+
+# ---------------------------------------------------------------- reporting
+
+
+def _write_events(
+    recorder: Recorder, spec: Spec, result: RunResult, options: Options, outputs: dict[str, Output]
+) -> RunResult:
+    """Print or save the event log. Returns the result with the logged events attached to its findings."""
+    from playground.cli.handlers.events import hand_out
+    from playground.debug.event_report import with_evidence
+
+    checks = with_evidence(result.checks, recorder.log, spec.clients)
+    hand_out(options.events, recorder.log, checks, spec, outputs.get(FILE))
+    return msgspec.structs.replace(result, checks=checks)
+
+
+def _write_unchecked_events(
+    recorder: Recorder | None, running: Run, options: Options, outputs: dict[str, Output]
+) -> None:
+    """Save the event log of a run that an error has ended before its checks."""
+    from playground.cli.handlers.events import hand_out
+
+    assert recorder is not None, "events were asked for, and none were recorded"
+    hand_out(options.events, recorder.log, (), running.scenario.spec, outputs[FILE])
+
+
+def _write_reports(
     running: Run,
     result: RunResult,
     wall_seconds: float,
     options: Options,
     outputs: dict[str, Output],
-    counted: dict[str, Any],
+    event_counts: dict[str, Any],
 ) -> None:
+    """Write the files of `--history` and `--json`, and print the report as JSON or as text."""
     if "--history" in outputs:
         outputs["--history"].write(history_of(running, result.not_done))
     if "--json" in outputs:
-        outputs["--json"].write(as_json(result, wall_seconds, counted) + b"\n")
-    if options.json == "-":
-        say_json(as_json(result, wall_seconds, counted).decode())
-    else:
-        failed = result.verdict == "fail" and not options.events.shown
-        story = _story(running, result) if failed else ()
-        advice = _advice_if_unique(running, result, outputs)
-        print_report(result, wall_seconds, Report(), options.verbose, story, advice)
+        outputs["--json"].write(as_json(result, wall_seconds, event_counts) + b"\n")
+
+    if options.prints_json:
+        say_json(as_json(result, wall_seconds, event_counts).decode())
+        return
+
+    failure_trace: Sequence[str] = ()
+    if result.verdict == "fail" and not options.events.shown:
+        from playground.debug.event_report import story_of
+
+        failure_trace = story_of(running, result)
+
+    advice = _save_unrepeatable_failure(running, result, outputs)
+    print_report(result, wall_seconds, Report(), options.verbose, failure_trace, advice)
 
 
-def _advice_if_unique(running: Run, result: RunResult, outputs: dict[str, Output]) -> str:
-    """A failure that its seed does not repeat can only be explained from its recording, so that is saved."""
-    if result.verdict != "fail" or all(getattr(section.facts, "reproducible", True) for section in result.sections):
+def _save_unrepeatable_failure(running: Run, result: RunResult, outputs: dict[str, Output]) -> str:
+    """Save a failure that its seed does not repeat, because only its recording can explain it.
+
+    Returns the command to suggest next, or an empty string for any other run.
+    """
+    if result.verdict != "fail":
         return ""
+    if all(getattr(section.facts, "reproducible", True) for section in result.sections):
+        return ""
+
     from playground.extras.own_code.saving import written
 
     try:
-        name = node_of(running.scenario.spec)
-        path = outputs["--save"].path if "--save" in outputs else written(save(running.recording), None, name, ".json")
+        node = node_of(running.scenario.spec)
+        save_file = outputs.get("--save")
+        path = save_file.path if save_file else written(save(running.recording), None, node, ".json")
     except BadInput:
         return f"{result.repeat} --save run.json"
     return f"playground why {as_argument(path)}"
-
-
-def _recorder(spec: Spec, measured: bool = False) -> Recorder:
-    """Import what logs events only when somebody wants them."""
-    from playground.cli.handlers.events import Recorder
-
-    return Recorder(spec, measured)
-
-
-def _notes(scenario: Scenario, seed: int | None) -> Notes:
-    from playground.debug.stored.saving import Notes
-
-    return Notes(scenario.under(scenario.seed if seed is None else seed).spec)
-
-
-def _story(running: Run, result: RunResult) -> list[str]:
-    """The events that led to a failure."""
-    from playground.debug.event_report import story_of
-
-    return story_of(running, result)
-
-
-def _first_run() -> FirstRun:
-    from playground.debug.determinism import FirstRun
-
-    return FirstRun()
-
-
-def _verified(first: FirstRun, scenario: Scenario, options: Options, result: RunResult) -> tuple[RunResult, list[str]]:
-    """The result, with a failed check added if a second run in another process differs, and the lines that say so."""
-    second = first.repeat(scenario, options.seed, options.given)
-    if second.digest == result.digest:
-        return result, ["  ✓ determinism: a second run gave the same digest"]
-    lines = [f"  ✗ determinism: a second run gave a different digest: {second.digest}"]
-    lines += [f"    {visible(line)}" for line in second.difference]
-    detail = " ".join(("a second run gave a different digest.", *map(str.strip, second.difference)))
-    checks = (*result.checks, CheckResult("determinism", "fail", detail))
-    return msgspec.structs.replace(result, verdict="fail", checks=checks), lines
