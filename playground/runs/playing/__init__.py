@@ -1,6 +1,7 @@
 """Plays a scenario, and gives its result as a value.
 
     run             ties the steps, the random faults and the checkers together
+    expectations    which checks a scenario allows to fail, and how long it waits for recovery
     settling        the last phase: all faults are healed, and every service must make progress
     shortcuts       what the runs of a comparison may leave out
     evidence        whether a run has seen enough for a pass

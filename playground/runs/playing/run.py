@@ -1,27 +1,32 @@
-"""`Run` plays a scenario, a recording or a bare cluster, and checks it.
+"""Plays a scenario, a recording or a bare cluster, and checks it.
 
     result = played(scenario_or_recording).result()
 
-After a scenario's steps, all faults are healed and the cluster must make progress; then the checkers give their
-verdicts. A scenario that demonstrates a weakness lists the checks that must fail; it fails if they pass.
+The `Run` of a scenario has three phases:
+
+1. The *steps*. A `Script` carries out the scenario's commands and random faults, while checkers and meters watch.
+2. The *settle phase*. All faults are healed, and the cluster must make progress again. That is the check of liveness.
+3. The *result*. The checkers give their verdicts, and these are held against what the scenario expects. A scenario
+   that demonstrates a weakness lists the checks that must fail, and it fails if they pass.
+
+The base class `CheckedSession` owns the session, the checkers and the meters. `Run` adds the scenario.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from itertools import filterfalse, takewhile
+from itertools import filterfalse
 
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from nodes.observation import Observer, Watch
-from playground.checks.invariants import INVARIANTS
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
 from playground.figures.experience import Experience
 from playground.figures.record import ServiceFigures
-from playground.io.errors import BadInput, nearest
+from playground.io.errors import BadInput
 from playground.runs.advice.for_load import load_lines
 from playground.runs.chaos.drawing import AT_THE_BUDGET
 from playground.runs.checking.checked_service import CheckedService
@@ -31,40 +36,41 @@ from playground.runs.checking.statistics import LeaderTerm, Statistics, Stats, u
 from playground.runs.commands.assumptions import assumptions
 from playground.runs.commands.circumstances import Played
 from playground.runs.commands.shortfalls import Shortfall
-from playground.runs.conditions.evaluation import calls_in
 from playground.runs.playing.account import account_of
 from playground.runs.playing.background import in_background
 from playground.runs.playing.easing import ease_after_early_end
+from playground.runs.playing.expectations import against_expectations, closing_expectations, has_overtime
+from playground.runs.playing.expectations import allowed_to_fail as allowed_to_fail
+from playground.runs.playing.expectations import check_names as check_names
+from playground.runs.playing.expectations import refuse_unknown_checks as refuse_unknown_checks
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.real_clients import client_warnings
-from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS, RunResult, expected
+from playground.runs.playing.result import LIVENESS, STEPS, RunResult
 from playground.runs.playing.scoreboard import Tally, scoreboard
 from playground.runs.playing.settling import wait_until_settled, with_core
 from playground.runs.playing.shortcuts import Steadiness
 from playground.runs.playing.weaknesses import DesignFinding, design_findings, with_weaknesses
-from playground.runs.scenarios.scenario import SETTLE, Scenario
+from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.claims import failed_steps
 from playground.runs.steps.line import Claim, Line
-from playground.runs.steps.readings import parts_of
 from playground.runs.steps.script import Script
 from playground.runs.steps.show import GAP, ReportBlock
 from playground.session.digest import Digest
 from playground.session.failure import crash_handler
 from playground.session.language import parse
-from playground.session.language.steps import Expect, ExpectFor, Show, readers_of_input
-from playground.session.language.table import FIGURES
-from playground.session.language.validity import checks_of
+from playground.session.language.steps import readers_of_input
 from playground.session.language.wire import is_wire_line
 from playground.session.plugin.catalogue import HOSTS
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import Section
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
-from playground.session.timings import cluster_line, short_timeouts, time_to_settle
+from playground.session.timings import cluster_line, short_timeouts
 
 Source = Scenario | Recording | Spec
 """What a run can be made of."""
 SHORTEST_PICTURE = 2 * SECOND
+"""A run whose steps take less time is too short for a report to sum up its requests."""
 
 
 class Run(CheckedSession):
@@ -88,25 +94,39 @@ class Run(CheckedSession):
         refuse_unknown_checks(scenario)
         if given:
             _refuse_useless_input(scenario, given)
+
         self.seed = scenario.seed if seed is None else seed
-        self.scenario = scenario = scenario.under(self.seed)
+        scenario = scenario.under(self.seed)
+        self.scenario = scenario
         self.given = given
-        self._digest = Digest()
+
+        # The observers must exist before the cluster boots, which it does in the base class.
         spec = scenario.spec
+        self._digest = Digest()
         self._statistics = Statistics()
         compared = spec.services if scenario.compare else ()
         self._tallies = tuple(Tally(service.name, system_of(service.kind), spec.clients) for service in compared)
-        tallies = (Watch(tally.observe, tally.service) for tally in self._tallies)
-        digest = () if scenario.is_lean else (self._digest.observe,)
-        watching = (*digest, *self._statistics.watches(), *tallies, *observers)
-        super().__init__(spec, self.seed, given, watching, checks_invariants=not scenario.is_lean)
+        all_observers = (*self._own_observers(), *observers)
+        super().__init__(spec, self.seed, given, all_observers, checks_invariants=not scenario.is_lean)
+
         self._script = Script(self.session, scenario.lines, scenario.where, scenario.fault_schedule(self.seed))
         self._recorded: Recording | None = None
         """The recording that takes the place of steps."""
         self._repeated = 0
+        """How many of its commands have been carried out."""
         self.has_ended_early = False
+        """Whether the last wait was cut short because the outcome was steady."""
         self._shortfalls: tuple[Shortfall, ...] = ()
+        """What the steps of a chaos script have left undone."""
         self._liveness: CheckResult | None = None
+        """The verdict of the settle phase, once that is over."""
+
+    def _own_observers(self) -> Iterator[Observer | Watch]:
+        if not self.scenario.is_lean:
+            yield self._digest.observe
+        yield from self._statistics.watches()
+        for tally in self._tallies:
+            yield Watch(tally.observe, tally.service)
 
     @classmethod
     def of(
@@ -118,17 +138,15 @@ class Run(CheckedSession):
         given: str = "",
         settle: int | None = None,
     ) -> Run:
-        """A run at time 0, by default with the source's own `seed` and time to `settle`.
+        """Boot a run and stop at time 0. `seed` and the time to `settle` default to the source's own.
 
         The run of a recording repeats its commands and ends where it ends, without a settle phase; the caller plants
         its bug. The run of a spec has no steps: the caller gives commands to `session`.
         """
-        if isinstance(source, Scenario):
-            scenario = source
-        else:
-            scenario = Scenario.of_spec(source.spec if isinstance(source, Recording) else source)
+        scenario = source if isinstance(source, Scenario) else Scenario.of_spec(_spec_of(source))
         if settle is not None:
             scenario = replace(scenario, expect=replace(scenario.expect, settle=settle))
+
         running = cls(scenario, _seed_of(source, seed), given, tuple(observers))
         if isinstance(source, Recording):
             running._recorded = source
@@ -145,8 +163,8 @@ class Run(CheckedSession):
         given: str = "",
         settle: int | None = None,
     ) -> Iterator[Run]:
-        """Like `of`, with a `guard` around the boot and the block."""
-        with crash_handler(source if isinstance(source, Spec) else source.spec, _seed_of(source, seed)):
+        """Boot a run like `of`, with a `guard` around the boot and around the `with` block."""
+        with crash_handler(_spec_of(source), _seed_of(source, seed)):
             running = cls.of(source, seed, observers=observers, given=given, settle=settle)
         with running.guard():
             yield running
@@ -166,9 +184,9 @@ class Run(CheckedSession):
     @property
     def recording_before_settling(self) -> Recording:
         """The recording of a run that has ended, without its settle phase."""
-        (count, until) = self._last_step or (0, 0)
-        whole = self.recording
-        return replace(whole, interventions=whole.interventions[:count], until=until)
+        command_count, until = (0, 0) if self._last_step is None else self._last_step
+        recording = self.recording
+        return replace(recording, interventions=recording.interventions[:command_count], until=until)
 
     story = recording_before_settling  # The released name.
 
@@ -179,7 +197,7 @@ class Run(CheckedSession):
 
     @property
     def script(self) -> Script:
-        """What carries out the steps and the random faults."""
+        """The script that carries out the steps and the random faults."""
         return self._script
 
     @property
@@ -214,21 +232,25 @@ class Run(CheckedSession):
             until = max(self._now, self._recorded.until)
             yield from self.follow(self._recorded_until(until), until)
             return
+
         while (at := self._script.next_at()) is not None:
             yield from self._wait_until(at)
             self._script.advance()
             yield self._now
         self._script.miss()
+
         yield from self.settle()
         self.reconsider(self.scenario.lines)
 
     def _wait_until(self, at: int) -> Iterator[int]:
-        """Go to the next step. The wait of a `brief_fault` ends as soon as its outcome is steady."""
+        """Let time pass until the next step. The last wait after a `brief_fault` ends once the outcome is steady."""
         fault = self.scenario.brief_fault
-        if fault is None or len(self._script.left) != 1 or not self._script.is_alone:
+        is_last_wait = len(self._script.left) == 1 and self._script.is_alone
+        if fault is None or not is_last_wait:
             yield from self._go_to(at)
             return
-        meters = {name: each.meter for name, each in self.measurements.items()}
+
+        meters = {service: measurement.meter for service, measurement in self.measurements.items()}
         steadiness = Steadiness(self.scenario, fault, self.session, meters)
         for now in self._go_to(at):
             yield now
@@ -238,24 +260,30 @@ class Run(CheckedSession):
                 return
 
     def reconsider(self, lines: tuple[Line, ...]) -> None:
-        """After the settle phase, evaluate the expectations of figures with which these steps end."""
-        for line in _closing_expectations(lines):
+        """After the settle phase, evaluate again the expectations of figures with which these steps end.
+
+        A write may turn out to be lost only when the faults are healed.
+        """
+        for line in closing_expectations(lines):
             self._script.reconsider(line)
 
     def settle(self) -> Iterator[int]:
         """End the run like `finish`, and yield the virtual time at intervals."""
         self._end_steps()
-        if self.scenario.spec.script_rules and self.scenario.chaos is None:  # Random faults would get the blame.
+        # Shortfalls are left out beside random faults, because those would get the blame.
+        if self.scenario.spec.script_rules and self.scenario.chaos is None:
             self._shortfalls = tuple(self._script.shortfalls.at_last_step())
+
         self.session.do("calm", "the settle phase")
         if self.has_ended_early:
             ease_after_early_end(self.session)
-        allowed = self.scenario.expect.settle
-        liveness = yield from wait_until_settled(self.session, allowed, self.look, _has_overtime(self.scenario))
+
+        time_allowed = self.scenario.expect.settle
+        liveness = yield from wait_until_settled(self.session, time_allowed, self.look, has_overtime(self.scenario))
         self._liveness = with_core(liveness, self._script.schedule, self.histories)
 
     def _recorded_until(self, until: int) -> Iterator[Intervention]:
-        """The recorded commands that are due by `until`.
+        """Yield the recorded commands that are due by `until`.
 
         One counts as repeated only when the next is asked for, because a caller may stop `follow` while it is still on
         its way to the command.
@@ -268,30 +296,33 @@ class Run(CheckedSession):
     # ------------------------------------------------------------ the result
 
     def result(self, expired: Callable[[], bool] = never, interrupted: bool = False) -> RunResult:
-        """The verdict on the run so far; `expired` can end the search for a linearization."""
+        """Check the run so far, and gather what a report says of it.
+
+        The search for a linearization can be long, and gives up once `expired` returns True.
+        """
+        scenario = self.scenario
         world = self.session.world
-        expect = self.scenario.expect
-        results = self._results(expired)
+        results_by_service = self._results(expired)
         experiences = self.experiences()
-        figures = self._figures(experiences, results)
-        found = [
-            *self._named(results),
-            self._liveness or CheckResult(LIVENESS, "unknown", "the run did not come to its end"),
-            self._steps(),
-        ]
-        overview = self._overview(experiences, figures) if _has_overview(self.scenario) else None
-        by_design = self._by_design(found, overview.figures if overview else {})
-        # A check may fail where the scenario says so, or where the design is documented to break it.
-        excused = (name for finding in by_design if finding.is_accepted for name in finding.checks)
-        allowed = (*allowed_to_fail(self.scenario), *excused)
-        checks = tuple(expected(check, expect.fails, allowed) for check in found)
-        remarks = (Shortfall(line=0, at=0, kind="setting", text=remark) for remark in self.scenario.remarks)
-        shown = (block for block in self._script.shown if GAP not in block.label)
+        figures = self._figures(experiences, results_by_service)
+        raw_checks = [*self._named(results_by_service), self._liveness_check(), self._steps_check()]
+
+        overview = self._overview(experiences, figures) if _has_overview(scenario) else None
+        by_design = self._design_weaknesses(raw_checks, overview.figures if overview else {})
+        checks = against_expectations(raw_checks, scenario, by_design)
+        all_pass = all(check.verdict == "pass" for check in checks)
+
+        commands = self._before_settling()
+        setting_remarks = [Shortfall(line=0, at=0, kind="setting", text=remark) for remark in scenario.remarks]
+        swarm_lines = tuple(scenario.swarm_draw.lines()) if scenario.swarm_draw else ()
+        has_figures = overview is not None or is_simulated(scenario.spec)
+        reported_figures = figures if has_figures else {}
+
         return RunResult(
-            scenario=self.scenario.name,
-            title=self.scenario.title,
+            scenario=scenario.name,
+            title=scenario.title,
             seed=self.seed,
-            verdict="pass" if all(check.verdict == "pass" for check in checks) else "fail",
+            verdict="pass" if all_pass else "fail",
             digest=self.digest,
             turns=world.turns,
             messages=world.messages,
@@ -299,139 +330,199 @@ class Run(CheckedSession):
             checks=checks,
             stats=self._stats(),
             leaders=self._leaders(),
-            because=expect.because,
+            because=scenario.expect.because,
             interrupted=interrupted,
-            typed=self.scenario.typed,
+            typed=scenario.typed,
             given=self.given,
-            sections=tuple(filter(None, map(self._section, self._services))),
-            shown=(*shown, *self._walks(), *self._compared(figures)),
+            sections=self._sections(),
+            shown=self._report_blocks(figures),
             files=self.session.remarks(),
             not_done=self._script.not_done(),
             warnings=(*self.session.remarks(warnings=True), *client_warnings(self.session)),
-            drawn=tuple(self.scenario.swarm_draw.lines()) if self.scenario.swarm_draw else (),
+            drawn=swarm_lines,
             sometimes=self._sometimes(),
-            faults=tuple(filter(_is_fault, self._before_settling())),
-            requests=tuple(filterfalse(_is_fault, self._before_settling())),
-            has_random_faults=self.scenario.chaos is not None,
+            faults=tuple(filter(_is_fault, commands)),
+            requests=tuple(filterfalse(_is_fault, commands)),
+            has_random_faults=scenario.chaos is not None,
             unserved=unserved(figures.values(), self.operations, self._healed_at),
             overview=overview,
             by_design=by_design,
-            is_idle=all((operation.invoked_at or 0) >= self._healed_at for operation in self.operations),
-            figures=figures if is_simulated(self.scenario.spec) or overview else {},
-            shortfalls=(*remarks, *self._shortfalls, *self._assumptions(figures)),
-            short_timeouts=short_timeouts(self.scenario.spec),
-            cluster_line=cluster_line(self.scenario.spec, self.scenario.cluster),
-            background=in_background(self.scenario, self._before_settling(), found),
-            failed_steps=tuple(with_weaknesses(each, by_design) for each in self._failed_claims()),
+            is_idle=self._was_idle(),
+            figures=reported_figures,
+            shortfalls=(*setting_remarks, *self._shortfalls, *self._assumptions(figures)),
+            short_timeouts=short_timeouts(scenario.spec),
+            cluster_line=cluster_line(scenario.spec, scenario.cluster),
+            background=in_background(scenario, commands, raw_checks),
+            failed_steps=self._failed_steps(by_design),
         )
 
-    def _assumptions(self, figures: dict[str, ServiceFigures]) -> tuple[Shortfall, ...]:
-        scenario = self.scenario
-        if not scenario.spec.production:
-            return ()
-        return assumptions(Played(scenario.spec, scenario.stated, self._before_settling(), self._healed_at), figures)
-
-    def _walks(self) -> Iterable[ReportBlock]:
-        if not self._script.followed:
-            return ()
-        from playground.runs.narration.following.in_report import walks_in  # Most scripts follow nothing.
-
-        recording = self.recording_before_settling if self._last_step else self.recording
-        return walks_in(self.session, recording, list(self._script.followed.values()))
-
     def with_overview(self, result: RunResult) -> RunResult:
-        """The result with all that the timeline of a report needs. A search has no use for that."""
+        """Add to a result all that the timeline of a report needs. `result` omits it, as a search has no use for it."""
         if result.account or not result.figures:
             return result
+
         overview = result.overview
         if overview is None:
             overview = self._overview(self.experiences(), result.figures)
-            overview = replace(overview, is_sparse=bool(overview.unloaded) or self._healed_at < SHORTEST_PICTURE)
+            is_sparse = bool(overview.unloaded) or self._healed_at < SHORTEST_PICTURE
+            overview = replace(overview, is_sparse=is_sparse)
         account = account_of(self.scenario, self._script, self.given_commands(), self._healed_at)
         return replace(result, overview=overview, account=account)
 
-    def _by_design(self, checks: list[CheckResult], figures: dict[str, ServiceFigures]) -> tuple[DesignFinding, ...]:
-        """The weaknesses that explain what has failed against the scenario's expectations."""
-        scenario = self.scenario
-        stated = (*scenario.expect.fails, *allowed_to_fail(scenario))
-        failed = [check for check in checks if check.holds is False and check.name not in stated]
-        is_harmed = any(service.lost_writes or service.stale_reads for service in figures.values())
-        if not (failed or is_harmed) or not (scenario.spec.script_rules or is_simulated(scenario.spec)):
-            return ()
-        commands = [parse(given.text) for given in self._before_settling()]
-        checkers = {service.name: service.checkers for service in self._services}
-        return tuple(design_findings(scenario.spec, commands, failed, figures, checkers))
+    # ------------------------------------------------------------ the run's own checks
 
-    def _overview(self, experiences: dict[str, Experience], figures: dict[str, ServiceFigures]) -> Overview:
-        quiet = (service for service in self._services if self.scenario.spec.work(service.name) is None)
-        unloaded = {service.name: service.kind.workloads.prerequisite for service in quiet}
-        whole = Overview(self._healed_at, self.fault_spans(), experiences, figures, unloaded, self.scenario.is_script)
-        advised = [name for name in whole.idle if whole.is_script and name in unloaded]
-        return replace(whole, load_lines={name: load_lines(self.scenario.spec, name) for name in advised})
+    def _liveness_check(self) -> CheckResult:
+        if self._liveness is None:
+            return CheckResult(LIVENESS, "unknown", "the run did not come to its end")
+        return self._liveness
 
-    def _sometimes(self) -> tuple[tuple[str, bool], ...]:
-        """What the steps, the checkers and the random faults hope to see in some runs, and whether this one had it."""
-        hopes = list(self._script.sometimes.items())
-        for service in self._services:
-            for checker in service.checkers:
-                hopes += getattr(checker, "sometimes", {}).items()
-        if (used := self._script.schedule.used_its_budget) is not None:
-            hopes.append((AT_THE_BUDGET, used))
-        return tuple(hopes)
-
-    def _section(self, service: CheckedService) -> Section | None:
-        return service.kind.inspection.section(self.session.world, service.name, self.session.ledgers.get(service.name))
-
-    def _leaders(self) -> tuple[LeaderTerm, ...]:
-        """The leaders of the first service whose servers have roles."""
-        service = next((service for service in self._services if service.kind.inspection.roles), None)
-        if service is None:
-            return ()
-        timeline = self.session.timelines[service.name]
-        elected = timeline.elected if timeline.kind.lists_leaders else ()
-        return tuple(LeaderTerm(leadership.since, leadership.term, leadership.node) for leadership in elected)
-
-    def _compared(self, figures: dict[str, ServiceFigures]) -> tuple[ReportBlock, ...]:
-        return (scoreboard(self._tallies, figures, self._now, self.session.timelines),) if self._tallies else ()
-
-    def _stats(self) -> Stats:
-        meters = [measurement.meter for measurement in self.measurements.values()]
-        outages = (outage for meter in meters for outage in meter.outages.all(self._now))
-        # One that begins with the probes of the settle phase would only measure how long the servers take to boot.
-        outage = max((outage.length for outage in outages if outage.since < self._healed_at), default=0)
-        wait = max(meter.longest_plain_wait(self._now) for meter in meters)
-        return self._statistics.stats(self.session.world.messages, self.operations, outage, self._leaders(), wait)
+    def _steps_check(self) -> CheckResult:
+        """Check that every step could be carried out, and that every expectation came true."""
+        claims = self._script.checked_claims()
+        if failed := self._failed_claims():
+            detail, findings = failed_steps(failed, self.scenario.where)
+            return CheckResult(STEPS, "fail", detail, findings, rule=STEPS, promise="all expected conditions come true")
+        return CheckResult(STEPS, "pass", f"{len(claims)} of {len(claims)} expectations came true")
 
     def _failed_claims(self) -> list[Claim]:
         return [claim for claim in self._script.checked_claims() if not claim.held]
 
-    def _steps(self) -> CheckResult:
-        claims = self._script.checked_claims()
-        if wrong := self._failed_claims():
-            detail, findings = failed_steps(wrong, self.scenario.where)
-            return CheckResult(STEPS, "fail", detail, findings, rule=STEPS, promise="all expected conditions come true")
-        return CheckResult(STEPS, "pass", f"{len(claims)} of {len(claims)} expectations came true")
+    def _failed_steps(self, by_design: tuple[DesignFinding, ...]) -> tuple[Claim, ...]:
+        return tuple(with_weaknesses(claim, by_design) for claim in self._failed_claims())
+
+    def _design_weaknesses(
+        self, checks: list[CheckResult], figures: dict[str, ServiceFigures]
+    ) -> tuple[DesignFinding, ...]:
+        """Find the documented weaknesses of the design that explain failures which the scenario does not expect."""
+        scenario = self.scenario
+        foreseen = (*scenario.expect.fails, *allowed_to_fail(scenario))
+        failed = [check for check in checks if check.holds is False and check.name not in foreseen]
+        is_harmed = any(service.lost_writes or service.stale_reads for service in figures.values())
+        if not failed and not is_harmed:
+            return ()
+        if not scenario.spec.script_rules and not is_simulated(scenario.spec):
+            return ()
+
+        commands = [parse(intervention.text) for intervention in self._before_settling()]
+        checkers = {service.name: service.checkers for service in self._services}
+        return tuple(design_findings(scenario.spec, commands, failed, figures, checkers))
+
+    # ------------------------------------------------------------ the other parts of the result
+
+    def _overview(self, experiences: dict[str, Experience], figures: dict[str, ServiceFigures]) -> Overview:
+        """Put the services side by side. For an idle one, a script also gets the lines that would give it load."""
+        spec = self.scenario.spec
+        is_script = self.scenario.is_script
+        without_workload = [service for service in self._services if spec.work(service.name) is None]
+        unloaded = {service.name: service.kind.workloads.prerequisite for service in without_workload}
+        overview = Overview(self._healed_at, self.fault_spans(), experiences, figures, unloaded, is_script)
+        if not is_script:
+            return overview
+
+        advice = {service: load_lines(spec, service) for service in overview.idle if service in unloaded}
+        return replace(overview, load_lines=advice)
+
+    def _report_blocks(self, figures: dict[str, ServiceFigures]) -> tuple[ReportBlock, ...]:
+        """Collect the answers of `show`, the walkthroughs of `follow`, and the comparison of the services."""
+        # A label with a gap for the answer is a sentence, which the report prints in its headline.
+        blocks = [block for block in self._script.shown if GAP not in block.label]
+
+        if self._script.followed:
+            from playground.runs.narration.following.in_report import walks_in  # Most scripts follow nothing.
+
+            recording = self.recording_before_settling if self._last_step else self.recording
+            blocks += walks_in(self.session, recording, list(self._script.followed.values()))
+
+        if self._tallies:
+            blocks.append(scoreboard(self._tallies, figures, self._now, self.session.timelines))
+        return tuple(blocks)
+
+    def _sections(self) -> tuple[Section, ...]:
+        """Collect the sections that the systems add to the report."""
+        sections = [self._section_of(service) for service in self._services]
+        return tuple(section for section in sections if section is not None)
+
+    def _section_of(self, service: CheckedService) -> Section | None:
+        ledger = self.session.ledgers.get(service.name)
+        return service.kind.inspection.section(self.session.world, service.name, ledger)
+
+    def _sometimes(self) -> tuple[tuple[str, bool], ...]:
+        """List what the steps, the checkers and the random faults hope to see in some runs, and if this one had it."""
+        situations = list(self._script.sometimes.items())
+        for service in self._services:
+            for checker in service.checkers:
+                situations += getattr(checker, "sometimes", {}).items()
+
+        used_its_budget = self._script.schedule.used_its_budget
+        if used_its_budget is not None:
+            situations.append((AT_THE_BUDGET, used_its_budget))
+        return tuple(situations)
+
+    def _leaders(self) -> tuple[LeaderTerm, ...]:
+        """List the leaders of the first service whose servers have roles."""
+        services = [service for service in self._services if service.kind.inspection.roles]
+        if not services:
+            return ()
+        timeline = self.session.timelines[services[0].name]
+        if not timeline.kind.lists_leaders:
+            return ()
+        return tuple(LeaderTerm(leader.since, leader.term, leader.node) for leader in timeline.elected)
+
+    def _stats(self) -> Stats:
+        meters = [measurement.meter for measurement in self.measurements.values()]
+        outage_lengths: list[int] = []
+        for meter in meters:
+            outages = meter.outages.all(self._now)
+            # One that begins with the probes of the settle phase would only measure how long the servers take to boot.
+            outage_lengths += [outage.length for outage in outages if outage.since < self._healed_at]
+
+        longest_outage = max(outage_lengths, default=0)
+        longest_wait = max(meter.longest_plain_wait(self._now) for meter in meters)
+        messages = self.session.world.messages
+        return self._statistics.stats(messages, self.operations, longest_outage, self._leaders(), longest_wait)
+
+    def _was_idle(self) -> bool:
+        """Return whether no client began a request before the settle phase."""
+        for operation in self.operations:
+            began_at = 0 if operation.invoked_at is None else operation.invoked_at
+            if began_at < self._healed_at:
+                return False
+        return True
+
+    def _assumptions(self, figures: dict[str, ServiceFigures]) -> tuple[Shortfall, ...]:
+        """List the assumptions of the cluster `production` that bear on this run."""
+        scenario = self.scenario
+        if not scenario.spec.production:
+            return ()
+        circumstances = Played(scenario.spec, scenario.stated, self._before_settling(), self._healed_at)
+        return assumptions(circumstances, figures)
+
+
+def played(scenario: Scenario | Recording, observers: Iterable[Observer | Watch] = ()) -> Run:
+    """Play a scenario or a recording to its end, and return the run. Raises BadInput and Crash."""
+    with Run.guarded(scenario, observers=observers) as running:
+        return running.play()
+
+
+def played_by_itself(spec: Spec, seed: int | str, observers: tuple[Observer, ...] = ()) -> Run:
+    """Boot a run without steps. This is the released spelling of `Run.of(spec, seed, observers=observers)`."""
+    return Run.of(spec, seed, observers=observers)
 
 
 def is_simulated(spec: Spec) -> bool:
-    """Programs and real clients have their own reports and remedies, and a history lacks many of their requests."""
+    """Return whether a cluster has only simulated machines, and neither users' programs nor real clients.
+
+    Those have their own reports and remedies, and a history lacks many of their requests.
+    """
     return not spec.gateways and not any(service.kind in HOSTS for service in spec.services)
 
 
 def _has_overview(scenario: Scenario) -> bool:
+    """Return whether every result of the scenario puts its services side by side, even without `with_overview`."""
     spec = scenario.spec
-    return scenario.compare or (is_simulated(spec) and (len(spec.services) > 1 or spec.script_rules))
-
-
-def _closing_expectations(lines: tuple[Line, ...]) -> Iterator[Line]:
-    """The expectations of figures at the end. A write may turn out to be lost only when the faults are healed."""
-    for line in takewhile(
-        lambda line: isinstance(line.step, Expect | ExpectFor | Show) or not line.number, reversed(lines)
-    ):
-        if isinstance(line.step, Expect | ExpectFor):
-            for part in parts_of(line.step.condition):
-                if all(call.function in FIGURES for call in calls_in(part)):
-                    yield replace(line, step=Expect(part))
+    if scenario.compare:
+        return True
+    return is_simulated(spec) and (len(spec.services) > 1 or spec.script_rules)
 
 
 def _is_fault(command: Intervention) -> bool:
@@ -443,62 +534,23 @@ def _exhaust(instants: Iterator[int]) -> None:
         pass
 
 
+def _spec_of(source: Source) -> Spec:
+    return source if isinstance(source, Spec) else source.spec
+
+
 def _seed_of(source: Source, seed: int | str | None) -> int | str:
     if seed is not None:
         return seed
     return 1 if isinstance(source, Spec) else source.seed
 
 
-def played(scenario: Scenario | Recording, observers: Iterable[Observer | Watch] = ()) -> Run:
-    """The run of a scenario or a recording, at its end. Raises BadInput and Crash."""
-    with Run.guarded(scenario, observers=observers) as running:
-        return running.play()
-
-
-def played_by_itself(spec: Spec, seed: int | str, observers: tuple[Observer, ...] = ()) -> Run:
-    """The released spelling of `Run.of(spec, seed, observers=observers)`."""
-    return Run.of(spec, seed, observers=observers)
-
-
-def check_names(spec: Spec) -> tuple[str, ...]:
-    """The names of the checks of a run, in the order of the report."""
-    return (*checks_of(spec), LIVENESS, STEPS)
-
-
-def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
-    """The scenario's `may_fail`, and what follows from it.
-
-    Where a guarantee is shown to fail, so may the steps of its proof. Under unfair faults, so may liveness.
-    """
-    expect = scenario.expect
-    chaos = scenario.chaos
-    invariants = [check for check in checks_of(scenario.spec) if check.endswith(INVARIANTS) and expect.fails]
-    return (*expect.may_fail, *invariants, *([LIVENESS] if chaos and chaos.unfair else []))
-
-
-def _has_overtime(scenario: Scenario) -> bool:
-    """A scenario keeps its deadline if it demands a quicker recovery than usual, or reckons with none."""
-    expect = scenario.expect
-    is_demand = expect.settle < time_to_settle(scenario.spec, SETTLE)
-    return not is_demand and LIVENESS not in (*expect.fails, *allowed_to_fail(scenario))
-
-
-def refuse_unknown_checks(scenario: Scenario) -> None:
-    """Raise BadInput if `fails`, `may_fail` or `shows` contains an unknown check."""
-    known = check_names(scenario.spec)
-    allowed = (name for name in scenario.expect.may_fail if name != EXERCISED)
-    shown = () if scenario.is_edited else scenario.expect.shows  # A setting may have taken their service away.
-    for name in (*scenario.expect.fails, *allowed, *shown):
-        if name not in known:
-            hint = nearest(name, known) or f"; there are {', '.join(known)}"
-            raise BadInput(f'{scenario.where}: there is no check "{name}"{hint}')
-
-
 def _refuse_useless_input(scenario: Scenario, given: str) -> None:
     """Raise BadInput if the scenario uses no input file, or if this file cannot be used."""
-    readers = [reader for line in scenario.lines for reader in readers_of_input(line.step)]
-    if not readers:
+    has_reader = False
+    for line in scenario.lines:
+        for reader in readers_of_input(line.step):
+            has_reader = True
+            if reader.check_input is not None:
+                reader.check_input(given)
+    if not has_reader:
         raise BadInput(f'{scenario.name} puts no file anywhere; --input is for scenarios with "file put input"')
-    for reader in readers:
-        if reader.check_input is not None:
-            reader.check_input(given)

@@ -18,7 +18,8 @@ from nodes.world import MachineFailed
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
 from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.playing.run import Run, RunResult, check_names, expected
+from playground.runs.playing.result import expected
+from playground.runs.playing.run import Run, RunResult, check_names
 from playground.runs.reports.json_report import as_json
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.scenario import Scenario, load, read_scenario
