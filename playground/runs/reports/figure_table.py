@@ -1,4 +1,13 @@
-"""The figures of several services as a table, for one run and for the runs of a sweep."""
+"""Builds a report's table of figures, with a column for each service and a row for each figure.
+
+A *figure* is one measured value of a service, such as its availability or its longest outage. There are three parts:
+
+    run_rows                the rows for one run
+    table_lines, as_texts   lay out rows, for a terminal of a given width or for an HTML page
+    Spread, sweep_rows      the rows for a sweep over many seeds, with each figure's median and worst value
+
+A row is left out if, for every service, it would only repeat what the other rows say.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +16,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import zip_longest
 from textwrap import wrap
-from typing import Any
+from typing import Any, NamedTuple
 
 from algorithms.machine import counted
 from playground.figures.record import ServiceFigures
@@ -17,201 +26,347 @@ from playground.runs.playing.overview import Overview
 from playground.status.holdings import Held
 
 Cell = tuple[str, ...]
-"""A figure, and the details that follow it. A narrow table puts those below."""
+"""A figure's value, followed by its details. A narrow table puts the details on further lines."""
 Row = Sequence[str | Cell]
+"""A label, followed by a cell for each service."""
+
 TOLD_ELSEWHERE = ("total_outage", "latency_p99", "peak_lag", "stayed_down_for")
 """The figures without a row of their own: they share another's cell, or the timeline has them."""
 LABELS = {"latency_p50": "latency p50/p99"}
+"""The labels of rows that show more than their own figure."""
 COPIED_KEYS = "copied-keys"
-"""This count has repairs, and lacks the copies that new writes have brought. Beside a move, it would confuse."""
+"""A count of recovery work that is hidden beside moved copies. It includes repairs and lacks the copies that new writes
+have brought, so the two numbers would confuse."""
 MOST_CLIENTS = 2
+"""How many cut-off clients the cell of the longest outage names."""
+
 GLUE = "\N{NO-BREAK SPACE}"
+"""Stands in for a space at which a cell must not be wrapped."""
 LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 25), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 11))
-"""From roomy to tight: what separates two cells, and the width at which a cell is wrapped."""
+"""The layouts to try, from roomy to tight: what separates two cells, and the width at which a cell is wrapped."""
+
+_UNBREAKABLE_SPACE = re.compile(r"(?<=≥) | (?=m?s\b|~|of \d+\b)|(?<=\d of) ")
+"""A space within a phrase such as `≥ 2 s`, `30 ms` or `3 of 5`, or before a `~`."""
+
+
+# ---------------------------------------------------------------- the rows of one run
 
 
 def run_rows(overview: Overview, with_busiest: bool = False) -> list[Row]:
-    """The headings, and a row for each figure that adds something. Recovery takes as many rows as it needs."""
-    columns = [_cells(overview, name) for name in overview.figures]
+    """Return the table of one run: the headings, a row for each figure that adds something, and the recovery work."""
+    services = list(overview.figures.values())
+    columns = [_cells(overview, service) for service in overview.figures]
+
     rows: list[Row] = [("", *overview.figures)]
     for name, measure in MEASURES.items():
-        if name not in TOLD_ELSEWHERE and any(_needs_row(figures, name) for figures in overview.figures.values()):
-            rows.append((LABELS.get(name, measure.label), *(column[name] for column in columns)))
+        if name in TOLD_ELSEWHERE:
+            continue
+        if any(_needs_row(figures, name) for figures in services):
+            label = LABELS.get(name, measure.label)
+            cells = [column[name] for column in columns]
+            rows.append((label, *cells))
+
     if with_busiest:
-        rows.append(("busiest node", *map(_busiest, overview.figures.values())))
-    works = (_work(figures) or ["no work" if figures.recovery else "-"] for figures in overview.figures.values())
-    return [*rows, *zip_longest(["recovery"], *works, fillvalue="")]
+        busiest_nodes = [_busiest_cell(figures) for figures in services]
+        rows.append(("busiest node", *busiest_nodes))
 
-
-def _busiest(figures: ServiceFigures) -> Cell:
-    return (figures.busiest, f"in {value_of(figures, 'busiest_share')} of requests") if figures.busiest else ("-",)
+    # Recovery takes a row for each kind of work, and only the first of them has a label.
+    recovery_columns = [_recovery_column(figures) for figures in services]
+    rows += zip_longest(["recovery"], *recovery_columns, fillvalue="")
+    return rows
 
 
 def _needs_row(figures: ServiceFigures, name: str) -> bool:
+    """Return whether this service's value of a figure is a reason to show the figure's row."""
     if name == "unread_for":
         return figures.unread_for is not None
     return not adds_nothing(numbers_of(figures), name)
 
 
-def _work(figures: ServiceFigures) -> list[str]:
-    work = {kind: count for kind, count in figures.recovery.items() if count}
-    if moved := sum(move.moved for move in figures.moves if move.kind is Held.COPIES):
-        work.pop(COPIED_KEYS, None)
-    words = [counted(count, kind.replace("-", " ").removesuffix("s")) for kind, count in work.items()]
-    return [*words, f"{moved:,} moved {'copy' if moved == 1 else 'copies'}"] if moved else words
-
-
 def _cells(overview: Overview, service: str) -> dict[str, Cell]:
-    """A service's column, by the figure of each row."""
+    """Return a service's cells, by figure. Most have only the figure's value, and a few add details."""
     figures = overview.figures[service]
-    latency = f"{value_of(figures, 'latency_p50')}/{value_of(figures, 'latency_p99')}"
-    unread = (value_of(figures, "unread_for"), counted(figures.peak_lag or 0, "record"))
-    lost = "unknown" if figures.lost_writes is None and figures.requests else value_of(figures, "lost_writes")
-    return {
-        **{name: (value_of(figures, name),) for name in MEASURES},
-        "availability": _served(figures),
-        "longest_outage": _outage(overview, service),
-        "outage_count": _outages(figures),
-        "latency_p50": ("-" if figures.latency_p50 is None else latency,),
-        "unread_for": unread if figures.groups else ("-",),
-        "lost_writes": (lost,),
-    }
+    cells: dict[str, Cell] = {name: (value_of(figures, name),) for name in MEASURES}
+    cells["availability"] = _availability_cell(figures)
+    cells["longest_outage"] = _longest_outage_cell(overview, service)
+    cells["outage_count"] = _outage_count_cell(figures)
+    cells["latency_p50"] = _latency_cell(figures)
+    cells["unread_for"] = _consumer_lag_cell(figures)
+    if figures.lost_writes is None and figures.requests:
+        cells["lost_writes"] = ("unknown",)
+    return cells
 
 
-def _served(figures: ServiceFigures) -> Cell:
+def _availability_cell(figures: ServiceFigures) -> Cell:
     if not figures.requests:
         return ("no requests",)
-    counts = {"failed": figures.failed, "wait": figures.waiting}
-    if are_only_late(figures):
-        counts["slow"] = figures.slow
-    others = (f"{count:,} {what}" for what, count in counts.items() if count)
-    return (f"{value_of(figures, 'availability')} of {figures.requests:,}", *others)
+
+    parts = [f"{value_of(figures, 'availability')} of {figures.requests:,}"]
+    if figures.failed:
+        parts.append(f"{figures.failed:,} failed")
+    if figures.waiting:
+        parts.append(f"{figures.waiting:,} wait")
+    if are_only_late(figures) and figures.slow:
+        parts.append(f"{figures.slow:,} slow")
+    return tuple(parts)
 
 
-def _outage(overview: Overview, service: str) -> Cell:
+def _longest_outage_cell(overview: Overview, service: str) -> Cell:
     figures = overview.figures[service]
     if figures.longest_outage is None:
         return ("nobody asked",)
-    parts = [value_of(figures, "longest_outage")]
-    if outage := figures.peak:
-        parts[0] += " at start" * overview.is_down_at_start(service)
-        if outage.shards or outage.only:  # The timeline says what was down.
-            parts.append("partial")
-    apart = sorted(figures.cut_off.items(), key=lambda pair: -pair[1].length)[:MOST_CLIENTS]
-    parts += (f"{client}: {written('longest_outage', own.length, own.is_open)}" for client, own in apart)
-    return tuple(filter(None, parts))
+
+    length = value_of(figures, "longest_outage")
+    outage = figures.peak
+    if outage and overview.is_down_at_start(service):
+        length += " at start"
+
+    parts = [length]
+    if outage and (outage.shards or outage.only):
+        parts.append("partial")  # The timeline says what was down.
+
+    longest_first = sorted(figures.cut_off.items(), key=lambda item: item[1].length, reverse=True)
+    for client, client_outage in longest_first[:MOST_CLIENTS]:
+        client_length = written("longest_outage", client_outage.length, is_lower_bound=client_outage.is_open)
+        parts.append(f"{client}: {client_length}")
+    return tuple(parts)
 
 
-def _outages(figures: ServiceFigures) -> Cell:
-    count = value_of(figures, "outage_count")
-    return (f"{count} ({value_of(figures, 'total_outage')} in all)" if figures.outage_count else count,)
+def _outage_count_cell(figures: ServiceFigures) -> Cell:
+    text = value_of(figures, "outage_count")
+    if figures.outage_count:
+        text += f" ({value_of(figures, 'total_outage')} in all)"
+    return (text,)
+
+
+def _latency_cell(figures: ServiceFigures) -> Cell:
+    if figures.latency_p50 is None:
+        return ("-",)
+    return (f"{value_of(figures, 'latency_p50')}/{value_of(figures, 'latency_p99')}",)
+
+
+def _consumer_lag_cell(figures: ServiceFigures) -> Cell:
+    if not figures.groups:
+        return ("-",)
+    peak_lag = 0 if figures.peak_lag is None else figures.peak_lag
+    return (value_of(figures, "unread_for"), counted(peak_lag, "record"))
+
+
+def _busiest_cell(figures: ServiceFigures) -> Cell:
+    if not figures.busiest:
+        return ("-",)
+    return (figures.busiest, f"in {value_of(figures, 'busiest_share')} of requests")
+
+
+def _recovery_column(figures: ServiceFigures) -> list[str]:
+    """Return a text for each kind of work that the service did to recover, such as `2 elections`."""
+    moved_copies = sum(move.moved for move in figures.moves if move.kind is Held.COPIES)
+
+    texts = []
+    for kind, count in figures.recovery.items():
+        is_hidden = kind == COPIED_KEYS and moved_copies
+        if count and not is_hidden:
+            singular = kind.replace("-", " ").removesuffix("s")
+            texts.append(counted(count, singular))
+    if moved_copies:
+        noun = "copy" if moved_copies == 1 else "copies"
+        texts.append(f"{moved_copies:,} moved {noun}")
+
+    if texts:
+        return texts
+    return ["no work"] if figures.recovery else ["-"]
+
+
+# ---------------------------------------------------------------- layout
 
 
 def as_texts(rows: Sequence[Row]) -> list[tuple[str, ...]]:
-    """The rows for a page, which wraps its cells by itself."""
-    return [tuple(", ".join(_parts(cell)) for cell in row) for row in rows]
-
-
-def _parts(cell: str | Cell) -> Cell:
-    return (cell,) if isinstance(cell, str) else cell
+    """Return the rows with each cell as one text, for an HTML page, which wraps its cells by itself."""
+    texts = []
+    for row in rows:
+        texts.append(tuple(", ".join(_as_cell(cell)) for cell in row))
+    return texts
 
 
 def table_lines(rows: Sequence[Row], width: int) -> list[str]:
-    """The rows as text, in the roomiest layout that fits. If none does, half of the services continue below."""
-    for separator, widest in LAYOUTS:
-        wrapped = [line for row in rows for line in _wrapped(row, widest)]
-        widths = [max(map(len, column)) for column in zip(*wrapped, strict=True)]
-        lines = [separator.join(map(str.ljust, row, widths)).rstrip() for row in wrapped if any(row)]
-        if max(map(len, lines)) <= width or len(widths) <= 2:
+    """Lay out the rows in `width` columns, as roomily as fits. If nothing fits, half of the services continue below."""
+    column_count = len(rows[0])
+    can_be_split = column_count > 2  # The labels, and more than one service.
+    for separator, cell_width in LAYOUTS:
+        lines = _lay_out(rows, separator, cell_width)
+        if max(map(len, lines)) <= width or not can_be_split:
             return lines
-    half = len(rows[0]) // 2 + 1
-    first = [row[:half] for row in rows]
-    second = [(row[0], *row[half:]) for row in rows]
-    return table_lines(first, width) + table_lines(second, width)
+
+    split_at = column_count // 2 + 1
+    upper_table = [row[:split_at] for row in rows]
+    lower_table = [(row[0], *row[split_at:]) for row in rows]
+    return table_lines(upper_table, width) + table_lines(lower_table, width)
 
 
-def _wrapped(row: Row, widest: int) -> Iterator[tuple[str, ...]]:
-    label, *cells = row
-    return zip_longest(_parts(label), *(_wrapped_cell(_parts(cell), widest) for cell in cells), fillvalue="")
+def _lay_out(rows: Sequence[Row], separator: str, cell_width: int) -> list[str]:
+    """Wrap each cell at `cell_width`, and pad the columns to equal width."""
+    grid: list[tuple[str, ...]] = []
+    for row in rows:
+        grid += _wrap_row(row, cell_width)
+    column_widths = [max(map(len, column)) for column in zip(*grid, strict=True)]
 
-
-def _wrapped_cell(cell: Cell, widest: int) -> list[str]:
-    """A cell is broken between its parts, and if that is not enough, after a slash or a word. A time stays whole."""
-    lines: list[str] = []
-    for part in cell:
-        if lines and len(f"{lines[-1]}, {part}") <= widest:
-            lines[-1] += f", {part}"
-        else:
-            glued = re.sub(r"(?<=≥) | (?=m?s\b|~|of \d+\b)|(?<=\d of) ", GLUE, part)
-            pieces = [glued] if len(glued) <= widest else glued.replace("/", "/\n").split("\n")
-            wrapped = (line for piece in pieces for line in wrap(piece, widest, break_long_words=False))
-            lines += (short.replace(GLUE, " ") for line in wrapped for short in _wrapped_name(line, widest))
+    lines = []
+    for texts in grid:
+        if any(texts):
+            padded = map(str.ljust, texts, column_widths)
+            lines.append(separator.join(padded).rstrip())
     return lines
 
 
-def _wrapped_name(word: str, widest: int) -> list[str]:
-    """A word that is too long for a cell, such as a setting with its value, is broken after `_` or `=`."""
+def _as_cell(cell: str | Cell) -> Cell:
+    return (cell,) if isinstance(cell, str) else cell
+
+
+def _wrap_row(row: Row, cell_width: int) -> Iterator[tuple[str, ...]]:
+    """Turn one row into as many lines as its tallest cell needs. The label is not wrapped."""
+    label, *cells = row
+    wrapped_cells = [_wrap_cell(_as_cell(cell), cell_width) for cell in cells]
+    return zip_longest(_as_cell(label), *wrapped_cells, fillvalue="")
+
+
+def _wrap_cell(cell: Cell, width: int) -> list[str]:
+    """Break a cell between its parts, and within a part only if that is not enough."""
+    lines: list[str] = []
+    for part in cell:
+        if lines and len(f"{lines[-1]}, {part}") <= width:
+            lines[-1] += f", {part}"
+        else:
+            lines += _wrap_part(part, width)
+    return lines
+
+
+def _wrap_part(part: str, width: int) -> Iterator[str]:
+    """Break a text after its slashes, then between words, then within a name. A time stays with its unit."""
+    glued = _UNBREAKABLE_SPACE.sub(GLUE, part)
+    pieces = [glued]
+    if len(glued) > width:
+        pieces = glued.replace("/", "/\n").split("\n")
+
+    for piece in pieces:
+        for line in wrap(piece, width, break_long_words=False):
+            for short_line in _wrap_name(line, width):
+                yield short_line.replace(GLUE, " ")
+
+
+def _wrap_name(word: str, width: int) -> list[str]:
+    """Break a word that is too long for a cell, such as a setting with its value, after `_` or `=`."""
     lines = [""]
     for piece in re.split(r"(?<=[_=])", word):
-        if lines[-1] and len(lines[-1] + piece) > widest:
+        if lines[-1] and len(lines[-1] + piece) > width:
             lines.append("")
         lines[-1] += piece
     return lines
 
 
+# ---------------------------------------------------------------- the rows of a sweep
+
+
+class _RankedRun(NamedTuple):
+    """One run's value of a figure. The worst run compares lowest, and of equally bad ones that with the lowest seed."""
+
+    rank: float
+    seed: int
+    value: float
+    repeat: str
+    """The command that repeats the run."""
+
+
 class Spread:
-    """The values that the figures have had in the runs of a sweep."""
+    """Collects the values that each figure has had in the runs of a sweep, to find the median and the worst."""
 
     def __init__(self) -> None:
         self._values: dict[str, dict[str, Counter[float]]] = {}
-        self._worst: dict[tuple[str, str], tuple[float, int, float, str]] = {}
-        """By service and figure: a rank that is lowest for the worst run, its seed, its value and its command."""
+        """By service, then by figure: how many runs had each value."""
+        self._worst: dict[tuple[str, str], _RankedRun] = {}
+        """By service and figure: the worst run so far."""
         self._lower_bounds: dict[tuple[str, str], set[float]] = defaultdict(set)
         """By service and figure: the values that were only lower bounds."""
 
     def add(self, services: Mapping[str, ServiceFigures], seed: int, repeat: str) -> None:
+        """Add the figures of one run, which has this `seed`, and which the command `repeat` plays again."""
         for service, figures in services.items():
             counts = self._values.setdefault(service, defaultdict(Counter))
             for figure, value in numbers_of(figures).items():
                 counts[figure][value] += 1
-                run = value if measure_of(figure).is_more_better else -value, seed, value, repeat
-                self._worst[service, figure] = min(run, self._worst.get((service, figure), run))
+
+                rank = value if measure_of(figure).is_more_better else -value
+                run = _RankedRun(rank, seed, value, repeat)
+                worst_so_far = self._worst.get((service, figure), run)
+                self._worst[service, figure] = min(run, worst_so_far)
+
                 if figures.is_lower_bound(figure):
                     self._lower_bounds[service, figure].add(value)
 
     def facts(self) -> dict[str, dict[str, dict[str, Any]]]:
-        """For JSON, by service and figure. Of two values in the middle, the median is the worse one."""
-        found: dict[str, dict[str, dict[str, Any]]] = {service: {} for service in self._values}
-        for (service, figure), (_, seed, worst, repeat) in self._worst.items():
-            values = sorted(self._values[service][figure].elements(), reverse=measure_of(figure).is_more_better)
-            median = values[len(values) // 2]
-            bounds = self._lower_bounds[service, figure]
-            at_least = [name for name, value in (("median", median), ("worst", worst)) if value in bounds]
-            facts = {"median": median, "worst": worst, "worst_seed": seed, "repeat": repeat}
-            found[service][figure] = facts | {"at_least": at_least}
-        return found
+        """Return the median and the worst run for JSON, by service and then by figure."""
+        facts: dict[str, dict[str, dict[str, Any]]] = {service: {} for service in self._values}
+        for (service, figure), worst in self._worst.items():
+            median = self._median(service, figure)
+
+            lower_bounds = self._lower_bounds[service, figure]
+            at_least = []
+            if median in lower_bounds:
+                at_least.append("median")
+            if worst.value in lower_bounds:
+                at_least.append("worst")
+
+            facts[service][figure] = {
+                "median": median,
+                "worst": worst.value,
+                "worst_seed": worst.seed,
+                "repeat": worst.repeat,
+                "at_least": at_least,
+            }
+        return facts
+
+    def _median(self, service: str, figure: str) -> float:
+        """Return the middle value. Of two values in the middle, that is the worse one."""
+        values = self._values[service][figure].elements()
+        best_first = sorted(values, reverse=measure_of(figure).is_more_better)
+        return best_first[len(best_first) // 2]
 
 
 def sweep_rows(facts: Mapping[str, Mapping[str, Mapping[str, Any]]]) -> list[tuple[str, ...]]:
-    """The table of `Spread.facts`, without the rows that would add nothing."""
-    rows = [("", *(service if "longest_outage" in facts[service] else f"{service} (idle)" for service in facts))]
-    for figure in dict.fromkeys((*MEASURES, *(figure for figures in facts.values() for figure in figures))):
-        worst = ({name: spread["worst"] for name, spread in figures.items()} for figures in facts.values())
-        if any(_needs_sweep_row(figure, own) for own in worst):
-            cells = (_spread_cell(figure, figures.get(figure)) for figures in facts.values())
+    """Return the table of a sweep from `Spread.facts`, without the rows that would add nothing."""
+    headings = [""]
+    figure_names = list(MEASURES)
+    for service, spreads in facts.items():
+        is_idle = "longest_outage" not in spreads
+        headings.append(f"{service} (idle)" if is_idle else service)
+        figure_names += [name for name in spreads if name not in figure_names]
+
+    rows = [tuple(headings)]
+    for figure in figure_names:
+        if any(_needs_sweep_row(figure, spreads) for spreads in facts.values()):
+            cells = [_spread_cell(figure, spreads.get(figure)) for spreads in facts.values()]
             rows.append((measure_of(figure).label, *cells))
     return rows
 
 
-def _needs_sweep_row(figure: str, worst: Mapping[str, float]) -> bool:
+def _needs_sweep_row(figure: str, spreads: Mapping[str, Mapping[str, Any]]) -> bool:
+    """Return whether one service's worst values are a reason to show the figure's row."""
+    worst = {name: spread["worst"] for name, spread in spreads.items()}
     if figure in ("unread_for", "peak_lag"):
         return figure in worst
-    return not adds_nothing(worst, figure) if figure in MEASURES else bool(worst.get(figure))
+    if figure in MEASURES:
+        return not adds_nothing(worst, figure)
+    return bool(worst.get(figure))  # A kind of recovery work.
 
 
 def _spread_cell(figure: str, spread: Mapping[str, Any] | None) -> str:
+    """Write a figure as `median/worst #seed`, or as the median alone if even the worst run was flawless."""
     if spread is None:
         return "-"
-    median, worst = (written(figure, spread[name], name in spread["at_least"]) for name in ("median", "worst"))
-    is_flawless = spread["worst"] == (100 if figure == "availability" else 0)
-    return median if is_flawless else f"{median}/{worst} #{spread['worst_seed']}"
+
+    median = written(figure, spread["median"], is_lower_bound="median" in spread["at_least"])
+    flawless_value = 100 if figure == "availability" else 0
+    if spread["worst"] == flawless_value:
+        return median
+
+    worst = written(figure, spread["worst"], is_lower_bound="worst" in spread["at_least"])
+    return f"{median}/{worst} #{spread['worst_seed']}"

@@ -1,4 +1,14 @@
-"""Tells a run like the timeline of an incident: each fault in order, and what each service did after it."""
+"""Words a run like the timeline of an incident: each fault in order, and what each service did after it.
+
+`incident` divides the run into *steps*. A step lasts from one fault to the next, and has each service's *reaction*: its
+outages, elections and failed requests. This file turns each step into an `Entry`, and `layout` prints the entries.
+
+A *period* is a group of outages that one sentence describes. A *moment* is a command or an observation of the scenario.
+The moments that belong to no step, such as typed requests, become *asides*: one-line entries between the steps.
+
+`timeline_of` chooses the steps to show, has `_StepWriter` word them, and merges in the asides. Two rules keep the
+result short: nothing is said twice, and without -v a long run shows only its worst steps. Times are microseconds.
+"""
 
 from __future__ import annotations
 
@@ -36,21 +46,24 @@ from playground.status.patience import PATIENCE, SILENCE
 from playground.status.words import lasting, listed
 
 MOST_STEPS = 8
-"""A run under load with more faults is told by its `WORST_STEPS`, unless the report is verbose."""
+"""The most steps with faults that a brief report of a run under load shows in full."""
 WORST_STEPS = 5
+"""How many steps it shows of a run that has more."""
 MOST_PERIODS = 4
-"""Of one service in one step. The shorter ones are summed up."""
+"""The most sentences on the outages of one service in one step. Further outages are summed up."""
 MOST_NAMED = 3
+"""How many faults a heading names, where it has too many to name all."""
 MOST_ASIDES = 40
-"""Of more lines between the faults, the first and the last are shown, unless the report is verbose."""
+"""The most asides in a brief report. Of more, only the first and the last ones are shown."""
 
 
 class Entry(NamedTuple):
-    """One step in words. Each of its `lines` is the name of a service, or empty, and a sentence."""
+    """One step or aside of the timeline, in words."""
 
     time: str
     heading: str
     lines: Sequence[tuple[str, str]]
+    """The sentences below the heading, each after the name of its service or an empty string."""
     outcome: str = ""
     """What fits beside the heading: the answer to a request, or that a fault has done no harm."""
     is_aside: bool = False
@@ -58,34 +71,56 @@ class Entry(NamedTuple):
 
     @property
     def first_line(self) -> str:
+        """The heading, with the outcome if there is one."""
         return f"{self.heading} → {self.outcome}" if self.outcome else self.heading
 
 
 class Timeline(NamedTuple):
-    """The entries, and a sentence on the steps that have none."""
+    """The entries of a run, in order of time."""
 
     entries: Sequence[Entry]
     left_out: str = ""
+    """A sentence on the steps that have no entry."""
+
+
+class _PlacedEntry(NamedTuple):
+    """An entry with its sort key. Entries of one instant follow the order of their moments."""
+
+    at: int
+    moment_index: int
+    entry: Entry
+
+
+# ---------------------------------------------------------------- choosing and ordering the entries
 
 
 def timeline_of_run(result: RunResult, verbose: bool) -> Timeline:
-    """The timeline with what only a finished run knows. It is empty for programs and real clients."""
+    """Build the timeline of a finished run, with its lost writes. It is empty for programs and real clients."""
     if result.overview is None:
         return Timeline(())
-    lost_at = {
-        check.service: check.began_at or [each.at for each in check.findings if each.lasting and each.at]
-        for check in result.checks
-        if HARMS.get(check.name.rpartition(":")[2]) == LOST
-    }
     moments = result.account.moments if result.account else ()
-    return timeline_of(result.overview, verbose, moments, lost_at, unused_nodes(result))
+    return timeline_of(result.overview, verbose, moments, _lost_writes(result), unused_nodes(result))
+
+
+def _lost_writes(result: RunResult) -> dict[str, Sequence[int]]:
+    """Return, by service, when the writes were acknowledged that the checks have found to be lost."""
+    lost_at: dict[str, Sequence[int]] = {}
+    for check in result.checks:
+        name_without_service = check.name.rpartition(":")[2]
+        if HARMS.get(name_without_service) != LOST:
+            continue
+        if check.began_at:
+            lost_at[check.service] = check.began_at
+        else:
+            lost_at[check.service] = [finding.at for finding in check.findings if finding.lasting and finding.at]
+    return lost_at
 
 
 def unused_nodes(result: RunResult) -> list[Shortfall]:
-    """The remarks that stand under the last `add node`; none if the timeline may leave that step out."""
+    """Return the remarks that stand under the last `add node`, or none if the timeline may leave that step out."""
     if result.overview is None or result.account is None or len(result.overview.faults) > MOST_STEPS:
         return []
-    return [each for each in result.shortfalls if each.kind == NOT_ADDED]
+    return [shortfall for shortfall in result.shortfalls if shortfall.kind == NOT_ADDED]
 
 
 def timeline_of(
@@ -95,250 +130,402 @@ def timeline_of(
     lost_at: Mapping[str, Sequence[int]] | None = None,
     unused: Sequence[Shortfall] = (),
 ) -> Timeline:
-    """The steps, with the `moments` between them. `lost_at` says, by service, when lost writes were acknowledged."""
-    steps = steps_of(overview, set(_after_requests(moments)), lost_at)
-    wording = _Wording(overview, steps, verbose)
-    if steps[0].is_start and not _is_eventful(steps[0]) and (overview.faults or not overview.has_load):
+    """Build the timeline from a run's steps, with the other `moments` as asides between them.
+
+    `lost_at` says, by service, when lost writes were acknowledged. `unused` are the remarks of `unused_nodes`.
+    """
+    steps = steps_of(overview, set(_faults_after_asides(moments)), lost_at)
+    writer = _StepWriter(overview, steps, verbose=verbose)
+
+    is_quiet_start = steps[0].is_start and not _is_eventful(steps[0])
+    if is_quiet_start and (overview.faults or not overview.has_load):
         del steps[0]
-    shown = steps
+
     left_out = ""
-    most = MOST_STEPS if overview.has_load else MOST_ASIDES
-    if sum(bool(step.faults) for step in steps) > most and not verbose:
-        worst = sorted(steps, key=lambda step: step.harm, reverse=True)[:WORST_STEPS]
-        shown = sorted(worst, key=lambda step: step.time.start)
-        others = sum(len(step.faults) for step in steps) - sum(len(step.faults) for step in shown)
-        left_out = f"These are the {len(shown)} worst times; -v adds the other {counted(others, 'fault')}."
-        moments = [each for each in moments if each.kind is not Kind.REPAIR]
-    last_added = max((place for place, each in enumerate(moments) if each.verb == ADD_NODE), default=None)
-    placed = []
-    told: set[int] = set()
-    for step in shown:
-        places = list(_places_of(step, moments, told))
-        told.update(places)
-        entry = wording.entry(step, [moments[place] for place in places])
-        if last_added in places:
-            remarks = ((each.service, f"{each.text}. To change that: {each.remedy}") for each in unused)
-            entry = entry._replace(lines=[*entry.lines, *remarks])
-        if entry.lines or entry.outcome or not step.is_start:
-            placed.append((step.time.start, min(places, default=-1), entry))
-    between = list(asides(moments, told, verbose))
-    if len(between) > MOST_ASIDES and not verbose:
-        middle = slice(MOST_ASIDES // 2, -MOST_ASIDES // 2)
-        text = f"(-v adds {counted(len(between[middle]), 'line')} of requests and observations from here on)"
-        between[middle] = [between[middle.start]._replace(text=text, outcome="")]
-    placed += ((it.at, it.place, Entry(instant(it.at), it.text, (), it.outcome, is_aside=True)) for it in between)
-    return Timeline([entry for *_, entry in sorted(placed, key=lambda each: each[:2])], left_out)
+    limit = MOST_STEPS if overview.has_load else MOST_ASIDES
+    steps_with_faults = [step for step in steps if step.faults]
+    if len(steps_with_faults) > limit and not verbose:
+        steps, left_out = _keep_worst(steps)
+        moments = [moment for moment in moments if moment.kind is not Kind.REPAIR]
+
+    placed, moments_in_steps = _step_entries(steps, writer, moments, unused)
+    placed += _aside_entries(moments, moments_in_steps, verbose=verbose)
+    placed.sort(key=lambda item: (item.at, item.moment_index))
+    return Timeline([item.entry for item in placed], left_out)
 
 
-def _after_requests(moments: Sequence[Moment]) -> Iterator[FaultSpan]:
-    """The faults that a request or an observation separates from the fault before, however short the time is."""
-    is_separated = False
+def _faults_after_asides(moments: Sequence[Moment]) -> Iterator[FaultSpan]:
+    """Yield the faults that follow a request or an observation. Each begins a new step, however short the time is."""
+    follows_aside = False
     for moment in moments:
-        if moment.span and is_separated:
+        if moment.span and follows_aside:
             yield moment.span
         if moment.kind is not Kind.REPAIR:
-            is_separated = moment.span is None
-
-
-def _places_of(step: Step, moments: Sequence[Moment], told: Collection[int]) -> Iterator[int]:
-    """Where the step's commands are among the moments. One command can be given twice at one instant."""
-    faults = list(step.faults)
-    for place, moment in enumerate(moments):
-        if moment.kind is Kind.REPAIR and any(each.until == moment.at for each in step.ended):
-            yield place
-        elif moment.span in faults and place not in told:
-            faults.remove(moment.span)
-            yield place
+            follows_aside = moment.span is None
 
 
 def _is_eventful(start: Step) -> bool:
-    """The first requests of a run are often slow, because clients have yet to find their servers."""
-    is_lasting, longest, _ = start.harm
-    reactions = start.reactions.values()
-    return bool(is_lasting or longest or start.events) or any(
-        each.figures.failed or each.figures.stale_reads or each.elected for each in reactions
+    """Return whether the time before the first fault is worth an entry.
+
+    Slow requests do not count: the first ones are often slow, because clients have yet to find their servers.
+    """
+    has_lasting_harm, longest_outage, _ = start.harm
+    if has_lasting_harm or longest_outage or start.events:
+        return True
+    return any(
+        reaction.figures.failed or reaction.figures.stale_reads or reaction.elected
+        for reaction in start.reactions.values()
     )
 
 
-class _Wording:
-    """Words steps in their order, and leaves out what the entries before have said."""
+def _keep_worst(steps: Sequence[Step]) -> tuple[list[Step], str]:
+    """Return the most harmful steps in order of time, and a sentence on the others."""
+    worst_first = sorted(steps, key=lambda step: step.harm, reverse=True)
+    kept = sorted(worst_first[:WORST_STEPS], key=lambda step: step.time.start)
+    other_faults = sum(len(step.faults) for step in worst_first[WORST_STEPS:])
+    return kept, f"These are the {len(kept)} worst times; -v adds the other {counted(other_faults, 'fault')}."
 
-    def __init__(self, overview: Overview, steps: Sequence[Step], verbose: bool) -> None:
+
+def _step_entries(
+    steps: Sequence[Step], writer: _StepWriter, moments: Sequence[Moment], unused: Sequence[Shortfall]
+) -> tuple[list[_PlacedEntry], set[int]]:
+    """Word the steps. Returns their entries, and the indices of the moments that these cover."""
+    add_node_indices = [index for index, moment in enumerate(moments) if moment.verb == ADD_NODE]
+    last_add_node = max(add_node_indices, default=None)
+
+    placed = []
+    covered: set[int] = set()
+    for step in steps:
+        indices = list(_moment_indices(step, moments, covered))
+        covered.update(indices)
+        entry = writer.entry(step, [moments[index] for index in indices])
+
+        if last_add_node in indices:
+            remarks = [(remark.service, f"{remark.text}. To change that: {remark.remedy}") for remark in unused]
+            entry = entry._replace(lines=[*entry.lines, *remarks])
+
+        is_empty_start = step.is_start and not entry.lines and not entry.outcome
+        if not is_empty_start:
+            placed.append(_PlacedEntry(step.time.start, min(indices, default=-1), entry))
+    return placed, covered
+
+
+def _moment_indices(step: Step, moments: Sequence[Moment], covered: Collection[int]) -> Iterator[int]:
+    """Yield the indices of the step's commands among the moments.
+
+    One command can be given twice at one instant, so each fault takes only one moment, and none that is `covered`.
+    """
+    unmatched_faults = list(step.faults)
+    for index, moment in enumerate(moments):
+        if moment.kind is Kind.REPAIR and any(fault.until == moment.at for fault in step.ended):
+            yield index
+        elif moment.span in unmatched_faults and index not in covered:
+            unmatched_faults.remove(moment.span)
+            yield index
+
+
+def _aside_entries(moments: Sequence[Moment], covered: Collection[int], *, verbose: bool) -> Iterator[_PlacedEntry]:
+    """Word the moments that no step has `covered`. Of too many, one line takes the place of those in the middle."""
+    lines = list(asides(moments, covered, verbose))
+    if len(lines) > MOST_ASIDES and not verbose:
+        kept_at_each_end = MOST_ASIDES // 2
+        hidden = lines[kept_at_each_end:-kept_at_each_end]
+        hint = f"(-v adds {counted(len(hidden), 'line')} of requests and observations from here on)"
+        lines[kept_at_each_end:-kept_at_each_end] = [hidden[0]._replace(text=hint, outcome="")]
+
+    for aside in lines:
+        entry = Entry(instant(aside.at), aside.text, lines=(), outcome=aside.outcome, is_aside=True)
+        yield _PlacedEntry(aside.at, aside.place, entry)
+
+
+# ---------------------------------------------------------------- wording a step
+
+
+class _StepWriter:
+    """Words steps in their order, and remembers enough to leave out what earlier entries have said."""
+
+    def __init__(self, overview: Overview, steps: Sequence[Step], *, verbose: bool) -> None:
         self._overview = overview
         self._verbose = verbose
-        self._lost = {name: sum(len(step.reactions[name].lost) for step in steps) for name in overview.experiences}
-        self._causes: dict[str, list[Cause]] = {name: [] for name in overview.experiences}
-        """By service: the causes of the outages in the entry before."""
-        self._told_until = 0
-        self._moves = {name: moves_by_step(figures.moves, steps) for name, figures in overview.figures.items()}
-        self._timeouts: set[tuple[str, str]] = set()
-        """Each service with each setting that has been named for it."""
+        self._moves = {service: moves_by_step(figures.moves, steps) for service, figures in overview.figures.items()}
+        """By service, then by the time of a step: the moves that are reported under that step."""
+        self._dated_losses: Counter[str] = Counter()
+        """By service: how many of its lost writes belong to some step."""
+        for service in overview.experiences:
+            self._dated_losses[service] = sum(len(step.reactions[service].lost) for step in steps)
+
+        # What the entries so far have said.
+        self._previous_causes: dict[str, list[Cause]] = {service: [] for service in overview.experiences}
+        """By service: the causes of the outages in the previous entry."""
+        self._previous_end = 0
+        """When the step of the previous entry ended."""
+        self._named_timeouts: set[tuple[str, str]] = set()
+        """Each service with each timeout setting that has been named for it."""
 
     def entry(self, step: Step, commands: Sequence[Moment]) -> Entry:
-        """The entry of the next step. Only the services to which something happens get a line."""
-        end = self._overview.until
-        lines = [("", sentence) for sentence in _events(step.events, end)]
+        """Word the next step. Only the services to which something happens get a line."""
+        run_end = self._overview.until
+        lines = [("", sentence) for sentence in _event_sentences(step.events, run_end)]
         has_harm = bool(lines)
-        for name, reaction in step.reactions.items():
-            sentences = list(self._sentences(name, reaction, step.time))
-            has_harm |= bool(sentences)
-            moves = self._moves[name][step.time]
-            sentences += move_sentences(self._overview.figures[name], moves, step.time, self._verbose)
-            lines += (("" if number else name, sentence) for number, sentence in enumerate(sentences))
-            self._causes[name] = [phase.cause for period in reaction.figures.periods for phase in main_phases(period)]
-        self._told_until = step.time.stop
-        heading = _heading(step, end)
-        outcome = "; ".join(filter(None, map(refusal, commands)))
+
+        for service, reaction in step.reactions.items():
+            sentences = list(self._harm_sentences(service, reaction, step.time))
+            if sentences:
+                has_harm = True
+            moves = self._moves[service][step.time]
+            sentences += move_sentences(self._overview.figures[service], moves, step.time, self._verbose)
+            lines += _labelled(service, sentences)
+            self._previous_causes[service] = _main_causes(reaction.figures.periods)
+        self._previous_end = step.time.stop
+
+        heading = _heading(step, run_end)
+        refusals = [refusal(command) for command in commands]
+        outcome = "; ".join(text for text in refusals if text)
         if has_harm:
-            heading += _in_force(step.earlier)
-        elif self._overview.has_load:
-            outcome = outcome or _without_news(step)
+            heading += _still_in_force(step.earlier)
+        elif self._overview.has_load and not outcome:
+            outcome = _harmless_outcome(step)
         return Entry(instant(step.time.start), heading, lines, outcome)
 
-    def _sentences(self, service: str, reaction: Reaction, time: range) -> Iterator[str]:
-        whole = self._overview.figures[service]
-        known = self._causes[service]
+    def _harm_sentences(self, service: str, reaction: Reaction, time: range) -> Iterator[str]:
+        """Yield what went wrong in one service during one step: lost writes, outages, backlogs, and then counts."""
         if reaction.lost:
-            yield _loss(reaction.lost, are_all=self._lost[service] >= (whole.lost_writes or 0))
-        # Without a workload, each request has its own line, which says how long it took.
-        is_typed = not self._overview.has_load and service in self._overview.unloaded
-        periods = [each for each in reaction.figures.periods if self._is_news(each, time, known)]
-        periods = [each for each in periods if each.phases or each.lasts or not is_typed]
-        lesser = [] if self._verbose else _lesser(periods)
-        just_told: list[Cause] = []
-        only_cause = None
-        for period in (each for each in periods if each not in lesser):
-            sentence = of_period(self._with_new_timeouts(service, period), whole.shard_noun, time, known, only_cause)
-            yield sentence if period.client else _capital(sentence)
-            causes = [phase.cause for phase in told_phases(period, known)]
-            only_cause = causes[0] if len(causes) == 1 else None
-            just_told = [] if period.is_earlier else [phase.cause for phase in main_phases(period)[-1:]]
-        yield from (_capital(stoppage_words(each, whole, just_told)) for each in reaction.stoppages)
-        if lesser:
-            yield _summed_up(lesser)
-        yield from (_capital(behind_words(each)) for each in reaction.behind)
-        yield from (_capital(held_back_words(each)) for each in reaction.held_back)
-        counts = list(_elections(reaction))
-        if not is_typed:
-            counts += _requests(reaction, has_outage=bool(reaction.figures.periods))
-        if stale := reaction.figures.stale_reads:
-            counts.append(f"{counted(stale, 'read')} {'is' if stale == 1 else 'are'} stale.")
+            lost_in_run = self._overview.figures[service].lost_writes
+            are_all_dated = lost_in_run is None or self._dated_losses[service] >= lost_in_run
+            yield _lost_writes_sentence(reaction.lost, is_exact=are_all_dated)
+
+        yield from self._outage_sentences(service, reaction, time)
+        for backlog in reaction.behind:
+            yield _capitalised(behind_words(backlog))
+        for backlog in reaction.held_back:
+            yield _capitalised(held_back_words(backlog))
+
+        counts = list(_election_sentences(reaction))
+        if not self._has_only_typed_requests(service):
+            counts += _request_sentences(reaction)
+        if stale_reads := reaction.figures.stale_reads:
+            verb = "is" if stale_reads == 1 else "are"
+            counts.append(f"{counted(stale_reads, 'read')} {verb} stale.")
         if counts:
             yield " ".join(counts)
 
-    def _with_new_timeouts(self, service: str, period: Period) -> Period:
-        """The period without the settings that an earlier sentence has named."""
-        phases = tuple(
-            replace(each, cause=replace(each.cause, timeout=""))
-            if (service, each.cause.timeout) in self._timeouts
-            else each
-            for each in period.phases
-        )
-        self._timeouts.update((service, each.cause.timeout) for each in told_phases(period, self._causes[service]))
-        return replace(period, phases=phases)
+    def _has_only_typed_requests(self, service: str) -> bool:
+        """Return whether the service has no workload. Each request then has an aside, which says how long it took."""
+        return not self._overview.has_load and service in self._overview.unloaded
 
-    def _is_news(self, period: Period, time: range, known: Sequence[Cause]) -> bool:
-        """An outage is told where it begins, with its whole length, and again only if it gets a new cause."""
+    def _outage_sentences(self, service: str, reaction: Reaction, time: range) -> Iterator[str]:
+        """Yield a sentence for each outage and stoppage that is news, and one that sums up the minor outages."""
+        run_figures = self._overview.figures[service]
+        known_causes = self._previous_causes[service]
+
+        periods = [period for period in reaction.figures.periods if self._is_news(period, time, known_causes)]
+        if self._has_only_typed_requests(service):
+            periods = [period for period in periods if period.phases or period.lasts]
+        minor_periods = [] if self._verbose else _minor_periods(periods)
+        major_periods = [period for period in periods if period not in minor_periods]
+
+        # Each sentence is told the cause that the one above it has named, so that it need not repeat that.
+        sole_cause_above = None
+        for period in major_periods:
+            abridged = self._without_named_timeouts(service, period)
+            sentence = of_period(abridged, run_figures.shard_noun, time, known_causes, sole_cause_above)
+            # A client's name, such as c1, keeps its spelling at the start of a sentence.
+            yield sentence if period.client else _capitalised(sentence)
+
+            phases = told_phases(period, known_causes)
+            sole_cause_above = phases[0].cause if len(phases) == 1 else None
+
+        last_cause_above: list[Cause] = []
+        if major_periods and not major_periods[-1].is_earlier:
+            last_cause_above = _main_causes(major_periods[-1:])[-1:]
+        for stoppage in reaction.stoppages:
+            yield _capitalised(stoppage_words(stoppage, run_figures, last_cause_above))
+
+        if minor_periods:
+            yield _minor_periods_sentence(minor_periods)
+
+    def _is_news(self, period: Period, time: range, known_causes: Sequence[Cause]) -> bool:
+        """Return whether an outage gets a sentence in this step.
+
+        It is reported where it begins, with its whole length, and again only if it gets a new cause.
+        """
         if not period.is_earlier:
             return True
-        if self._told_until < time.start:
+
+        follows_hidden_step = self._previous_end < time.start
+        if follows_hidden_step:
             return period.lasts or period.until - time.start >= PATIENCE
-        return bool(told_phases(period, known))
+        return bool(told_phases(period, known_causes))
+
+    def _without_named_timeouts(self, service: str, period: Period) -> Period:
+        """Return the period without the timeout settings that earlier sentences have named, and note its own."""
+        phases = []
+        for phase in period.phases:
+            if (service, phase.cause.timeout) in self._named_timeouts:
+                phase = replace(phase, cause=replace(phase.cause, timeout=""))
+            phases.append(phase)
+
+        for phase in told_phases(period, self._previous_causes[service]):
+            self._named_timeouts.add((service, phase.cause.timeout))
+        return replace(period, phases=tuple(phases))
 
 
-def _loss(acknowledged_at: Sequence[int], are_all: bool) -> str:
-    first = instant(min(acknowledged_at))
-    last = instant(max(acknowledged_at))
-    when = f"at {first}" if first == last else f"from {first} to {last}"
-    writes = f"{counted(len(acknowledged_at), 'write')} {'is' if len(acknowledged_at) == 1 else 'are'}"
-    return f"{'' if are_all else 'At least '}{writes} acknowledged {when}, and lost later."
+def _labelled(service: str, sentences: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Turn a service's sentences into lines of an entry. Only the first has the service's name."""
+    label = service
+    for sentence in sentences:
+        yield label, sentence
+        label = ""
 
 
-def _without_news(step: Step) -> str:
-    reactions = step.reactions.values()
-    if len(step.time) < PATIENCE:
-        return ""
-    if any(each.is_harmed_already for each in reactions):
-        return "no new outage"
-    if any(each.figures.requests for each in reactions):
-        which = "new requests" if any(each.has_older_waits for each in reactions) else "requests"
-        return f"{which} are served promptly"
-    return "no client sends a request" if len(step.time) >= SILENCE else ""
+def _main_causes(periods: Sequence[Period]) -> list[Cause]:
+    causes: list[Cause] = []
+    for period in periods:
+        causes += [phase.cause for phase in main_phases(period)]
+    return causes
 
 
-def _heading(step: Step, end: int) -> str:
+def _minor_periods(periods: Sequence[Period]) -> list[Period]:
+    """Return the outages that are only summed up, if there are too many for a sentence each.
+
+    Of several with the same causes, only the most severe keeps its sentence.
+    """
+    if len(periods) <= MOST_PERIODS:
+        return []
+
+    def severity(period: Period) -> tuple[bool, bool, int]:
+        return not period.is_earlier, period.lasts, period.longest
+
+    most_major = MOST_PERIODS - 1  # The last sentence sums up the rest.
+    major: dict[frozenset[Reason], Period] = {}
+    for period in sorted(periods, key=severity, reverse=True):
+        if len(major) < most_major:
+            reasons = frozenset(phase.cause.reason for phase in main_phases(period))
+            major.setdefault(reasons, period)
+    return [period for period in periods if period not in major.values()]
+
+
+# ---------------------------------------------------------------- an entry's first line
+
+
+def _heading(step: Step, run_end: int) -> str:
+    """Name the faults that end and begin with a step."""
     if step.is_start:
         return "the start"
-    faults = [f"the end of {visible(each.command)}" for each in step.ended]
-    faults += (visible(each.command) + _duration(each, end) for each in step.faults)
+
+    faults = [f"the end of {visible(fault.command)}" for fault in step.ended]
+    for fault in step.faults:
+        text = visible(fault.command)
+        if fault.since < fault.until < run_end:
+            text += f" for {lasting(fault.until - fault.since)}"
+        faults.append(text)
+
     if len(faults) > MOST_STEPS:
-        faults[MOST_NAMED:] = [f"{len(faults) - MOST_NAMED:,} more faults"]
+        unnamed = len(faults) - MOST_NAMED
+        faults = [*faults[:MOST_NAMED], f"{unnamed:,} more faults"]
     return "; ".join(faults)
 
 
-def _in_force(earlier: Sequence[FaultSpan]) -> str:
-    if len(earlier) > MOST_NAMED:
-        return f" ({len(earlier):,} earlier faults are still in force)"
-    return f" (still in force: {'; '.join(visible(each.command) for each in earlier)})" if earlier else ""
+def _still_in_force(earlier_faults: Sequence[FaultSpan]) -> str:
+    """Return the end of a heading that recalls the earlier faults which have not ended."""
+    if not earlier_faults:
+        return ""
+    if len(earlier_faults) > MOST_NAMED:
+        return f" ({len(earlier_faults):,} earlier faults are still in force)"
+    commands = "; ".join(visible(fault.command) for fault in earlier_faults)
+    return f" (still in force: {commands})"
 
 
-def _duration(span: FaultSpan, end: int) -> str:
-    return f" for {lasting(span.until - span.since)}" if span.since < span.until < end else ""
+def _harmless_outcome(step: Step) -> str:
+    """Say what can be said of a step without new harm. That is nothing if it is too short to show any."""
+    duration = len(step.time)
+    if duration < PATIENCE:
+        return ""
+
+    reactions = step.reactions.values()
+    if any(reaction.is_harmed_already for reaction in reactions):
+        return "no new outage"
+    if any(reaction.figures.requests for reaction in reactions):
+        if any(reaction.has_older_waits for reaction in reactions):
+            return "new requests are served promptly"
+        return "requests are served promptly"
+    return "no client sends a request" if duration >= SILENCE else ""
 
 
-def _events(events: Sequence[FaultSpan], end: int) -> Iterator[str]:
+# ---------------------------------------------------------------- the sentences below it
+
+
+def _event_sentences(events: Sequence[FaultSpan], run_end: int) -> Iterator[str]:
+    """Yield what the cluster did to its own nodes, such as removing one."""
     for event in events[:MOST_PERIODS]:
-        setting = f" ({event.setting})" if event.setting else ""
-        back = f"; it is back at {instant(event.until)}" if event.since < event.until < end else ""
-        yield f"At {instant(event.since)}, {visible(event.command)}{setting}{back}."
-    if more := events[MOST_PERIODS:]:
-        yield f"That happens {counted(len(more), 'more time')}."
+        sentence = f"At {instant(event.since)}, {visible(event.command)}"
+        if event.setting:
+            sentence += f" ({event.setting})"
+        if event.since < event.until < run_end:
+            sentence += f"; it is back at {instant(event.until)}"
+        yield f"{sentence}."
+
+    if further_events := events[MOST_PERIODS:]:
+        yield f"That happens {counted(len(further_events), 'more time')}."
 
 
-def _lesser(periods: Sequence[Period]) -> list[Period]:
-    """If there are too many: those that are only summed up. Of several with the same causes, the gravest is told."""
-    if len(periods) <= MOST_PERIODS:
-        return []
-    told: dict[frozenset[Reason], Period] = {}
-    for period in sorted(periods, key=lambda each: (not each.is_earlier, each.lasts, each.longest), reverse=True):
-        if len(told) < MOST_PERIODS - 1:
-            told.setdefault(frozenset(phase.cause.reason for phase in main_phases(period)), period)
-    return [each for each in periods if each not in told.values()]
+def _lost_writes_sentence(acknowledged_at: Sequence[int], *, is_exact: bool) -> str:
+    first = instant(min(acknowledged_at))
+    last = instant(max(acknowledged_at))
+    when = f"at {first}" if first == last else f"from {first} to {last}"
+
+    writes = counted(len(acknowledged_at), "write")
+    if not is_exact:
+        writes = f"At least {writes}"
+    verb = "is" if len(acknowledged_at) == 1 else "are"
+    return f"{writes} {verb} acknowledged {when}, and lost later."
 
 
-def _summed_up(periods: Sequence[Period]) -> str:
-    since = instant(min(each.since for each in periods))
-    until = instant(max(each.until for each in periods))
-    longest = lasting(max(each.longest for each in periods))
-    clients = sorted({each.client for each in periods})
+def _minor_periods_sentence(periods: Sequence[Period]) -> str:
+    since = instant(min(period.since for period in periods))
+    until = instant(max(period.until for period in periods))
+    longest = lasting(max(period.longest for period in periods))
+
+    # An outage of all clients has an empty `client`.
+    clients = sorted({period.client for period in periods})
     whose = f" of {listed(clients)}" if all(clients) else ""
     return f"{len(periods):,} more outages{whose}, of up to {longest}, lie between {since} and {until} (-v)."
 
 
-def _elections(reaction: Reaction) -> Iterator[str]:
+def _election_sentences(reaction: Reaction) -> Iterator[str]:
+    if not reaction.elected:
+        return
+    last = reaction.elected[-1]
     if len(reaction.elected) == 1:
-        yield f"{reaction.elected[0].node} is elected at {instant(reaction.elected[0].since)}."
-    elif reaction.elected:
-        yield f"{len(reaction.elected):,} leaders are elected, the last at {instant(reaction.elected[-1].since)}."
+        yield f"{last.node} is elected at {instant(last.since)}."
+    else:
+        yield f"{len(reaction.elected):,} leaders are elected, the last at {instant(last.since)}."
 
 
-def _requests(reaction: Reaction, has_outage: bool) -> Iterator[str]:
+def _request_sentences(reaction: Reaction) -> Iterator[str]:
+    """Yield how many requests failed in the step's outages, and how those fared that met no outage."""
     if not reaction.has_requests:
         yield "Its requests are too old to be counted here."
         return
+
+    # An outage's sentence says already that requests had to wait. This names their error, since people search for that.
     figures = reaction.figures
-    # An outage says already that its requests had to wait. It names their error, since people search for that.
     if failed := reaction.failed_in_outages:
-        ((error, _),) = Counter(each.error for each in failed).most_common(1)
-        quoted = f' ("{brief(error, LONGEST_ERROR)}")' if error else ""
-        yield f"{counted(len(failed), 'request')} {'fails' if len(failed) == 1 else 'fail'}{quoted}."
-        if figures.error == error:
-            figures = replace(figures, error="")
-    if not has_outage and reaction.unexplained:
-        yield _capital(request_words(figures))
+        errors = Counter(request.error for request in failed)
+        commonest_error, _ = errors.most_common(1)[0]
+        quotation = f' ("{brief(commonest_error, LONGEST_ERROR)}")' if commonest_error else ""
+        verb = "fails" if len(failed) == 1 else "fail"
+        yield f"{counted(len(failed), 'request')} {verb}{quotation}."
+        if figures.error == commonest_error:
+            figures = replace(figures, error="")  # The next sentence need not quote it again.
+
+    has_outage = bool(figures.periods)
+    if reaction.unexplained and not has_outage:
+        yield _capitalised(request_words(figures))
     elif figures.failed or reaction.unexplained >= SEVERAL:
         yield f"Apart from outages, {request_words(figures)}"
 
 
-def _capital(sentence: str) -> str:
+def _capitalised(sentence: str) -> str:
+    """Raise the first letter. Unlike `str.capitalize`, this leaves the others as they are."""
     return sentence[0].upper() + sentence[1:]
