@@ -1,6 +1,7 @@
 """Reads scenarios, and varies their settings.
 
     scenario           what a scenario is, how it is found by name, and how a TOML file is read
+    toml_tables        the harder parts of such a file: its named cluster, its steps and its random faults
     chaos_script       reads a file that has only steps
     what_if            a scenario with the settings of "--set"
     compared_designs   the settings that "--compare" varies

@@ -1,19 +1,23 @@
-"""Reads scenarios, each from a TOML file or a chaos script: a cluster, what happens to it, and what is expected.
+"""Defines a `Scenario`, finds one by its name, and reads it from a TOML file or a chaos script.
+
+A scenario is a cluster, what happens to it, and the verdict that is expected. What happens is a list of *steps*, such
+as `kill leader`, and perhaps *chaos*: random faults, drawn from the seed according to a *profile*.
+
+`load` is the entry point. It finds the text that a name stands for, and `read_file` tells the two formats apart.
+`script_scenario` reads a script with the help of `chaos_script`, and `read_scenario` a TOML file with that of
+`toml_tables`.
 
 The whole file is checked before anything runs. Whatever is not understood is refused with its file, line and column.
 """
 
 from __future__ import annotations
 
-import json
 import os
 import re
-import tomllib
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from difflib import get_close_matches
 from pathlib import Path
-from typing import Any
 
 from msgspec import field
 from msgspec.structs import replace
@@ -26,11 +30,10 @@ from playground.io.escaping import as_argument, brief, visible, visible_lines
 from playground.io.folders import state_folder
 from playground.io.input_file import read_standard_input, read_text
 from playground.io.notices import inform
-from playground.io.ranges import CLIENTS, NODES, PERIOD, STEPS
 from playground.io.tables import Table, merged, read_toml
 from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
-from playground.runs.chaos.fitting import TIMES, for_production, keeping
-from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos, profile_of, with_profile
+from playground.runs.chaos.fitting import for_production, keeping
+from playground.runs.chaos.profiles import Chaos, profile_of, with_profile
 from playground.runs.chaos.subject import kinds_for, survived_kinds
 from playground.runs.scenarios.built_in import (
     EXAMPLES,
@@ -52,39 +55,42 @@ from playground.runs.scenarios.chaos_script import (
     read_steps,
     refuse_unevaluable,
     with_waits,
-    without_comments,
 )
 from playground.runs.scenarios.compared_designs import Alternatives, first_design
 from playground.runs.scenarios.single_fault import FAULT, SingleFault
+from playground.runs.scenarios.toml_tables import (
+    NO_PROGRAMS,
+    fill_in_cluster,
+    read_chaos,
+    read_chaos_table,
+    refuse_draws_of_unknown_nodes,
+    runs_programs,
+    step_texts,
+)
 from playground.runs.steps.line import Line
 from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.editions import PRODUCTION_EDITION
-from playground.session.language import introduced, write_step
-from playground.session.language.names import no_such
+from playground.session.language import Ask, write_step
 from playground.session.language.steps import requests
 from playground.session.language.validity import checks_of
 from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, programs_of
-from playground.session.plugin.catalogue import HOSTS, INTRODUCTIONS, OWN_CODE, PROGRAM, other_names, system_called
-from playground.session.plugin.faults import write_list
-from playground.session.production import derived_settings
+from playground.session.plugin.catalogue import INTRODUCTIONS, OWN_CODE, other_names, system_called
 from playground.session.real_names import conflicts_in
 from playground.session.real_tables import translate_products, translate_table
-from playground.session.recording import FORMAT, cluster_table, workload_table
+from playground.session.recording import FORMAT
 from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
-from playground.session.spec_tables import read_names, read_production_edition, read_spec, with_workloads
+from playground.session.spec_tables import read_spec, with_workloads
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import USE, as_options, asked_by, in_words, key_of, varied
+from playground.session.variation import USE, as_options, asked_by, in_words, key_of
 
-__all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
+__all__ = ["Expectations", "Scenario", "built_in", "load", "read_chaos", "read_scenario"]
 
 SETTLE = 5_000_000
 """Microseconds that a healed cluster has to make progress, unless its scenario says otherwise."""
 
 SIMILAR = 0.65
-"""Among so many names, some have half the letters of any word."""
-
-NO_PROGRAMS = f'this profile aims at the programs of a service of kind "{PROGRAM}", and there are none'
+"""How alike a scenario's name must be to be suggested. Among so many names, some have half the letters of any word."""
 
 
 class Expectations(Record, frozen=True):
@@ -104,7 +110,7 @@ class Expectations(Record, frozen=True):
 
 
 class ScriptSource(Record, frozen=True):
-    """A chaos script that is read again for other settings, since it has no one cluster from which they could start."""
+    """The text of a chaos script that has no single cluster to start from, and so is read again for other settings."""
 
     text: str
     settings: tuple[str, ...]
@@ -114,7 +120,7 @@ class ScriptSource(Record, frozen=True):
 
 
 class Change(Record, frozen=True):
-    """What `--profile` or `--set` has done to a scenario."""
+    """One edit of a scenario, by `--profile` or `--set`."""
 
     profile: str | None = None
     settings: tuple[str, ...] = ()
@@ -133,6 +139,7 @@ class Recipe(Record, frozen=True):
     changes: tuple[Change, ...] = ()
 
     def then(self, change: Change) -> Recipe:
+        """Return the recipe with one more change at its end."""
         return replace(self, changes=(*self.changes, change))
 
 
@@ -163,7 +170,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     cluster: str = ""
     """The named cluster that it starts from, if it does."""
     remarks: tuple[str, ...] = ()
-    """Where its settings do less than they seem to."""
+    """Warnings about settings that do less than they seem to."""
     is_script: bool = False
     """Whether it was read from a chaos script, so that advice must be lines of one."""
     stated: tuple[str, ...] = ()
@@ -171,7 +178,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     recipe: Recipe | None = None
     """How it was made, if it is a file on the cluster `production`."""
     is_lean: bool = False
-    """Whether its runs have neither a digest nor the check `lemmas`."""
+    """Whether its runs have neither a digest nor the check of protocol invariants, `lemmas`."""
     brief_fault: SingleFault | None = None
     """The fault of its last wait, if that wait may end once the outcome is steady."""
     is_edition_typed: bool = False
@@ -181,77 +188,95 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
-        """A scenario without steps and without random faults."""
+        """Make a scenario of a bare cluster, without steps and without random faults."""
         expect = Expectations(settle)
-        where = name or "recording"
+        where = name if name else "recording"
         return cls(
             name=name, where=where, title=title, story="", seed=1, spec=spec, lines=(), chaos=None, expect=expect
         )
 
     def with_profile(self, profile: str | None) -> Scenario:
-        """The scenario with this profile, if one is given; it gets chaos if it has none. Raises BadInput."""
+        """Apply `--profile`, if it is given. A scenario without random faults gets some. Raises BadInput."""
         if profile is None:
             return self
-        chaos = with_profile(self.chaos or Chaos(), profile)
-        if self.chaos is None:
-            kinds = kinds_for(self.spec) if profile_of(chaos).is_for_programs else survived_kinds(self.spec)
-            chaos = with_profile(replace(profile_of(chaos).times, kinds=kinds), profile)
-            chaos = _fitted(chaos, self)
-        if profile_of(chaos).is_for_programs and not _has_programs(self.spec):
+
+        chaos = _new_chaos(self, profile) if self.chaos is None else with_profile(self.chaos, profile)
+        if profile_of(chaos).is_for_programs and not runs_programs(self.spec):
             raise BadInput(f"{self.name}: {NO_PROGRAMS}")
-        recipe = self.recipe and self.recipe.then(Change(profile=profile))
-        return replace(self, chaos=chaos, recipe=recipe, typed=typed_with(self, f" --profile {profile}", self.spec))
+
+        recipe = None if self.recipe is None else self.recipe.then(Change(profile=profile))
+        typed = typed_with(self, f" --profile {profile}", self.spec)
+        return replace(self, chaos=chaos, recipe=recipe, typed=typed)
 
     def under(self, seed: int | str) -> Scenario:
-        """The scenario with the cluster and the kinds of faults that this seed draws, if its profile draws any."""
+        """Draw the settings and the kinds of faults for this seed, if the profile varies them (swarm testing)."""
         if self.chaos is None or self.swarm_draw is not None:
             return self
-        if not profile_of(self.chaos).draws_a_cluster:
-            settings, spec = draw_for_programs(self.chaos, self.spec, seed)
-            return self if settings is None else replace(self, spec=spec, swarm_draw=settings)
-        swarm_draw, spec = draw(self.chaos, self.spec, " ".join(write_step(line.step) for line in self.lines), seed)
-        return replace(self, spec=spec, swarm_draw=swarm_draw)
+
+        if profile_of(self.chaos).draws_a_cluster:
+            steps_text = " ".join(write_step(line.step) for line in self.lines)
+            swarm_draw, spec = draw(self.chaos, self.spec, steps_text, seed)
+            return replace(self, spec=spec, swarm_draw=swarm_draw)
+
+        drawn_settings, spec = draw_for_programs(self.chaos, self.spec, seed)
+        if drawn_settings is None:
+            return self
+        return replace(self, spec=spec, swarm_draw=drawn_settings)
 
     def fault_schedule(self, seed: int | str) -> Iterable[Line]:
-        """The fault schedule generated from this seed; empty if the scenario has no chaos."""
+        """Generate the random faults of this seed. There are none if the scenario has no chaos."""
         if self.chaos is None:
             return iter(())
         from playground.runs.chaos.schedule import random_faults  # Most runs need none of the schedules.
 
-        asked = tuple(ask for line in self.lines for ask in requests(line.step))
-        return random_faults(self.chaos, seed, self.spec, asked, self.under(seed).swarm_draw)
+        step_requests: list[Ask] = []
+        for line in self.lines:
+            step_requests += requests(line.step)
+        return random_faults(self.chaos, seed, self.spec, tuple(step_requests), self.under(seed).swarm_draw)
 
 
-def _fitted(chaos: Chaos, scenario: Scenario) -> Chaos:
-    """The faults of `--profile`, fitted to a scenario that has none of its own."""
+def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
+    """Make the random faults of `--profile`, fitted to a scenario that has none of its own."""
     spec = scenario.spec
+    profile = profile_of(with_profile(Chaos(), profile_name))
+    kinds = kinds_for(spec) if profile.is_for_programs else survived_kinds(spec)
+    chaos = with_profile(replace(profile.times, kinds=kinds), profile_name)
     if spec.production and not spec.rules.fits_profile:
         return chaos
-    neutral = (USE, "services", PRODUCTION_EDITION) if spec.production else (USE, "services")
-    chaos = keeping(chaos, (each for each in scenario.stated if key_of(each) not in neutral))
+
+    # The profile's draws must not overrule a setting that the scenario states.
+    neutral_keys = [USE, "services"]
+    if spec.production:
+        neutral_keys.append(PRODUCTION_EDITION)
+    chaos = keeping(chaos, [setting for setting in scenario.stated if key_of(setting) not in neutral_keys])
+
     if spec.production and not profile_of(chaos).is_for_programs:
         return for_production(chaos, spec, scenario.lines)
     return chaos
 
 
 def typed_with(scenario: Scenario, options: str, spec: Spec) -> str:
-    """The scenario's `typed` with further options, which give it the cluster `spec`.
+    """Extend the scenario's `typed` by further options, which give it the cluster `spec`.
 
     On `production` it ends with the edition, so that a printed command gives the same run after an upgrade.
     """
-    return scenario.typed.removesuffix(_edition_option(scenario.spec)) + options + _edition_option(spec)
+    return _typed_without_edition(scenario) + options + _edition_option(spec)
 
 
 def name_for_ci(scenario: Scenario) -> str:
-    """What JSON and JUnit call a scenario: only what the user has typed, because CI follows a test by its name."""
-    return scenario.typed if scenario.is_edition_typed else scenario.typed.removesuffix(_edition_option(scenario.spec))
+    """Return a scenario's name in JSON and JUnit: only what the user typed, because CI follows a test by its name."""
+    return scenario.typed if scenario.is_edition_typed else _typed_without_edition(scenario)
+
+
+def _typed_without_edition(scenario: Scenario) -> str:
+    return scenario.typed.removesuffix(_edition_option(scenario.spec))
 
 
 def _edition_option(spec: Spec) -> str:
     return as_options([f"{PRODUCTION_EDITION}={spec.production_edition}"]) if spec.production else ""
 
 
-# ---------------------------------------------------------------- finding them
+# ---------------------------------------------------------------- finding a scenario
 
 
 def load(name: str, settings: Sequence[str] = ()) -> Scenario:
@@ -263,132 +288,177 @@ def load(name: str, settings: Sequence[str] = ()) -> Scenario:
     options = OPTIONS.get()
     node = options.node
     changes = options.changes
-    if name.lower().endswith(".py"):  # The user's server takes the place of those in the scenario that it declares.
+
+    if name.lower().endswith(".py"):
+        # The user's server takes the place of those in the scenario that it declares.
         if node:
             raise BadInput(f"{visible(name)} and --node both name the servers; leave one out")
-        declared, own = hosting().declared(name, changes)
-        found = replace(_find(declared), name=visible(Path(name).name), typed=as_argument(name))
+        declared_scenario, declared_changes = hosting().declared(name, changes)
+        scenario = replace(_find(declared_scenario), name=visible(Path(name).name), typed=as_argument(name))
         node = name
-        changes = f"{own},{changes}"
+        changes = f"{declared_changes},{changes}"
     else:
-        found = _find(name, settings)
+        scenario = _find(name, settings)
+
     if changes:
-        found = hosting().varied(found, changes, node)
-    spec = found.spec
+        scenario = hosting().varied(scenario, changes, node)
+    spec = scenario.spec
     if node:
         spec = hosting().with_node(spec, node, None, options.lockstep, options.real_time)
-    recipe = None if node or changes else found.recipe  # The file alone does not give that cluster.
-    return replace(found, spec=spec, recipe=recipe, typed=typed_with(found, str(options), spec))
+
+    recipe = None if node or changes else scenario.recipe  # The file alone does not give that cluster.
+    return replace(scenario, spec=spec, recipe=recipe, typed=typed_with(scenario, str(options), spec))
 
 
 def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
-    """The scenario that a name stands for: a lab's test by its path, a built-in one, a system's first, or a file."""
+    """Read what a name stands for: a lab's test by its path, a built-in scenario, a system's first, or a file."""
     if name == "-":
         return _from_standard_input(settings)
-    if re.fullmatch(r"[\w-]+(/[\w-]+)+", name) and os.path.isfile(test := LABS / f"{name}{SUFFIX}"):
-        return _in_lab(replace(read_scenario(read_text(test), name, test.name), typed=name), name.rpartition("/")[0])
+
+    lab_test = LABS / f"{name}{SUFFIX}"
+    if re.fullmatch(r"[\w-]+(/[\w-]+)+", name) and os.path.isfile(lab_test):
+        scenario = read_scenario(read_text(lab_test), name, lab_test.name)
+        return _with_lab_rules(replace(scenario, typed=name), folder=name.rpartition("/")[0])
+
     if name in built_in():
-        found = read_scenario(source_of(name), name, name + SUFFIX)
-        return replace(found, typed=name)
-    if is_built_in(name):
-        return replace(read_file(source_of(name), name, settings), typed=name)
-    if (system := system_called(name)) and not os.path.isfile(name):
-        first = INTRODUCTIONS[system].scenario
-        inform(f'"{name}" stands for the scenario {first}; "playground list {name}" shows the others')
-        return _find(first)
+        scenario = read_scenario(source_of(name), name, name + SUFFIX)
+        return replace(scenario, typed=name)
+    if is_built_in(name):  # An example, which is a chaos script.
+        scenario = read_file(source_of(name), name, settings)
+        return replace(scenario, typed=name)
+
+    system = system_called(name)
+    if system and not os.path.isfile(name):
+        introduction = INTRODUCTIONS[system].scenario
+        inform(f'"{name}" stands for the scenario {introduction}; "playground list {name}" shows the others')
+        return _find(introduction)
+
     if not os.path.exists(name):
-        raise BadInput(f'there is no scenario and no file "{visible(name)}"{_nearest_scenario(name)}')
-    found = read_file(read_text(name), name, settings)
-    if programs := programs_of(found.spec):
-        inform(f"{visible(name)} starts {listed(programs)}")
-    part = str(Path(name).absolute().parent)
-    for file in lab_rules(part) if OPTIONS.get().node and is_hosted(found.spec) else ():
-        inform(f"the lab's rules in {visible(str(file))} run with your rights")
-    return _in_lab(replace(found, typed=as_argument(name)), part)
+        raise BadInput(f'there is no scenario and no file "{visible(name)}"{_spelling_hint(name)}')
+    return _from_file(name, settings)
+
+
+def _from_file(path: str, settings: Sequence[str]) -> Scenario:
+    """Read a user's file, and tell the user of any code that it will run."""
+    scenario = read_file(read_text(path), path, settings)
+    if programs := programs_of(scenario.spec):
+        inform(f"{visible(path)} starts {listed(programs)}")
+
+    folder = str(Path(path).absolute().parent)
+    if OPTIONS.get().node and is_hosted(scenario.spec):
+        for rules_file in lab_rules(folder):
+            inform(f"the lab's rules in {visible(str(rules_file))} run with your rights")
+    return _with_lab_rules(replace(scenario, typed=as_argument(path)), folder)
 
 
 def _from_standard_input(settings: Sequence[str]) -> Scenario:
-    """A script is kept in the user's own folder, so that the commands which a report suggests can find it again."""
+    """Read standard input. A script is saved in the user's own folder, so that a report's commands can name it."""
     source = read_standard_input()
-    path = "-"
-    found = read_file(source, "stdin", settings)
-    if programs := programs_of(found.spec):
+    scenario = read_file(source, "stdin", settings)
+    if programs := programs_of(scenario.spec):
         inform(f"stdin starts {listed(programs)}")
+
+    path = "-"
     if is_script(source, path):
-        found = replace(found, title=found.question or "A chaos script")
+        title = scenario.question if scenario.question else "A chaos script"
+        scenario = replace(scenario, title=title)
         with suppress(BadInput):
             path = str(keep_new(state_folder() / "saved", "stdin", SCRIPT_SUFFIX, source.encode()))
-    return replace(found, typed=as_argument(path))
+    return replace(scenario, typed=as_argument(path))
 
 
-def _in_lab(test: Scenario, part: str) -> Scenario:
-    """The scenario with the rules of its lab, if the folder `part` belongs to one."""
-    if not (is_hosted(test.spec) and lab_rules(part)):
-        return test
-    services = (
-        replace(service, settings=replace(service.settings, lab=part)) if service.kind == OWN_CODE else service
-        for service in test.spec.services
-    )
-    return replace(test, spec=replace(test.spec, services=tuple(services)))
+def _with_lab_rules(scenario: Scenario, folder: str) -> Scenario:
+    """Give the services that run the user's code the rules of a lab, if `folder` belongs to one."""
+    if not is_hosted(scenario.spec) or not lab_rules(folder):
+        return scenario
+
+    services = []
+    for service in scenario.spec.services:
+        if service.kind == OWN_CODE:
+            service = replace(service, settings=replace(service.settings, lab=folder))
+        services.append(service)
+    return replace(scenario, spec=replace(scenario.spec, services=tuple(services)))
 
 
-def _nearest_scenario(name: str) -> str:
-    """A hint that knows the names of products: `kafka-leader-crash` is close to `broker-leader-crash`."""
-    first, dash, rest = name.partition("-")
+def _spelling_hint(name: str) -> str:
+    """Suggest a scenario for an unknown name. Products count as their systems, so `kafka-…` suggests `broker-…`."""
     known = (*all_names(), *other_names())
-    meant = f"{system_called(first) or first}{dash}{rest}"
-    if rest in EXAMPLES and system_called(first) and meant not in known:
+    first_word, dash, rest = name.partition("-")
+    system = system_called(first_word)
+    meant = f"{system}{dash}{rest}" if system else name
+
+    if meant in known:
+        return did_you_mean(meant)
+    if system and rest in EXAMPLES:
         return did_you_mean(rest)
-    whole_words = [each for each in known if f"-{meant}-" in f"-{each}-"]
-    close = [meant] if meant in known else whole_words or get_close_matches(brief(meant), known, cutoff=SIMILAR)
-    return did_you_mean(close[0]) if close else '; "playground list" shows the scenarios'
+
+    # A name that contains the typed words is a better guess than one with similar letters.
+    candidates = [candidate for candidate in known if f"-{meant}-" in f"-{candidate}-"]
+    if not candidates:
+        candidates = get_close_matches(brief(meant), known, cutoff=SIMILAR)
+    if not candidates:
+        return '; "playground list" shows the scenarios'
+    return did_you_mean(candidates[0])
 
 
-# ---------------------------------------------------------------- reading one
+# ---------------------------------------------------------------- reading a scenario
 
 
 def read_file(source: str, path: str, settings: Sequence[str] = (), edition: int | None = None) -> Scenario:
-    """A script or a TOML scenario, as if it stated this `edition` of `production`. Raises BadInput."""
-    if source.startswith("{") and f'"{FORMAT}"' in source:
+    """Read a script or a TOML scenario, as if it stated this `edition` of `production`. Raises BadInput."""
+    is_recording = source.startswith("{") and f'"{FORMAT}"' in source
+    if is_recording:
         file = as_argument(path)
         commands = f"playground replay {file}, or to try its failure on your code, playground test CODE {file}"
         raise BadInput(visible(f"{path} is a recording, not a scenario; use {commands}"))
+
     if is_script(source, path):
-        found = _read_script_file(source, path, settings, edition)
+        scenario = _read_script_file(source, path, settings, edition)
     else:
-        found = read_scenario(source, visible(Path(path).stem), visible(path), edition)
-    return replace(found, recipe=Recipe(source, path, tuple(settings))) if found.spec.production else found
+        scenario = read_scenario(source, visible(Path(path).stem), visible(path), edition)
+
+    if scenario.spec.production:
+        return replace(scenario, recipe=Recipe(source, path, tuple(settings)))
+    return scenario
 
 
 def _read_script_file(source: str, path: str, settings: Sequence[str], edition: int | None) -> Scenario:
+    """Read a script without the `settings` if it can be, since the caller applies them later."""
     name = visible(Path(path).name)
     where = visible(path)
-    own = () if edition is None else (f"{PRODUCTION_EDITION}={edition}",)
+    edition_settings = () if edition is None else (f"{PRODUCTION_EDITION}={edition}",)
+
     try:
         # With `use`, even the script's own settings apply to another cluster. With `fault`, it needs other waits.
-        if {USE, FAULT}.isdisjoint(asked_by(settings)):
-            return script_scenario(source, name, where, own)
+        needs_settings = not {USE, FAULT}.isdisjoint(asked_by(settings))
+        if not needs_settings:
+            return script_scenario(source, name, where, edition_settings)
     except BadInput:
+        # The script may name nodes or zones that only the settings create.
         if not settings:
             raise
-    found = script_scenario(source, name, where, (*settings, *own))
-    return replace(found, source=ScriptSource(source, own, found.source.alternatives if found.source else ()))
+
+    scenario = script_scenario(source, name, where, (*settings, *edition_settings))
+    alternatives = scenario.source.alternatives if scenario.source else ()
+    return replace(scenario, source=ScriptSource(source, edition_settings, alternatives))
 
 
 def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = ()) -> Scenario:
-    """The scenario of a chaos script. One that compares designs has the first of them. Raises BadInput."""
+    """Read a chaos script as a scenario. One that compares designs gets the first of them. Raises BadInput."""
     script = read_script(text, where, settings)
     settle = time_to_settle(script.spec, SETTLE) if script.settle is None else script.settle
-    further = (*first_design(script.alternatives), *settings)
-    question, story = map(visible, question_of(text))
-    title = question or name
-    bare = Scenario.of_spec(script.spec, name, f"{title} (with {in_words(further)})" if further else title, settle)
     source = ScriptSource(text, tuple(settings), script.alternatives) if script.alternatives else None
+
+    question, description = map(visible, question_of(text))
+    title = question if question else name
+    if overrides := (*first_design(script.alternatives), *settings):
+        title += f" (with {in_words(overrides)})"
+
     return replace(
-        bare,
+        Scenario.of_spec(script.spec, name, title, settle),
         where=where,
         question=question,
-        story=story,
+        story=description,
         seed=script.seed,
         lines=script.lines,
         source=source,
@@ -400,37 +470,38 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
 
 
 def read_scenario(source: str, name: str, where: str, edition: int | None = None) -> Scenario:
-    """Parse a scenario, as if it stated this `edition` of `production`. Raises BadInput."""
+    """Read a TOML scenario, as if it stated this `edition` of `production`. Raises BadInput."""
     root = read_toml(source, where)
     if edition is not None:
         root.values = merged(root.values, {"cluster": {PRODUCTION_EDITION: edition}})
     title = root.line("title")
-    story = visible_lines(root.text("story", "")).strip()
+    description = visible_lines(root.text("story", "")).strip()
     seed = root.whole("seed", 1)
+
+    # Rewrite the tables in our own names, and complete them from the cluster that `use` names.
     base = named_cluster(root.one_of("use", CLUSTERS), where) if root.has("use") else None
     translate_products(root, base)
     stated = translate_table(root.table("cluster"), base)
-    switches = _fill_in_cluster(root, base, stated) if base else []
-    spec = read_spec(root.table("cluster"))
-    spec = hosting().with_defaults(spec) if is_hosted(spec) else spec
-    if root.has("workload"):
-        spec = with_workloads(spec, root.table("workload"))
-    lines = tuple(read_steps(_written(root), spec, where))
-    lines = with_waits(lines, spec) if root.has("use") else lines
-    if has_real_start(spec, switches):
-        lines = after_real_start(lines)
-    _refuse_draws_of_unknown_nodes(root, spec, lines)
-    chaos = _chaos_of(root, spec, lines) if root.has("chaos") else None
-    expect = _expectations(root.table("expect"), checks_of(spec), _usual_settle(spec, switches))
-    if "steps" not in (*expect.fails, *expect.may_fail):  # With that check among them, a failed step is a pass.
+    switches = fill_in_cluster(root, base, stated) if base else []
+
+    spec = _read_cluster(root)
+    starts_slowly = has_real_start(spec, switches)
+    lines = _read_lines(root, spec, where, starts_slowly=starts_slowly)
+    chaos = read_chaos_table(root, spec, lines) if root.has("chaos") else None
+
+    usual_settle = REAL_SETTLE if starts_slowly else time_to_settle(spec, SETTLE)
+    expect = _read_expectations(root.table("expect"), checks_of(spec), usual_settle)
+    steps_may_fail = "steps" in (*expect.fails, *expect.may_fail)
+    if not steps_may_fail:
         refuse_unevaluable(lines, spec, where)
+
     compare = root.flag("compare", False)
     root.finish()
     return Scenario(
         name=name,
         where=where,
         title=title,
-        story=story,
+        story=description,
         seed=seed,
         spec=spec,
         lines=lines,
@@ -443,142 +514,35 @@ def read_scenario(source: str, name: str, where: str, edition: int | None = None
     )
 
 
-def _usual_settle(spec: Spec, switches: Sequence[str]) -> int:
-    return REAL_SETTLE if has_real_start(spec, switches) else time_to_settle(spec, SETTLE)
+def _read_cluster(root: Table) -> Spec:
+    """Read the tables [cluster] and [workload]."""
+    spec = read_spec(root.table("cluster"))
+    if is_hosted(spec):
+        spec = hosting().with_defaults(spec)
+    if root.has("workload"):
+        spec = with_workloads(spec, root.table("workload"))
+    return spec
 
 
-def _fill_in_cluster(root: Table, base: Spec, stated: Sequence[str]) -> list[str]:
-    """Give [cluster] and [workload] the values of the cluster that `use` names, where they have none of their own.
-
-    Returns the file's settings that have switched others. The named cluster states all its values, so these would have
-    no effect if they only chose defaults: `nodes` changes the controllers, `clients` and `services` the workloads,
-    and `real_timings` the timeouts.
-    """
-    cluster = root.table("cluster")
-    switches = []
-    if base.production and cluster.has(PRODUCTION_EDITION):
-        base = replace(base, production_edition=read_production_edition(cluster))
-    if cluster.has("nodes"):
-        switches.append(f"nodes={write_list(read_names(cluster, 'nodes', 'n', 0, NODES))}")
-    if cluster.has("clients"):
-        switches.append(f"clients={write_list(read_names(cluster, 'clients', 'c', 0, CLIENTS))}")
-    if cluster.has("services"):
-        services = cluster.texts("services", ())
-        switches.append(f"services={write_list(services)}")
-        renamed = (name for name in services if cluster.table(name).has("kind"))
-        switches += [f"{name}.kind={cluster.table(name).text('kind', name)}" for name in renamed]
-    if cluster.flag("real_timings", False):
-        switches.append("real_timings=true")
-    try:
-        base = varied(base, [*switches, *stated], root.where) if switches or stated else base
-    except BadInput:  # They may need other keys of the file. If they are wrong, reading it finds their lines.
-        base = varied(base, switches, root.where)
-    workload = root.table("workload")
-    if plain := next((key for key, value in workload.values.items() if not isinstance(value, dict)), None):
-        where = f"[workload.{base.services[0].name}]"
-        raise workload.wrong(plain, f'with "use", each service has its own workload; set this in one such as {where}')
-    tables = {"cluster": cluster_table(base)}
-    if workloads := workload_table(base):  # An empty table would ask for the default workload.
-        tables["workload"] = workloads
-    root.values = merged(merged(tables, _derived_tables(base, cluster)), root.values)
-    return switches
+def _read_lines(root: Table, spec: Spec, where: str, *, starts_slowly: bool) -> tuple[Line, ...]:
+    """Read `steps`. On a named cluster, they get the same waits as those of a chaos script."""
+    lines = tuple(read_steps(step_texts(root), spec, where))
+    if root.has("use"):
+        lines = with_waits(lines, spec)
+    if starts_slowly:
+        lines = after_real_start(lines)
+    refuse_draws_of_unknown_nodes(root, spec, lines)
+    return lines
 
 
-def _derived_tables(base: Spec, cluster: Table) -> dict[str, Any]:
-    """The values that the real systems compute from those in the file."""
-    edition = cluster.values.get(PRODUCTION_EDITION, base.production_edition)
-    lines = []
-    for service in base.services:
-        if isinstance(asked := cluster.values.get(service.name), dict):
-            values = asked_by(derived_settings(service, asked, edition))
-            lines += [f"cluster.{key} = {json.dumps(value)}" for key, value in values.items()]
-    return tomllib.loads("\n".join(lines))
-
-
-def _refuse_draws_of_unknown_nodes(root: Table, spec: Spec, lines: tuple[Line, ...]) -> None:
-    known = (*spec.nodes, *spec.clients, *(name for line in lines for name in introduced(line.step)))
-    for name in (name for stated in spec.draws for name in (stated.occasion.node, stated.occasion.target)):
-        if name and name not in known:
-            raise root.table("cluster").wrong("draws", no_such("node", name, known, known))
-
-
-def _written(root: Table) -> Iterator[tuple[int, str]]:
-    """The lines of `steps` that are neither empty nor comments, with their numbers in the file."""
-    first = root.line_of("steps")
-    lines = root.text("steps", "").splitlines()
-    if len(lines) not in STEPS:
-        raise root.wrong("steps", f"a scenario has {STEPS.most} lines of steps at most, not {len(lines)}")
-    return without_comments(lines, _first_line(root, first))
-
-
-def _first_line(root: Table, line: int) -> int:
-    """The line on which the text of `steps` begins: TOML drops a line break directly after three quotes."""
-    opening = root.source.splitlines()[line - 1] if line else ""
-    return line + 1 if opening.rstrip().endswith(('"""', "'''")) else line
-
-
-def read_chaos(table: Table, spec: Spec, usual: Chaos | None = None, has_programs: bool = False) -> Chaos:
-    """Read the times and kinds of uniform random faults. The caller finishes the table. Raises BadInput."""
-    usual = usual or Chaos()
-    kinds = kinds_for(spec)
-    only = table.all_of("only", kinds, kinds if has_programs else survived_kinds(spec))
-    without = table.all_of("without", kinds, ())
-    chaos = Chaos(
-        table.duration("start", usual.start),
-        table.duration("duration", usual.duration),
-        table.duration("gap", usual.gap, PERIOD),
-        table.duration("longest", usual.longest),
-        tuple(kind for kind in kinds if kind in only and kind not in without),
-        UNIFORM,
-    )
-    if not chaos.kinds:
-        raise table.wrong("without", "this leaves no kind of fault to inject")
-    return chaos
-
-
-def _chaos_of(root: Table, spec: Spec, lines: Sequence[Line]) -> Chaos:
-    """The chaos of a scenario. A file that has not asked for a profile keeps every value that it states."""
-    table = root.table("chaos")
-    cluster = root.table("cluster")
-    stated = tuple(choice for choice in CHOICES if any(choice in place.values for place in (root, cluster, table)))
-    is_for_programs = any(service.kind == PROGRAM for service in spec.services)
-    name = table.one_of("profile", tuple(PROFILES), PROGRAMS if is_for_programs else Chaos().profile)
-    profile = PROFILES[name]
-    if profile.is_for_programs and not _has_programs(spec):
-        raise table.wrong("profile", NO_PROGRAMS)
-    if table.has("spare") and not profile.is_for_programs:
-        raise table.wrong("spare", f'only a profile for programs, such as "{PROGRAMS}", can spare nodes')
-    chaos = replace(
-        read_chaos(table, spec, profile.times, profile.is_for_programs),
-        profile=name,
-        spare=table.all_of("spare", (*spec.nodes, *spec.clients), ()),
-        fixed=table.all_of("fixed", CHOICES, ()),
-        unfair=table.flag("unfair", False),
-    )
-    table.finish()
-    aimed = dict.fromkeys(target.kind for target in profile.targets)
-    if aimed and not {*chaos.kinds} & {*aimed}:
-        sentence = f'the profile "{name}" has none of these kinds of fault; it has {", ".join(aimed)}'
-        raise table.wrong("only" if table.has("only") else "without", sentence)
-    if spec.production and spec.rules.fits_chaos_table and not profile.is_for_programs:
-        chaos = for_production(chaos, spec, lines, tuple(time for time in TIMES if not table.has(time)))
-    if table.has("profile"):
-        return replace(chaos, stated=stated)
-    fixed_kinds = ("kinds",) if table.has("only") else ()
-    return replace(chaos, fixed=(*chaos.fixed, *stated, *fixed_kinds))
-
-
-def _has_programs(spec: Spec) -> bool:
-    return bool(programs_of(spec)) and any(service.kind in HOSTS for service in spec.services)
-
-
-def _expectations(table: Table, checks: tuple[str, ...], settle: int) -> Expectations:
+def _read_expectations(table: Table, checks: tuple[str, ...], usual_settle: int) -> Expectations:
+    """Read the table [expect]. The id of a retired check stands for its successors."""
     expect = Expectations(
-        table.duration("settle", settle),
-        successors(table.texts("fails", ()), checks),
-        successors(table.texts("may_fail", ()), checks),
-        visible(" ".join(table.text("because", "").split())),
-        successors(table.texts("shows", ()), checks),
+        settle=table.duration("settle", usual_settle),
+        fails=successors(table.texts("fails", ()), checks),
+        may_fail=successors(table.texts("may_fail", ()), checks),
+        because=visible(" ".join(table.text("because", "").split())),
+        shows=successors(table.texts("shows", ()), checks),
     )
     if expect.fails and not expect.because:
         raise table.wrong("fails", 'a scenario that expects a check to fail says why, in "because"')
