@@ -1,4 +1,18 @@
-"""Carries out the commands of a step, and ends each fault that has a duration, as in `kill n1 for 2s`."""
+"""Carries out the commands of a step, and ends each fault that has a duration, as in `kill n1 for 2s`.
+
+An *action* is one command of a step, with the delay before it and the time for which it lasts. `act` carries out the
+actions of a step in order. Like most functions here, it is a `Thread`: a generator that yields the virtual time at
+which it wants to resume. So `yield script.now + delay` reads as "sleep for `delay`".
+
+Actions come from three places, which differ in how strictly they are checked:
+
+    the script's sequence   An impossible command fails its step, and the outcomes of requests are checked.
+    loops and triggers      An impossible command is skipped, and the report remarks on it.
+    random faults           An impossible command is skipped and counted.
+
+A chaos script runs under `spec.script_rules`, which make it wait where a person at the dashboard would: for a leader to
+be elected, and for a request to be answered.
+"""
 
 from __future__ import annotations
 
@@ -36,49 +50,62 @@ def act(
     line: Line | None = None,
     origin: Line | None = None,
 ) -> Thread:
-    """Carry out the commands in turn. Raises BadInput at one that is impossible.
+    """Carry out the actions of a step in order. Raises BadInput at a command that is impossible.
 
-    `line` is their step if it runs in sequence, and then the outcomes of its requests are checked. `origin` is their
-    step if it runs beside the others, as a loop does. Random faults have neither.
+    Pass the step as `line` if it runs in the script's sequence; the outcomes of its requests are then checked. Pass it
+    as `origin` if it runs beside the sequence, as a loop does. Random faults have neither.
+
+    `names` maps the names of `let` to their nodes. Each command that concerns nodes updates the name `it` there.
     """
-    is_random = line is None and origin is None
+    source_line = origin if line is None else line
+    is_random_fault = source_line is None
+
     for action in actions:
         if action.delay:
             yield script.now + action.delay
         if line is not None:
             yield from until_elected(script.session, bind(action.command, names))
-            script.actions_done += 1
-            script.since = script.now
-            if line.is_followed:
-                script.note_followed(line, action)
+            _note_progress(script, line, action)
+
         try:
-            with restarting_halted(script.session, script.where) if is_random else nullcontext():
-                done, undo = _carry_out(script, action, names, line or origin)
+            with restarting_halted(script.session, script.where) if is_random_fault else nullcontext():
+                done, undo = _carry_out(script, action, names, source_line)
         except BadInput as error:
-            if line is None or not action.refused:
+            expects_refusal = action.refused
+            if line is None or not expects_refusal:
                 raise
-            claim(script, line, True, str(error))
+            claim(script, line, held=True, detail=str(error))
             continue
-        _remember(script, action, done, line)
+
+        _track_kills(script, action.command, done, is_in_sequence=line is not None)
+        if line is not None:
+            _track_outcome(script, line, action, done)
         if done.nodes:
             names[IT] = done.nodes
+
         while is_shutting_down(script.session, done):
             yield script.now + GRID
+
         if undo is None:
             continue
+        ends_at = script.now + action.lasts
         if line is not None and action is actions[-1]:
-            # The next step waits for the fault's end, unless it has a time of its own. So the end gets a thread.
-            script.undone_at = max(script.undone_at, script.now + action.lasts)
-            script.begin(script.now + action.lasts, undo)
+            # The next step waits for the fault's end, unless it has a time of its own. So this thread must not wait
+            # here, and the end gets a thread of its own.
+            script.undone_at = max(script.undone_at, ends_at)
+            script.begin(ends_at, undo)
         else:
-            yield script.now + action.lasts
+            yield ends_at
             yield from undo
 
 
 def act_if_possible(
     script: ScriptState, actions: StepActions, names: Mapping[str, Group], origin: Line | None = None
 ) -> Thread:
-    """Carry out the commands until one is impossible. `origin` is their step, unless they are random faults."""
+    """Carry out actions beside the script's sequence, and skip the rest once a command is impossible.
+
+    `origin` is their step, or None for random faults.
+    """
     try:
         yield from act(script, actions, dict(names), origin=origin)
     except BadInput as error:
@@ -88,42 +115,80 @@ def act_if_possible(
             script.shortfalls.note(origin.number, "left out", text)
 
 
+# ---------------------------------------------------------------- one command
+
+
 def _carry_out(
     script: ScriptState, action: StepAction, names: Mapping[str, Group], line: Line | None
 ) -> tuple[Done, Thread | None]:
-    """Returns what was done and, if it has a duration, the thread that takes it back."""
+    """Give one command to the session. Returns what was done and, if it has a duration, the thread that undoes it."""
     session = script.session
-    if not (script.follows_faults or action.lasts):
+    has_duration = bool(action.lasts)
+    if not script.follows_faults and not has_duration:
         return carry_out(session, action.command, script.where, names), None
-    number = line.number if line else 0
-    with script.shortfalls.watching(number) if line and session.spec.script_rules else nullcontext():
+
+    line_number = 0 if line is None else line.number
+    reports_shortfalls = line is not None and session.spec.script_rules
+    with script.shortfalls.watching(line_number) if reports_shortfalls else nullcontext():
         done = carry_out(session, action.command, script.where, names)
-        # The text of a fault names the nodes that its selectors have chosen.
+        # The recorded text of a fault names the nodes that its selectors have chosen.
         resolved = parse(done.text) if done.client is None else action.command
-        standing = script.standing.add(resolved, session.world.names, script.now, number, bool(action.lasts))
-    if not action.lasts:
+        standing = script.standing.add(resolved, session.world.names, script.now, line_number, is_timed=has_duration)
+
+    if not has_duration:
         return done, None
     session.note_duration(action.lasts)
-    return done, _take_back(script, standing)
+    return done, _undo(script, standing)
 
 
-def _take_back(script: ScriptState, standing: Standing) -> Thread:
+def _undo(script: ScriptState, standing: Standing) -> Thread:
+    """End a fault that is in force. This never waits, but as a thread it can be put off until the fault's end."""
     script.shortfalls.look()
     with restarting_halted(script.session, script.where):
         for command in script.standing.take_back(standing):
             script.session.do(command, script.where)
-    yield from ()  # It is a thread so that it can be put off until the fault's end.
+    yield from ()
 
 
-def _remember(script: ScriptState, action: StepAction, done: Done, line: Line | None) -> None:
-    """Keep what the verdict on the steps needs to know of a command."""
-    command = action.command
-    if isinstance(command, OnNodes) and command.fault in ("kill", "restart"):
-        script.killed_by_chaos |= dict.fromkeys(done.nodes, line is None and command.fault == "kill")
-        if line is None:
-            _excuse_open_requests(script, done.nodes)
-    if line is None:
+# ---------------------------------------------------------------- bookkeeping for the verdict on the steps
+
+
+def _note_progress(script: ScriptState, line: Line, action: StepAction) -> None:
+    """Record that the current step is about to give its next command."""
+    script.actions_done += 1
+    script.since = script.now
+    if line.is_followed:
+        script.note_followed(line, action)
+
+
+def _track_kills(script: ScriptState, command: Command, done: Done, *, is_in_sequence: bool) -> None:
+    """Record which nodes were killed from outside the sequence. No step is to blame if those refuse a request."""
+    if not isinstance(command, OnNodes) or command.fault not in ("kill", "restart"):
         return
+
+    is_killed_by_chaos = command.fault == "kill" and not is_in_sequence
+    for node in done.nodes:
+        script.killed_by_chaos[node] = is_killed_by_chaos
+    if not is_in_sequence:
+        _excuse_open_requests(script, done.nodes)
+
+
+def _excuse_open_requests(script: ScriptState, killed: tuple[Who, ...]) -> None:
+    """Let the open requests of killed clients fail.
+
+    A step is not to blame if a random fault kills its client before the client has taken the request.
+    """
+    answered_at = script.session.world.answered_at
+    for index, request in enumerate(script.asked):
+        if Named(request.client) not in killed:
+            continue
+        was_open_until_now = answered_at.get(request.request_id, script.now) == script.now
+        if was_open_until_now:
+            script.asked[index] = replace(request, is_expected=True)
+
+
+def _track_outcome(script: ScriptState, line: Line, action: StepAction, done: Done) -> None:
+    """Record what must still come of a command in the sequence: an answer, a refusal, or the point of a `when`."""
     if done.request_id is not None:
         client = done.client or ""
         request = StepRequest(
@@ -137,41 +202,45 @@ def _remember(script: ScriptState, action: StepAction, done: Done, line: Line | 
         )
         script.asked.append(request)
     elif action.refused:
-        claim(script, line, False, "it was not refused")
-    if isinstance(command, OnPoint) and not command.always:
+        claim(script, line, held=False, detail="it was not refused")
+
+    if isinstance(action.command, OnPoint) and not action.command.always:
         script.awaited.append((line, done.text))
 
 
-def _excuse_open_requests(script: ScriptState, killed: tuple[Who, ...]) -> None:
-    """A step is not to blame if a random fault kills its client before the client has taken the request."""
-    answered_at = script.session.world.answered_at
-    for place, each in enumerate(script.asked):
-        if Named(each.client) in killed and answered_at.get(each.request_id, script.now) == script.now:
-            script.asked[place] = replace(each, is_expected=True)
+# ---------------------------------------------------------------- the waits of a chaos script
 
 
 def until_elected(session: Session, command: Command) -> Thread:
-    """Under the rules of scripts, wait for the leader that the command names, as a person at the dashboard would."""
+    """In a chaos script, wait until the leader that the command names exists, for `LONGEST_WAIT` at most."""
     world = session.world
-    latest = world.now + LONGEST_WAIT
-    while session.spec.script_rules and world.now < latest:
+    deadline = world.now + LONGEST_WAIT
+    while session.spec.script_rules and world.now < deadline:
         try:
+            # A throwaway random stream, so that this trial does not change the nodes that the command will choose.
             resolve(command, world, session.spec, RandomStream(session.seed, "dry run"))
             return
         except NoLeader:
             yield world.now + GRID
-        except BadInput:  # Carrying it out reports that.
+        except BadInput:
+            # Waiting cures no other mistake. It is reported when the command is carried out.
             return
 
 
 def until_answered(script: ScriptState, command: Command) -> Thread:
-    """Under the rules of scripts, a `get` comes after the `put` above it. A change of members is not waited for."""
-    if not (script.session.spec.script_rules and isinstance(command, Ask) and script.asked):
+    """In a chaos script, wait for the answer to a request, so that a `get` comes after the `put` above it.
+
+    It waits for `LONGEST_WAIT` at most, and not at all for a change of membership.
+    """
+    if not script.session.spec.script_rules:
         return
-    row = request_of(type(command.request))
-    if row is None or row.nodes or row.picks_client:
+    if not isinstance(command, Ask) or not script.asked:
         return
-    latest = script.now + LONGEST_WAIT
-    while script.now < latest and script.session.answers.outcome(script.asked[-1].request_id) is None:
-        yield script.next_look(latest)
+    form = request_of(type(command.request))
+    if form is None or form.nodes or form.picks_client:
+        return
+
+    deadline = script.now + LONGEST_WAIT
+    while script.now < deadline and script.session.answers.outcome(script.asked[-1].request_id) is None:
+        yield script.next_look(deadline)
         script.session.answers.look(script.session.world)

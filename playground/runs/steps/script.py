@@ -1,8 +1,17 @@
 """Carries out the steps of a scenario on a session.
 
-The script is sans-IO and deterministic. It reports when it next needs to act; the caller runs the session until then
-and calls `advance`. Steps run in sequence. Each `every` and each line of a fault schedule runs alongside them as a
-thread of its own. Threads due at the same instant run in the order in which they were started.
+A script is sans-IO and deterministic. It never lets time pass, but tells its caller when it next needs to act:
+
+    while (at := script.next_at()) is not None:
+        session.run_until(at)
+        script.advance()
+
+Inside, it is a small cooperative scheduler. A *thread* is a generator that yields the virtual time at which it wants to
+resume. One thread runs the steps in sequence. Each `every` and each line of a fault schedule runs beside it as a thread
+of its own. Threads due at the same instant run in the order in which they were started.
+
+A step that can fail, such as an `expect`, records its result as a *claim*. The run's check `steps` passes if all claims
+hold. `ScriptState` has the data, and the modules beside this one carry out the different kinds of step.
 """
 
 from __future__ import annotations
@@ -43,16 +52,17 @@ from playground.session.language.steps import (
     Wait,
     WaitUntil,
 )
-from playground.session.language.values import Group, Named, OnNodes
+from playground.session.language.values import Group, Named, OnNodes, Who
 
 if TYPE_CHECKING:
     from playground.session.session import Session
 
 
 class Script(ScriptState):
-    """Runs `lines` in sequence, and alongside them the `schedule`, whose lines are sorted by time.
+    """Runs `lines` in sequence, and beside them the fault `schedule`, whose lines are sorted by time.
 
-    A caller that passes a dict as `names` finds the names of `let` in it afterwards.
+    `where` names the script in error messages. A caller that passes a dict as `names` finds the names of `let` in it
+    afterwards.
     """
 
     def __init__(
@@ -63,34 +73,45 @@ class Script(ScriptState):
         schedule: Iterable[Line] = (),
         names: dict[str, Group] | None = None,
     ) -> None:
-        super().__init__(session, lines, where, {} if names is None else names)
+        if names is None:
+            names = {}
+        super().__init__(session, lines, where, names)
         self._showing = Showing(session)
+
         self.schedule = schedule if isinstance(schedule, Watchful) else Watchful()
+        """The fault schedule if it reacts to the cluster's state, and otherwise an empty stand-in."""
         self.schedule.session = session
-        self.begin(self.start, self._in_sequence(lines))
+
+        self.begin(self.start, self._run_in_sequence(lines))
         self.begin(self.start, play_schedule(self, schedule))
 
-    # ------------------------------------------------------------ being driven
+    # ------------------------------------------------------------ driving the script
 
     def next_at(self) -> int | None:
-        """The true time at which to call `advance` next; None when the script is finished."""
-        return self.threads[0][0] if self.threads else None
+        """Return the virtual time at which to call `advance` next, or None if the script has finished."""
+        if not self.threads:
+            return None
+        due_at, _, _ = self.threads[0]
+        return due_at
 
     @property
     def is_alone(self) -> bool:
-        """Whether nothing goes on beside the steps that could outlast them, such as random faults."""
+        """Whether the sequence of steps is the only thread, so that no loop or random fault can outlast it."""
         return len(self.threads) == 1
 
     def advance(self) -> None:
-        """Carry out what is due at the session's current time."""
-        while self.threads and self.threads[0][0] <= self.now:
-            _, _, thread = heappop(self.threads)
-            at = next(thread, None)
-            if at is not None:
-                self.begin(at, thread)
+        """Resume every thread that is due at the session's current time."""
+        while self.threads:
+            due_at, _, thread = self.threads[0]
+            if due_at > self.now:
+                break
+            heappop(self.threads)
+            resume_at = next(thread, None)
+            if resume_at is not None:
+                self.begin(resume_at, thread)
 
     def end_wait(self) -> None:
-        """Let the `wait` that is under way be due now. The script must be alone."""
+        """Cut the current `wait` short, so that the next `advance` goes on after it. Requires `is_alone`."""
         _, _, thread = heappop(self.threads)
         self.begin(self.now, thread)
 
@@ -103,7 +124,10 @@ class Script(ScriptState):
     def move_to(self, session: Session) -> None:
         """Continue in another session, which has replayed everything that happened in this script's own."""
         session.choose_like(self.session)
-        self.session = self._showing.session = self.schedule.session = self.shortfalls.session = session
+        self.session = session
+        self._showing.session = session
+        self.schedule.session = session
+        self.shortfalls.session = session
         self.inquiry = Inquiry(session)
 
     def play(self) -> None:
@@ -114,35 +138,44 @@ class Script(ScriptState):
 
     def play_to(self, until: int, run_until: Callable[[int], object]) -> None:
         """Carry out the steps that are due up to the instant `until`. `run_until` takes the session to each of them."""
-        while (at := self.next_at()) is not None and at <= until:
+        at = self.next_at()
+        while at is not None and at <= until:
             run_until(at)
             self.advance()
+            at = self.next_at()
 
-    # ------------------------------------------------------------ steps
+    # ------------------------------------------------------------ the steps
 
-    def _in_sequence(self, lines: tuple[Line, ...]) -> Thread:
+    def _run_in_sequence(self, lines: tuple[Line, ...]) -> Thread:
+        """Run the steps one after another. An impossible step fails its claim, and the script goes on."""
         for line in lines:
             # After `kill n1 for 2s`, the next step waits for the fault's end, unless it has a time of its own.
             if self.undone_at > self.now and not isinstance(line.step, At):
                 yield self.undone_at
                 self.since = self.now
+
             try:
-                yield from self._step(line)
+                yield from self._run_step(line)
             except BadInput as error:
-                claim(self, line, False, str(error))
-            self.left.popleft()
-            self.ended_at.append(self.now)
-            self.actions_done = 0
-            self.since = self.now
+                claim(self, line, held=False, detail=str(error))
+            self._note_end_of_step()
         self.has_ended = True
 
-    def _step(self, line: Line) -> Thread:
+    def _note_end_of_step(self) -> None:
+        """Move the record of the script's progress on to the next step."""
+        self.left.popleft()
+        self.ended_at.append(self.now)
+        self.actions_done = 0
+        self.since = self.now
+
+    def _run_step(self, line: Line) -> Thread:
+        """Run one step. A loop or a trigger only starts its own thread, so the next step follows at once."""
         match line.step:
             case Now(actions):
                 yield from act(self, actions, self.names, line)
                 yield from until_answered(self, actions[-1].command)
             case At(at, actions):
-                yield self._time_of(line, at)
+                yield from self._sleep_until(line, at)
                 yield from act(self, actions, self.names, line)
             case After(delay, actions):
                 yield self.now + delay
@@ -153,13 +186,14 @@ class Script(ScriptState):
             case Changes() as trigger:
                 self.begin(self.now, watch(self, line, trigger))
             case RollingRestart(nodes):
-                yield from self._roll(line, nodes)
+                yield from self._restart_one_by_one(line, nodes)
             case step:
-                yield from self._without_commands(line, step)
+                yield from self._run_passive_step(line, step)
 
-    def _without_commands(
+    def _run_passive_step(
         self, line: Line, step: Wait | WaitUntil | Expect | ExpectFor | Sometimes | Let | Show
     ) -> Thread:
+        """Run a step that only waits or looks, and gives the cluster no command."""
         match step:
             case Wait(duration):
                 yield self.now + duration
@@ -172,55 +206,75 @@ class Script(ScriptState):
             case Sometimes():
                 self.begin(self.now, sometimes(self, line, step))
             case Let(name, who):
-                node = self.node_meant_by(who)
-                self.session.note_name(name, bind_node(who, self.names), node)
-                self.names[name] = (Named(node),)
-                self.note_reading(line)
+                self._name_node(line, name, who)
             case Show():
-                self.shown += self._showing.show(step, self.now - self.start, self.bound)
-                block = self.shown[-1]
-                if not block.columns and GAP not in step.label:
-                    self.note_reading(line, shown=f"{block.label}: {block.answer}" if block.answer else block.lines[0])
+                self._show(line, step)
             case _:
                 assert_never(step)
 
-    def _time_of(self, line: Line, at: int) -> int:
-        """When a step runs that is written for the time `at`: then, or now if the steps above it took longer."""
-        if self.now > self.start + at:
-            late = f"{(self.now - self.start) / SECOND:.3f} s"
-            self.shortfalls.note(line.number, "late", f"this ran at {late}, when the steps above it had ended")
-        return max(self.now, self.start + at)
+    def _sleep_until(self, line: Line, offset: int) -> Thread:
+        """Wait until `offset` after the script's start. If the steps above took longer, note that this one is late."""
+        due_at = self.start + offset
+        if self.now > due_at:
+            elapsed = f"{(self.now - self.start) / SECOND:.3f} s"
+            self.shortfalls.note(line.number, "late", f"this ran at {elapsed}, when the steps above it had ended")
+        yield max(self.now, due_at)
 
-    def _roll(self, line: Line, nodes: Group) -> Thread:
-        servers = bind(OnNodes("shut down", nodes), self.names)
-        why_halted = yield from roll(lambda: self.session, servers, partial(act, self, names=self.names, line=line))
+    def _restart_one_by_one(self, line: Line, nodes: Group) -> Thread:
+        """Carry out a rolling restart. The step fails if the restart has to halt."""
+        shutdown = bind(OnNodes("shut down", nodes), self.names)
+        carry_out = partial(act, self, names=self.names, line=line)
+        # The session is looked up each time, because `move_to` may replace it while the restart is under way.
+        why_halted = yield from roll(lambda: self.session, shutdown, carry_out)
         if why_halted:
-            claim(self, line, False, why_halted)
+            claim(self, line, held=False, detail=why_halted)
 
-    # ------------------------------------------------------------ results
+    def _name_node(self, line: Line, name: str, who: Who) -> None:
+        """Carry out a `let`: bind `name` to the node that the selector `who` denotes now."""
+        node = self.node_meant_by(who)
+        self.session.note_name(name, bind_node(who, self.names), node)
+        self.names[name] = (Named(node),)
+        self.note_reading(line)
+
+    def _show(self, line: Line, step: Show) -> None:
+        """Carry out a `show`: keep its answer for the report, and a single value for the timeline as well."""
+        self.shown += self._showing.show(step, self.now - self.start, self.bound)
+
+        block = self.shown[-1]
+        is_table = bool(block.columns)
+        is_sentence = GAP in step.label
+        if not is_table and not is_sentence:
+            text = f"{block.label}: {block.answer}" if block.answer else block.lines[0]
+            self.note_reading(line, shown=text)
+
+    # ------------------------------------------------------------ the results
 
     def miss(self) -> None:
-        """Report each `when` whose point was never reached. `whenever` may wait in vain."""
-        for line, text in self.awaited:
-            if any(isinstance(each, When) and self.session.world.awaits(each) for each in faults_of(parse(text))):
-                claim(self, line, False, "that has never happened")
+        """Fail each `when` step whose point was never reached. A `whenever` may wait in vain."""
+        world = self.session.world
+        for line, command_text in self.awaited:
+            faults = faults_of(parse(command_text))
+            if any(isinstance(fault, When) and world.awaits(fault) for fault in faults):
+                claim(self, line, held=False, detail="that has never happened")
 
     def reconsider(self, line: Line) -> None:
-        """Evaluate an `expect` again. If it has held, and no longer does, it fails."""
+        """Evaluate an `expect` again after the final healing, and fail it if it no longer holds."""
         assert isinstance(line.step, Expect), f"Only an expectation can be evaluated again, not {line.step}."
-        has_held = all(each.held for each in self.claims if each.line == line.number)
-        if has_held and not self.holds(line.step.condition):
-            claim(self, line, False, f"after the final healing, {self.explain(line.step.condition)}")
+        condition = line.step.condition
+        has_held = all(earlier.held for earlier in self.claims if earlier.line == line.number)
+        if has_held and not self.holds(condition):
+            claim(self, line, held=False, detail=f"after the final healing, {self.explain(condition)}")
 
     def checked_claims(self) -> list[Claim]:
-        """All claims so far, and one for each request whose outcome its step either forbids or requires.
+        """Return all claims so far, and one for each request whose outcome its step either forbids or requires.
 
         They are sorted by time. A request counts from when it ended, or from now if it has not.
         """
         return with_requests(self)
 
     def not_done(self) -> tuple[NotDone, ...]:
-        """The requests of steps that did not succeed."""
+        """Return the requests of steps that did not succeed."""
         answers = self.session.answers
         answers.look(self.session.world)
-        return tuple(filter(None, (not_done(each, answers) for each in self.asked)))
+        failures = (not_done(request, answers) for request in self.asked)
+        return tuple(failure for failure in failures if failure is not None)
