@@ -6,7 +6,8 @@ back until a node does something. The unions at the end of the file name the gro
 A fault names its nodes and links; selectors such as "the leader" are resolved before. Times are microseconds,
 probabilities are in [0, 1], and links are directed, from `source` to `target`.
 
-Each record declares in `TOUCH` what it acts on, and what harm it does there (`touches.py`).
+Each record declares in `TOUCH` what it acts on, and what harm it does there (`touches.py`). `lasts` marks a fault that
+is in force until a later command ends it, and `is_by_chance` one that hits each packet with a probability.
 
 ## Adding a fault
 

@@ -41,10 +41,9 @@ def may_campaign(state: State) -> bool:
     believe the configurations that were replaced before it lost its log.
     """
     configurations = state.log.configurations_since(state.commit_index)
-    votes = any(is_voter(configuration, state.name) for configuration in configurations)
-    if votes and state.log.last_index < state.joins_at:
+    if not any(is_voter(configuration, state.name) for configuration in configurations):
         return False
-    return votes
+    return state.log.last_index >= state.joins_at
 
 
 def ask_for_pre_votes(state: State) -> None:
@@ -285,7 +284,11 @@ def become_leader(state: State) -> None:
 
 
 def heartbeat_timeout(state: State) -> None:
-    """Repeat heartbeats during idle periods, so that no follower's election timer fires."""
+    """Repeat heartbeats during idle periods, so that no follower's election timer fires.
+
+    This is the leader's regular tick, so it also moves on whatever waits: reads, a leadership transfer, and a change of
+    members, whose client must hear that the change is still in progress.
+    """
     leading = state.leading
     if leading is None:
         return
@@ -338,5 +341,6 @@ def check_quorum(state: State) -> None:
 def _set_quorum_timer(state: State) -> None:
     """Schedule the next `check_quorum`, one election timeout from now."""
     settings = state.settings
+    # etcd, which `election_ticks` imitates, checks its quorum after the shortest election timeout.
     timeout = settings.election_timeout_shortest if settings.election_ticks else settings.election_timeout_longest
     state.effects.append(SetTimer("check_quorum", timeout, timeout))

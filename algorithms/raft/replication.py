@@ -209,7 +209,10 @@ def install_snapshot(state: State, source: str, message: InstallSnapshot) -> Non
         state.effects.append(state.election_timer)
         receive_chunk(state, source, message)
     else:
-        state.send(source, InstallSnapshotResponse(state.current_term, 0, 0, False, 0))  # As in `_refuse_term`.
+        # As in `_refuse_term`, the reply tells the newer term and nothing else.
+        term = state.current_term
+        refusal = InstallSnapshotResponse(term, last_included_index=0, next_offset=0, installed=False, round=0)
+        state.send(source, refusal)
 
 
 def accept_leader(state: State, message: AppendEntries | InstallSnapshot) -> bool:

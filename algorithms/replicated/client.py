@@ -2,7 +2,8 @@
 
 A *request* is one command, from `_begin` to `_end`. It consists of one or more *tries*, each a message to one server.
 Two timers belong to it: one starts the next try, and the other is the request's deadline. A command's *identity* is
-the client id and a sequence number, by which the servers recognize a retry.
+the client id and a sequence number, by which the servers recognize a retry. A request may have a *home*: the one server
+to which all its tries go, unless that server redirects it.
 
 `Ok` comes from a server, `Failed` means that the command was certainly not applied, and everything else is `Unknown`. A
 read changes nothing, so without an answer it is `Failed`. A command keeps its sequence through all tries, and the
@@ -383,9 +384,10 @@ class LogClient(Client):
             if request.unanswered:
                 request.given_up_on = tuple(dict.fromkeys(request.silent))
 
-        # A change was turned away only for the moment. No server remembers that, so it would carry out a duplicate.
-        may_follow = request.is_change and not self._settings.refusals_are_final
-        has_failed = self._surely_not_done(request) and not may_follow
+        # Servers do not remember that they refused a change of members. If the network has duplicated a try, the copy
+        # may still arrive and be carried out.
+        may_still_happen = request.is_change and not self._settings.refusals_are_final
+        has_failed = self._surely_not_done(request) and not may_still_happen
         self._end(request, Failed(reason) if has_failed else Unknown(reason))
 
     def _end(self, request: Request, outcome: Outcome) -> None:

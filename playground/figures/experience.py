@@ -2,8 +2,8 @@
 
 A `ServiceMeter` keeps only totals. A `Measurement` wraps one, and also keeps each request that has ended. On demand it
 makes an `Experience`: a snapshot of all that the clients have seen, from which a report draws its timeline and its
-*strips*, the bars that show requests and outages over time. Last, `Measurement.with_harm` adds the figures that only
-the checkers know, such as lost writes. Times are microseconds.
+*strips*, the bars that show requests and outages over time. A `RequestHistory` holds the data of one strip. Last,
+`Measurement.with_harm` adds the figures that only the checkers know, such as lost writes. Times are microseconds.
 """
 
 from __future__ import annotations
@@ -41,6 +41,7 @@ class Experience(NamedTuple):
     patience: int
     """A request that takes this long is slow."""
     has_read: bool
+    """Whether any read has succeeded. Until then, a count of stale reads would say nothing."""
     stale_at: Sequence[int] = ()
     """The instant of each stale read."""
     elected: Sequence[Leadership] = ()
@@ -153,7 +154,8 @@ def _times_behind(unread: Sequence[Unread], log: OutageLog) -> list[Unread]:
 
         shard_outages = (outage for outage in log.outages if outage.shard == period.shard)
         unexplained = period.length - covered(period.since, period.until, shard_outages)
-        if period.is_open or unexplained >= LONG * log.witness.patience:
+        is_worth_telling = unexplained >= LONG * log.witness.patience
+        if period.is_open or is_worth_telling:
             periods.append(period)
     return sorted(periods, key=lambda period: period.since)
 

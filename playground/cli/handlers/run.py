@@ -316,6 +316,7 @@ def _output_files(options: Options, names: list[str]) -> dict[str, Output]:
 
 def _run_comparison(comparison: Comparison, options: Options, outputs: dict[str, Output]) -> int:
     """Play the runs of a comparison, and report those that have finished. Returns the exit code."""
+    # A table for people may take shortcuts, such as ending a steady run early. A file for programs gets whole runs.
     is_exact = bool(options.json or options.junit)
     is_complete = comparison.run(options.prints_json, options.verbose, is_exact)
     exit_code = comparison.report(outputs, options.prints_json, options.verbose)

@@ -9,7 +9,8 @@ The `Run` of a scenario has three phases:
 3. The *result*. The checkers give their verdicts, and these are held against what the scenario expects. A scenario
    that demonstrates a weakness lists the checks that must fail, and it fails if they pass.
 
-The base class `CheckedSession` owns the session, the checkers and the meters. `Run` adds the scenario.
+The base class `CheckedSession` owns the session, the checkers and the meters. It also remembers where the steps ended:
+`_healed_at` is that instant, and `_before_settling` returns the commands up to it. `Run` adds the scenario.
 """
 
 from __future__ import annotations
@@ -122,7 +123,7 @@ class Run(CheckedSession):
         """The verdict of the settle phase, once that is over."""
 
     def _own_observers(self) -> Iterator[Observer | Watch]:
-        if not self.scenario.is_lean:
+        if not self.scenario.is_lean:  # A lean run is one of many in a comparison, and needs no digest.
             yield self._digest.observe
         yield from self._statistics.watches()
         for tally in self._tallies:
@@ -237,7 +238,7 @@ class Run(CheckedSession):
             yield from self._wait_until(at)
             self._script.advance()
             yield self._now
-        self._script.miss()
+        self._script.miss()  # A `when` that still waits for its point has failed.
 
         yield from self.settle()
         self.reconsider(self.scenario.lines)

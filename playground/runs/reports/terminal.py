@@ -9,6 +9,9 @@
     summary    counts of faults and requests
     closing    what to try next, the digest, and the command that repeats the run
 
+Two parts of a result are optional. Its `overview` has the figures of the services side by side, and its `account` the
+scenario's description and steps. A run of users' programs or of real clients usually has neither, and so no timeline.
+
 Scripts rely on the first line, on the digest and on the `repeat:` line. This file decides the order, the colours and
 the line breaks. The wording comes from `sentences`, `headline` and `layout`.
 """
@@ -283,6 +286,7 @@ class _ReportPrinter:
     def print_failure_trace(self, trace: Sequence[str]) -> None:
         """Print the events that led to a failure. A long event continues below its sentence, so the times stand out."""
         for event in trace:
+            # An event has its time in a column of its own, followed by two spaces. The heading has no time.
             has_time = event[TIME_WIDTH : TIME_WIDTH + 2].isspace()
             hang = TIME_WIDTH + HANG if has_time else HANG
             lines = wrapped(event, self._width, hang) if self._wraps_prose else [event]

@@ -46,15 +46,17 @@ from playground.status.patience import PATIENCE, SILENCE
 from playground.status.words import lasting, listed
 
 MOST_STEPS = 8
-"""The most steps with faults that a brief report of a run under load shows in full."""
+"""The most steps with faults that a brief report of a run under load shows, and the most faults in a heading."""
 WORST_STEPS = 5
 """How many steps it shows of a run that has more."""
 MOST_PERIODS = 4
-"""The most sentences on the outages of one service in one step. Further outages are summed up."""
+"""The most sentences in one step on the outages of a service, or on the cluster's own events. The rest is summed up."""
 MOST_NAMED = 3
 """How many faults a heading names, where it has too many to name all."""
 MOST_ASIDES = 40
-"""The most asides in a brief report. Of more, only the first and the last ones are shown."""
+"""The most asides in a brief report. Of more, only the first and the last ones are shown.
+
+A run without load has a line or two for each step, so this is also its limit in place of `MOST_STEPS`."""
 
 
 class Entry(NamedTuple):
@@ -337,7 +339,8 @@ class _StepWriter:
 
         last_cause_above: list[Cause] = []
         if major_periods and not major_periods[-1].is_earlier:
-            last_cause_above = _main_causes(major_periods[-1:])[-1:]
+            causes_of_last_period = _main_causes([major_periods[-1]])
+            last_cause_above = causes_of_last_period[-1:]
         for stoppage in reaction.stoppages:
             yield _capitalised(stoppage_words(stoppage, run_figures, last_cause_above))
 

@@ -19,9 +19,7 @@ from playground.io.tables import Table, merged
 from playground.runs.chaos.fitting import TIMES, for_production
 from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos
 from playground.runs.chaos.subject import kinds_for, survived_kinds
-from playground.runs.scenarios.chaos_script import (
-    without_comments,
-)
+from playground.runs.scenarios.chaos_script import without_comments
 from playground.runs.steps.line import Line
 from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import introduced

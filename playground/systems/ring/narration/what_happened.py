@@ -8,13 +8,20 @@ the `RingState` with what it has already reported, and says what is new. Each `_
 - *hints*: the writes that a node keeps for a replica that did not answer, and hands over later;
 - network partitions (*splits*), whose sides take each other for dead;
 - deleted values that come back, because a node has dropped their *tombstone*.
+
+A node that goes missing passes through three lists. It is `_suspected` from the first probe that it fails, and `_dead`
+once that has been reported. If others keep hints for it, it is also `_hinted`. It leaves the lists when it is back and
+has its hints. A partition is reported as a whole instead, from `_report_split` to `_report_reunion`.
+
+The plan of the current change of members is kept in `timeline.memory`, where the picture of the ring finds it too.
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable
 from itertools import chain
-from typing import Any, ClassVar
+from typing import ClassVar
 
 from algorithms.machine import Record, TimerFired, counted
 from algorithms.ring import rules
@@ -37,7 +44,8 @@ from nodes.observation import Turn
 from playground.io.escaping import visible
 from playground.status.response import Response
 from playground.status.story import Narrator, cites
-from playground.status.values import Health, LineKind, Status
+from playground.status.timeline import Timeline
+from playground.status.values import Health, Line, LineKind, Status
 from playground.status.words import listed, they
 from playground.systems.ring.lookup import alive
 from playground.systems.ring.movement import Change, copies_of, divisor
@@ -60,8 +68,8 @@ class RingNarrator(Narrator):
     episodes: ClassVar = dict.fromkeys((Accept, Accepted), "rebalance")
     details = (Accept, Accepted, RingIs, Compare, Differ, FetchKeys, KeysFetched)
 
-    def __init__(self, *given: Any) -> None:
-        super().__init__(*given)
+    def __init__(self, timeline: Timeline, tell: Callable[[Line], None]) -> None:
+        super().__init__(timeline, tell)
         state = RingState(self.timeline)
         self._ring = state.ring
         """The newest ring that has been reported."""
@@ -71,7 +79,7 @@ class RingNarrator(Narrator):
 
         # Membership
         self._is_replanned = False
-        """Whether the latest change got a new goal on its way. Copies for the old goal are in no count."""
+        """Whether the latest change was replaced by another before it ended. Then not all its copies are counted."""
         self._eviction: Countdown | HeldBack | None = None
         self._disputed: set[str] = set()
         """The nodes that are members according to their own ring, but not according to the newest."""
@@ -204,7 +212,8 @@ class RingNarrator(Narrator):
         moved, _ = state.copies
         moved_by_modulo = plan.movement.by_modulo
         self._is_replanned |= plan.after != ring.members
-        if self._is_replanned or moved < plan.movement.moved:  # The last plan's figures are not what happened.
+        if self._is_replanned or moved < plan.movement.moved:
+            # The plan's figures do not describe what has happened, so neither the picture nor this line may use them.
             self.timeline.memory = None
             moved_by_modulo = 0
 
@@ -274,6 +283,7 @@ class RingNarrator(Narrator):
             if name in self._suspected or name in self._dead:
                 continue
             if self._hinted and name not in state.missing:
+                # While hints are outstanding, the suspicion of a running node belongs to the absence already reported.
                 continue
 
             # A suspicion that the watcher has only heard of gets no line, nor does one from an outdated probe.
@@ -338,7 +348,8 @@ class RingNarrator(Narrator):
         if self._is_estranged or not state.is_estranged:
             return
         self._is_estranged = True
-        if have_sides_changed:  # A kill can leave only nodes that had made up their minds. That is no news.
+        if have_sides_changed:
+            # A kill may have removed the last node that still trusted the other side. Nobody has learned anything new.
             return
 
         everyone = list(chain.from_iterable(state.sides))
@@ -353,7 +364,8 @@ class RingNarrator(Narrator):
         surviving_sides = [side for side in self._sides if not set(side).isdisjoint(running)]
         if len(surviving_sides) > 1:
             is_doubted = any(name in state.suspected or name in state.dead for name in running)
-            if state.owed or is_doubted or self.servers.cuts(running):  # A bridge carries gossip, but no hints.
+            # Gossip can go round a cut link through a third node, but hints cannot. So every link must be back.
+            if state.owed or is_doubted or self.servers.cuts(running):
                 return
             if self._is_estranged or self._has_delivered:
                 self.say(self._reunion_sentence(state, running), running, is_outcome=True)
@@ -380,14 +392,17 @@ class RingNarrator(Narrator):
         undeliverable = state.hints - state.owed
         stuck = []
         for holder, target in undeliverable:
-            if target in members and not self.servers.full((holder,)):
+            has_full_disk = bool(self.servers.full((holder,)))
+            if target in members and not has_full_disk:
                 stuck.append((holder, target))
 
         grown = [pair for pair in stuck if state.hints[pair] > self._known_hints[pair]]
         if grown and not self._hinted:
-            first = state.holders(grown)[0]  # It may be a stand-in or a coordinator, and speaks for no other.
+            # The line names only this holder's own targets, because other holders may miss other nodes.
+            first = state.holders(grown)[0]
             targets = state.targets((holder, target) for holder, target in stuck if holder == first)
-            text = f"{self.servers.gap(first, *targets)}, and keeps unconfirmed writes as hints."
+            cannot_reach = self.servers.gap(first, *targets)
+            text = f"{cannot_reach}, and keeps unconfirmed writes as hints."
             self.say(text, (first, *targets), Health.DEGRADED)
             self._has_delivered = False
 
