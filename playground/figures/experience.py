@@ -322,9 +322,10 @@ class Measurement:
 
         # The meter sees stale reads only on keys with plain writes, so finding none proves nothing by itself.
         is_in_doubt = any(check.name == LINEARIZABLE and not check.holds for check in checks)
-        if is_in_doubt and not self.meter.stale_reads:
+        stale_reads: int = self.meter.stale_reads
+        if is_in_doubt and not stale_reads:
             return None
-        return self.meter.stale_reads
+        return stale_reads
 
 
 def with_misread(figures: ServiceFigures, misread: Sequence[Misread]) -> ServiceFigures:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 
 from playground.teaching.lessons.lesson import ENGLISH
 from playground.teaching.lessons.onward import GO_DEEPER, HUNT, Offer
-from playground.teaching.lessons.sheet import Passage, in_english
+from playground.teaching.lessons.sheet import Passage, Tone, in_english
 from tui.live.lesson import Taught
 from tui.views.lesson import LessonView
 
@@ -36,7 +36,7 @@ class Ending:
         """Yield the text below the lesson's last slide."""
         words = self._player.say
         for place, (phrase, cover) in enumerate(self.offers):
-            tone = "ask" if place == 0 else "muted"
+            tone: Tone = "ask" if place == 0 else "muted"
             title = Passage(tone, cover.title, words(phrase))
             is_translated = self._sitting.course.language_of(cover.name) != ENGLISH
             if is_translated:
