@@ -1,5 +1,7 @@
 """What plug-ins and tests wrote with the released names of attributes, fields and methods still works."""
 
+import dis
+import inspect
 import pickle
 from importlib import import_module
 
@@ -15,11 +17,18 @@ from playground.session.planted_bugs.mutation import Collection
 from playground.systems.replicated.faults import LogFaults
 
 
+def attributes_assigned_by(kind):
+    assigned = set()
+    for _, method in inspect.getmembers(kind, inspect.isfunction):
+        assigned |= {step.argval for step in dis.get_instructions(method) if step.opname == "STORE_ATTR"}
+    return assigned
+
+
 @pytest.mark.parametrize("place", MEMBERS)
 def test_each_old_name_reads_a_member_that_the_class_has(place):
     module, _, name = place.partition(":")
     kind = getattr(import_module(module), name)
-    assigned = getattr(getattr(kind.__init__, "__code__", None), "co_names", ())
+    assigned = attributes_assigned_by(kind)
     for old, new in new_names(MEMBERS[place]).items():
         assert hasattr(kind, new) or new in assigned
         assert getattr(kind, old).fget(type("Stub", (), {new: 7})()) == 7
