@@ -78,8 +78,8 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
         ("kill n3", 2_500), "lemmas: does not fence n3",
     ),
     "an answer before the decision is committed": (
-        "controller.active:_propose", "    active.deciding, active.answers = draft.offset, answers",
-        "    active.deciding = draft.offset\n    for each in answers:\n        state.send(*each)",
+        "controller.active:_propose", "    active.answers = answers",
+        "    for each in answers:\n        state.send(*each)",
         (), "lemmas: that registration is not committed",
     ),
     "a controller is active too early": (
