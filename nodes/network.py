@@ -305,12 +305,12 @@ class Link:
 
     @property
     def longest_delay(self) -> int:
-        """About the longest that any packet takes, without the time in a queue (us)."""
-        longest = self._floor + self._span + LONG_TAIL * self._mean + self.extra
-        if self.reorder:
-            longest += self.window
-        for link in self.kinds.values():
-            longest += link.longest_delay
+        """About the longest that a packet can hold up later ones, without the time in a queue (us)."""
+        longest = 0
+        for link in (self, *self.kinds.values()):
+            longest += link._floor + link._span + LONG_TAIL * link._mean + link.extra
+            if link.reorder and self.tcp:  # Without TCP, later packets overtake a reordered one.
+                longest += link.window
         return longest
 
     def shortest_delay(self, message: Record) -> int:

@@ -92,7 +92,8 @@ def _replan_packets(
     world: Environment, link: Link, departures: Sequence[Mapping[int, Sequence[_Departure]]], is_hurried: bool
 ) -> None:
     planned = world.agenda.take_planned(partial(is_between, link.source, link.target))
-    # A packet that is due after the end of its lane was singled out, as by `reorder`, and holds up no other.
+    # A packet that is due after the end of its lane was singled out, as by `reorder`, and holds up no other. It stays
+    # late: that is how a script delivers an old message to a cluster that has moved on.
     in_order = [link.is_in_order(packet, at) for at, packet in planned]
     link.forget_order()
     for (at, packet), keeps_order in zip(planned, in_order, strict=True):
@@ -103,7 +104,7 @@ def _replan_packets(
             if past:
                 leaves = max(leaves, past[-1].actual)
                 arrives += past[-1].actual - past[-1].planned
-        if is_hurried:
+        if is_hurried and keeps_order:
             arrives = min(arrives, leaves + link.shortest_delay(packet.message))
         arrives = max(arrives, leaves)
         if keeps_order:

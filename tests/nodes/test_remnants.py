@@ -65,7 +65,6 @@ def sending(fault, count=3, **options):
         (OfKind("Word", ONE_A_SECOND), Heal()),
         (Slow("n1", "n2", LONG), Slow("n1", "n2", 0)),
         (Slow("n1", "n2", LONG), Calm()),
-        (OfKind("Word", Slow("n1", "n2", LONG)), Heal()),
         (Delay("n1", "n2", Constant(LONG)), Delay("n1", "n2", None)),
         (SlowNode("n1", LONG), SlowNode("n1", None)),
         (SlowNode("n1", LONG), Calm()),
@@ -81,11 +80,33 @@ def test_waiting_packets_arrive_within_one_latency_of_the_end_and_before_new_one
     assert [number for _, number in taken] == [0, 1, 2, 3]
 
 
-def test_reordered_packets_do_not_outlast_a_long_window():
-    world, taken = sending(Reorder("n1", "n2", 1.0, 1_000 * SECOND))
+OUT_OF_LINE = [Reorder("n1", "n2", 1.0, 1_000 * SECOND), OfKind("Word", Slow("n1", "n2", LONG))]
+
+
+@pytest.mark.parametrize("fault", OUT_OF_LINE, ids=str)
+def test_packets_that_were_singled_out_stay_as_late_as_they_were_and_hold_up_no_other(fault):
+    undisturbed, planned = sending(fault)
+    undisturbed.run_until(1_001 * SECOND)
+
+    world, taken = sending(fault)
     world.inject(Heal())
+    tell(world, "n1", "send", 3)
+    world.run_until(1_001 * SECOND)
+    assert taken == [(501 * MS, 3), *planned]
+
+
+@pytest.mark.parametrize("fault", OUT_OF_LINE, ids=str)
+def test_over_tcp_such_packets_would_hold_up_the_others_and_so_arrive_at_the_end_of_their_fault(fault):
+    world = toys()
+    world.network.link("n1", "n2").tcp = True
+    taken = arrivals(world)
+    world.inject(fault)
+    tell(world, "n1", "send", 0)
+    world.run_until(500 * MS)
+    world.inject(Heal())
+    tell(world, "n1", "send", 1)
     world.run_until(501 * MS)
-    assert sorted(number for _, number in taken) == [0, 1, 2]
+    assert [number for _, number in taken] == [0, 1]
 
 
 @pytest.mark.parametrize(
