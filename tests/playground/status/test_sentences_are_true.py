@@ -333,7 +333,7 @@ PLANTED = {
         RingState, "copies", property(_all_have_arrived), joined, "All <#>",
     ),
     "hash mod n joins a ring": (
-        what_happened, "_change", lambda *_: "n6 joins the ring", lambda: joined(placement="modulo"),
+        what_happened, "_describe_change", lambda *_, **__: "n6 joins the ring", lambda: joined(placement="modulo"),
         "copies of keys",
     ),
     "one side declares the others dead": (Servers, "sides", _one_side, lambda: split("ring"), "declared dead"),
