@@ -17,10 +17,16 @@ from typing import final
 from msgspec.structs import astuple
 
 from algorithms.machine import Record, type_name
+from algorithms.units import SECOND
 from nodes.random_streams import BatchedStream, RandomStream
 
 PLACES = 1 << 20
 """The number of places among which the items of one instant are shuffled."""
+LONG_DELAY = 2 * SECOND
+"""A delay of up to this length runs out after its fault has ended. A longer one is cut short.
+
+Cutting all delays short would change the digest of nearly every script that has a slow link or disk.
+"""
 
 
 @final
@@ -235,6 +241,11 @@ class Agenda:
 
 def _order(entry: Entry) -> tuple[int, int]:
     return entry[0], entry[1]
+
+
+def is_cut_short(old_delay: int, new_delay: int) -> bool:
+    """Whether work that is under way must be planned again, now that a delay has changed (us)."""
+    return old_delay > max(new_delay, LONG_DELAY)
 
 
 def is_of_kind(message: Record, kind: str) -> bool:

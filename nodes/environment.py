@@ -42,7 +42,7 @@ from algorithms.machine import (
     Unknown,
 )
 from algorithms.without_tcp import Listens
-from nodes.agenda import Agenda, Arrival, Exit, Item, Question, Synced, TimerDue, is_between
+from nodes.agenda import Agenda, Arrival, Exit, Item, Question, Synced, TimerDue, is_between, is_cut_short
 from nodes.disk import File
 from nodes.draws import Draws
 from nodes.faults import DiskFault, Fault, Latency, PostponeTimer, TimerFault, WipeDisk
@@ -51,7 +51,6 @@ from nodes.network import Link, Network
 from nodes.node import CLIENT_WENT_DOWN, LOST_POWER, Fence, Node, Timer
 from nodes.observation import Audience, Crashed, Lost, Observation, Observer, Watch
 from nodes.random_streams import BatchedStream, RandomStream
-from nodes.remnants import is_cut_short
 
 if TYPE_CHECKING:
     from nodes.tcp.transport import Transport

@@ -12,19 +12,12 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
-from algorithms.units import SECOND
-from nodes.agenda import Ready, is_between
+from nodes.agenda import LONG_DELAY, Ready, is_between, is_cut_short
 from nodes.network import Link, Queued
 
 if TYPE_CHECKING:
     from nodes.environment import Environment
     from nodes.node import Node
-
-LONG_DELAY = 2 * SECOND
-"""A delay of up to this length runs out after its fault has ended. A longer one is cut short.
-
-Cutting all delays short would change the digest of nearly every script that has a slow link or disk.
-"""
 
 
 class LinkBefore(NamedTuple):
@@ -45,11 +38,6 @@ class _Departure(NamedTuple):
 
     planned: int
     actual: int
-
-
-def is_cut_short(old_delay: int, new_delay: int) -> bool:
-    """Whether work that is under way must be planned again, now that a delay has changed (us)."""
-    return old_delay > max(new_delay, LONG_DELAY)
 
 
 def replan_link(world: Environment, link: Link, before: LinkBefore) -> None:

@@ -34,7 +34,20 @@ from algorithms.machine import (
     TimerFired,
     WallClock,
 )
-from nodes.agenda import Arrival, Entry, Exit, Item, Launched, Question, Ready, SocketItem, Synced, TimerDue, Wake
+from nodes.agenda import (
+    Arrival,
+    Entry,
+    Exit,
+    Item,
+    Launched,
+    Question,
+    Ready,
+    SocketItem,
+    Synced,
+    TimerDue,
+    Wake,
+    is_cut_short,
+)
 from nodes.disk import Disk
 from nodes.faults import (
     GRACE,
@@ -67,7 +80,7 @@ from nodes.node import KILLED, LOST_POWER, SHUT_DOWN, Factory, Node, Timer
 from nodes.observation import Booted, Crashed, Injected, Turn
 from nodes.points import is_reached, is_synced
 from nodes.random_streams import RandomStream
-from nodes.remnants import is_cut_short, shorten_timer, shorten_turn
+from nodes.remnants import shorten_timer, shorten_turn
 from nodes.traffic import Traffic
 
 LAST_ITEMS = 12

@@ -103,7 +103,7 @@ OLD_BEHAVIOUR = [
     ),
     (
         "wiped-founder-starts-a-second-cluster",
-        ("algorithms.raft.election:may_campaign", "if votes and", "if False and"),
+        ("algorithms.raft.election:may_campaign", "state.log.last_index >= state.joins_at", "True"),
         "election-safety",
         "n1 is elected in term 1",
     ),
