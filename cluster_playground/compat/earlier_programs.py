@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
+import ast
+import os
+import re
+
 from nodes.world import World
 from playground.checks.verdict import CheckResult
 from playground.extras.own_code import failed_run as today
 from playground.extras.own_code.programs.transcript import Printed
+from playground.io.errors import BadInput
+from playground.io.input_file import read_text
 from playground.io.keywords import old_keywords
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
@@ -44,3 +50,25 @@ class ProgramShrinker:
     def shrink(self) -> today.FailedRun:
         self.best = today.shrunk(self.best, self._least_time, self._seconds)
         return self.best
+
+
+def has_only_tests(path: str) -> bool:
+    """Whether a Python file has tests for pytest, no server's class, and nothing to do when it runs as a program."""
+    if not (re.fullmatch(r"test_.*\.py|.*_test\.py", os.path.basename(path)) and os.path.isfile(path)):
+        return False
+    try:
+        module = ast.parse(read_text(path))
+    except (BadInput, SyntaxError, ValueError, RecursionError, MemoryError):
+        return False
+    has_test = False
+    for statement in module.body:
+        match statement:
+            case ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
+                has_test = has_test or name.startswith("test")
+            case ast.ClassDef(name=name) if name.startswith("Test"):
+                has_test = True
+            case ast.Import() | ast.ImportFrom() | ast.Assign() | ast.AnnAssign() | ast.Expr(value=ast.Constant()):
+                pass
+            case _:
+                return False
+    return has_test
