@@ -1,5 +1,6 @@
 """The report of a cluster that has not settled fits the screen, and names no node and no time without a part in it."""
 
+import re
 from functools import cache
 from io import StringIO
 
@@ -37,7 +38,7 @@ def test_a_fault_of_the_links_to_everyone_does_not_list_idle_clients():
     flowing = " ".join(report_of(LIMITED).split())
     assert "Traffic from n1 to all other nodes is limited" in flowing
     assert "[limit n1 -> * off]" in flowing
-    assert "c7" not in flowing
+    assert not re.search(r"\bc7\b", flowing)  # As a word, because the digest may have these letters too.
 
 
 @pytest.mark.slow
