@@ -64,7 +64,7 @@ BUGS = [
     ("without asking the voter", "raft", "", "", f"{RAFT}.election:_request_votes",
      "in members(configuration)", "in members(configuration)[:2]"),
     ("does not campaign", "raft", "", "", f"{RAFT}.election:may_campaign",
-     "return votes", 'return votes and state.name != "n1"'),
+     "state.joins_at", 'state.joins_at and state.name != "n1"'),
     ("without its own vote", "raft", "", "", f"{RAFT}.election:campaign", "state.voted_for = state.name", "pass"),
     ("but keeps its own term", "raft", "check_quorum = false",
      f"{DEPOSE}\nheal\ncut all -> n1 of AppendEntries\nwait 100ms", f"{RAFT}.commitment:_from_another_term",
