@@ -238,6 +238,10 @@ class Agenda:
                 self.heap[place] = min(at, latest), ticket, item
         heapify(self.heap)
 
+    def hurry_syncs(self, node: str, latest: int) -> None:
+        """The released spelling of `hurry(Synced, node, latest)`."""
+        self.hurry(Synced, node, latest)
+
 
 def _order(entry: Entry) -> tuple[int, int]:
     return entry[0], entry[1]

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from nodes.agenda import Agenda, Arrival, Wake, is_between
+from nodes.agenda import Agenda, Arrival, Synced, Wake, is_between
 
 
 def order(agenda: Agenda) -> list[tuple[int, int]]:
@@ -64,3 +64,11 @@ def test_packets_of_one_link_are_removed_in_order() -> None:
     taken = agenda.take_arrivals(partial(is_between, "a", "b"))
     assert [packet.message for packet in taken] == [Wake(3), Wake(5), Wake(9)]
     assert [(at, packet.source) for at, packet in agenda.arrivals()] == [(3, "b"), (5, "b"), (9, "b")]
+
+
+def test_hurried_syncs_are_only_those_of_the_named_node() -> None:
+    agenda = Agenda()
+    agenda.push(900, Synced("n1", "raft", 1, 1))
+    agenda.push(800, Synced("n2", "raft", 1, 1))
+    agenda.hurry_syncs("n1", 100)
+    assert [(at, item.node) for at, _, item in sorted(agenda.heap)] == [(100, "n1"), (800, "n2")]

@@ -13,6 +13,13 @@ def test_a_new_clock_shows_true_time() -> None:
     assert Clock().read(12_345) == 12_345
 
 
+def test_a_mended_clock_runs_at_the_true_rate_and_keeps_its_offset() -> None:
+    clock = Clock()
+    clock.drift(0, 500_000)
+    clock.mend(1_000)
+    assert clock.read(3_000) == 3_500
+
+
 def test_a_skewed_clock_is_off_by_its_offset() -> None:
     clock = Clock()
     clock.skew(1_000, -300)
