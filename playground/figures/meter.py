@@ -375,6 +375,17 @@ class ServiceMeter:
         recent = self.outages.all(now, now - SILENCE)
         return present_outage(recent, len(self.outages.sent))
 
+    def shards_down(self, now: int) -> frozenset[str]:
+        """Return the shards whose outages go on, by the rule of a report's timeline."""
+        # Imported late, so that the screen starts without these modules.
+        from playground.figures.explain.periods import lasting_shards
+
+        if not any(
+            interval.is_open for intervals in self.outages.measured(now, now - SILENCE) for interval in intervals
+        ):
+            return frozenset()
+        return lasting_shards(self.final_log(now))
+
     def log(self, now: int, since: int = 0) -> OutageLog:
         """Return the outages of the service and of single clients that last beyond the instant `since`."""
         outages, unasked = self.outages.measured(now, since)

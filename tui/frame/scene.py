@@ -93,6 +93,8 @@ class Scene:
     """Whether the picture shows only what its outcome needs, without legends, a key's walk and internal terms."""
     stale_read: StaleRead | None = None
     """One of the episode's stale reads, if the service's watcher knows its values."""
+    down: frozenset[str] = frozenset()
+    """The shards that the meter counts as down now. The servers' state alone misses those that are only too slow."""
 
     @property
     def world(self) -> World:
@@ -188,7 +190,7 @@ class Scene:
         nodes = (self.moment.servers, [(node.up, node.paused) for node in world.nodes.values()], self.topology)
         news = _without_times(self.sentence)  # A table must not contradict the sentence below it.
         aim = (self.selected, self.chosen, self.everything, self.moment.aim.hidden, self.is_calm)
-        wanted = (nodes, news, self.before, aim, self.followed, self.time.is_still)
+        wanted = (nodes, news, self.down, self.before, aim, self.followed, self.time.is_still)
         is_due = max(self.time.seconds - memory.taken_at, self.time.step) >= FRESH
         moment = world.turns, world.now, len(self.session.interventions)  # A wiped disk takes no turn.
         if wanted != memory.taken_for or (is_due and memory.taken_of != moment):

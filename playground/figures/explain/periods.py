@@ -34,6 +34,13 @@ def periods_in(log: OutageLog, since: int, until: int) -> list[Period]:
     return found
 
 
+def lasting_shards(log: OutageLog) -> frozenset[str]:
+    """The shards of the periods that last at the end of the log, without those that only one client misses."""
+    asked = (each for each in log.outages if _lasts(each, log, log.clients))
+    unasked = (each for each in log.unasked if _lasts(each, log, ()))
+    return frozenset(each.shard for each in (*asked, *unasked) if not each.is_presumed)
+
+
 def _periods(
     intervals: Sequence[Interval], log: OutageLog, since: int, until: int, clients: Collection[str]
 ) -> Iterator[Period]:

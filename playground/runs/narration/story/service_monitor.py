@@ -230,6 +230,10 @@ class ServiceMonitor:
             status = _with_outage(status, outage, self.meter.shard_noun)
         return status
 
+    def shards_down(self) -> frozenset[str]:
+        """The shards that the meter counts as down now; `WHOLE` if a service without shards is down."""
+        return self.meter.shards_down(self._world.now)
+
     def open_account(self, at: int) -> None:
         """An episode begins."""
         self.account = Account(self.meter, self.harm, at, self.narrator.note_standing(self.state()))
