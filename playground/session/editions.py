@@ -21,7 +21,8 @@ SECOND = 2
 """The edition of release 0.3.0."""
 THIRD = 3
 """The edition of release 0.4.0."""
-LATEST = 4
+FOURTH = 4
+LATEST = FOURTH
 """What real clients get."""
 
 LATEST_RUNTIME = 3
@@ -73,6 +74,18 @@ class ProductionRules(NamedTuple):
     """Kafka's consumer delivers fetches as they arrived. Without it, a slow one starves its last partitions."""
     repeats_unproposed: bool = False
     """etcd's client repeats a write that a member has given up without ever having a leader for it."""
+    changes_voters: bool = False
+    """`add node` and `remove node` are etcd's `member add` and `member remove`. Without it, only `members` is."""
+    checks_reconfiguration: bool = False
+    """etcd refuses a change of members that endangers its quorum, and a second learner."""
+    keeps_replicas: bool = False
+    """Cassandra refuses to decommission a node if fewer nodes than replicas would remain."""
+    skips_dead_receivers: bool = False
+    """Cassandra's `removenode` streams nothing to a node that is down. Without it, the removal waits for that node."""
+    allocates_tokens: bool = False
+    """Cassandra chooses a node's tokens so that the load is even. Without it, they are random."""
+    stripes_replicas: bool = False
+    """Kafka takes the racks in turn when it places replicas, so a rack's lone broker leads more partitions."""
 
 
 _OF_0_8 = ProductionRules(release="0.8.0")
@@ -94,7 +107,16 @@ _OF_1_1 = _OF_1_0._replace(
     queues_fetches=True,
     repeats_unproposed=True,
 )
-PRODUCTION = {1: _OF_0_8, 2: _OF_0_9, 3: _OF_1_0, 4: _OF_1_1}
+_OF_1_2 = _OF_1_1._replace(
+    release="1.2.0",
+    changes_voters=True,
+    checks_reconfiguration=True,
+    keeps_replicas=True,
+    skips_dead_receivers=True,
+    allocates_tokens=True,
+    stripes_replicas=True,
+)
+PRODUCTION = {1: _OF_0_8, 2: _OF_0_9, 3: _OF_1_0, 4: _OF_1_1, 5: _OF_1_2}
 LATEST_PRODUCTION = max(PRODUCTION)
 """What `use production` gives."""
 

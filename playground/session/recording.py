@@ -37,11 +37,11 @@ from playground.session.workload import WorkloadSpec
 from playground.session.zones import zone_edition_in
 
 FORMAT = "cluster-playground recording"
-VERSION = 9
+VERSION = 10
 """Incremented whenever an older playground would misread the file, and written only for runs that need it. The files of
 f575810 have neither format nor version. Version 2 adds named draws, version 3 a planted bug, version 4 gateways
 of a later edition than the first, version 5 zones, version 6 their first edition and the cluster `production`,
-version 7 its second edition and a start time, version 8 its third edition, and version 9 its fourth."""
+version 7 its second edition and a start time, and versions 8, 9 and 10 its third, fourth and fifth edition."""
 
 
 class Name(Record, frozen=True):
@@ -143,6 +143,8 @@ def save(recording: Recording, origin: Origin | None = None) -> bytes:
 def _version(recording: Recording) -> int:
     """The oldest version of the format that can hold this run."""
     spec = recording.spec
+    if spec.production_edition > editions.FOURTH:
+        return 10
     if spec.production_edition > editions.THIRD:
         return 9
     if spec.production_edition > editions.SECOND:

@@ -125,6 +125,13 @@ CORRECTIONS = (
         "the order in which production's consumers read; production_edition=3 gives the run of 1.0.0",
         production_edition=4,
     ),
+    # A removed leader of etcd went on leading, and Cassandra's fullest node held 128% of the mean, against 102%.
+    Correction(
+        "1.2.0",
+        ("raft", "ring", "broker"),
+        "production's changes of members and placement of data; production_edition=4 gives the run of 1.1.0",
+        production_edition=5,
+    ),
 )
 
 

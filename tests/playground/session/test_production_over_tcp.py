@@ -59,7 +59,7 @@ def test_the_end_of_a_connection_is_caused_by_the_kill():
     assert {each.cause.command for each in received if type(each.turn.event.message) is Disconnected} == {"kill n2"}
 
 
-@pytest.mark.parametrize(("edition", "version"), [(1, 6), (2, 7), (3, 8), (4, 9)])
+@pytest.mark.parametrize(("edition", "version"), [(1, 6), (2, 7), (3, 8), (4, 9), (5, 10)])
 def test_a_recording_keeps_its_edition(edition, version):
     spec = etcd(f"production_edition={edition}")
     content = recording.save(played(spec).recording())
