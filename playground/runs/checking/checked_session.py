@@ -25,7 +25,7 @@ from playground.figures.recovery import RecoveryWork
 from playground.io.deadline import check_time
 from playground.runs.checking.checked_service import checked_service
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
-from playground.runs.commands.fault_spans import FaultSpan, fault_spans, testing_times, with_events
+from playground.runs.commands.fault_spans import FaultSpan, fault_spans, repair_spans, testing_times, with_events
 from playground.runs.commands.given_commands import Given, given_commands
 from playground.runs.commands.halts import Halts
 from playground.session.language.validity import checks_of
@@ -218,6 +218,10 @@ class CheckedSession:
     def fault_spans(self) -> tuple[FaultSpan, ...]:
         """When each fault was in force up to the final healing, and when nodes had crashed or been removed."""
         return with_events(self._spans_of_commands(), self._halts, self.recovery, self._healed_at)
+
+    def repair_spans(self) -> tuple[FaultSpan, ...]:
+        """The repairs before the final healing."""
+        return repair_spans(self._before_settling(), self._first_nodes, self._halts)
 
     def given_commands(self) -> list[Given]:
         """The faults, repairs and requests up to the final healing, without the commands that they have implied."""

@@ -7,13 +7,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from nodes.faults import Limit
+from nodes.faults import Fault, Limit
+from nodes.touches import Target
 from playground.figures.recovery import RecoveryWork, Removal
 from playground.io.errors import BadInput
 from playground.runs.commands.given_commands import Given, given_commands
 from playground.runs.commands.given_commands import resized_service as resized_service
 from playground.runs.commands.halts import Halt
-from playground.session.language import Ask, Command, parse, write
+from playground.session.language import Ask, Command, faults_of, parse, write
 from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.values import Choice, OnLinks, OnNodes, OnPoint, Partition, Some, names_in
@@ -43,6 +44,11 @@ class FaultSpan(Record, frozen=True):
     """False for what has happened by itself. `command` then says what, as in "n2 crashed"."""
     targets: tuple[str, ...] = ()
     """The nodes that the command names. A `*` stands for none of them."""
+    services: tuple[str, ...] = ()
+    """The only services that the command can affect; empty if it can affect all."""
+
+    def touches(self, service: str) -> bool:
+        return not self.services or service in self.services
 
 
 def removal_spans(service: str, removals: Sequence[Removal], end: int) -> Iterator[FaultSpan]:
@@ -82,6 +88,18 @@ def fault_spans(
     return tuple(span_of(given, end) for given in given_commands(commands, nodes, halts) if has_span(given))
 
 
+def repair_spans(
+    commands: Sequence[Intervention], nodes: Sequence[str] = (), halts: Sequence[Halt] = ()
+) -> tuple[FaultSpan, ...]:
+    """A span without length for each repair, such as `heal`. The end of a `for` is not a command, and has none."""
+    repairs = []
+    for given in given_commands(commands, nodes, halts):
+        if not given.is_fault and not given.recorded.is_request:
+            at = given.recorded.at
+            repairs.append(replace(span_of(given, at), until=at))
+    return tuple(repairs)
+
+
 def has_span(given: Given) -> bool:
     """Whether the command is a fault, or a request that changes the cluster and not its data."""
     recorded = given.recorded
@@ -101,7 +119,24 @@ def span_of(fault: Given, end: int) -> FaultSpan:
     recorded = fault.recorded
     command = _with_stars(recorded, fault.nodes)
     targets = tuple(dict.fromkeys(_targets(command)))
-    return FaultSpan(_label(recorded, command), recorded.at, fault.until(end), targets=targets)
+    label = _label(recorded, command)
+    return FaultSpan(label, recorded.at, fault.until(end), targets=targets, services=_touched_services(fault))
+
+
+def _touched_services(given: Given) -> tuple[str, ...]:
+    """The services that are asked for a change, or in which a fault acts. Empty if it acts on what they all share."""
+    command = parse(given.recorded.text)
+    if isinstance(command, Ask):
+        further = [parse(recorded.text) for recorded in given.further]
+        services = [ask.service or "" for ask in (command, *further) if isinstance(ask, Ask)]
+    else:
+        services = [_service_of(fault) for fault in faults_of(command)]
+    return tuple(dict.fromkeys(services)) if all(services) else ()
+
+
+def _service_of(fault: Fault) -> str:
+    is_within_service = fault.TOUCH.target in (Target.SERVICE, Target.TIMER)
+    return getattr(fault, "service", "") if is_within_service else ""
 
 
 def _label(recorded: Intervention, command: Command) -> str:

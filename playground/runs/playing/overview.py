@@ -28,6 +28,8 @@ class Overview(Record, frozen=True):
     """Whether its only service has had too few requests to sum them up."""
     load_lines: dict[str, tuple[str, ...]] = field(default_factory=dict)
     """For each idle service without a workload: the lines of a script that give it one."""
+    repairs: tuple[FaultSpan, ...] = ()
+    """The commands that only end faults, such as `heal`."""
 
     @property
     def has_load(self) -> bool:

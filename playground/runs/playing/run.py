@@ -417,6 +417,7 @@ class Run(CheckedSession):
         without_workload = [service for service in self._services if spec.work(service.name) is None]
         unloaded = {service.name: service.kind.workloads.prerequisite for service in without_workload}
         overview = Overview(self._healed_at, self.fault_spans(), experiences, figures, unloaded, is_script)
+        overview = replace(overview, repairs=self.repair_spans())
         if not is_script:
             return overview
 

@@ -1,32 +1,33 @@
-"""Divides a run into steps, one for each fault, and sums up what each service did until the next. `timeline` words it.
+"""Sums up what each service did in each step of a run. `step_times` says when steps begin, and `timeline` words them.
 
-Standing under a step is no claim that its fault was the cause. Times are microseconds of true time.
+A step begins with a fault or a repair. A service's *reaction* to it lasts until the next step that can affect that
+service. Standing under a step is no claim that its fault was the cause. Times are microseconds of true time.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from itertools import chain
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from algorithms.units import SECOND
 from playground.figures.experience import Experience
+from playground.figures.explain.periods import periods_in
 from playground.figures.measure.intervals import joined, times_of
 from playground.figures.measure.requests import End, Request
 from playground.figures.measure.summary import kind_of
 from playground.figures.record import Period, ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
+from playground.runs.reports.moves_by_step import moves_by_boundary
+from playground.runs.reports.step_times import Boundary, boundaries_of, times_between
 from playground.status.backlog import LONG_UNREAD, Unread
+from playground.status.holdings import Move
 from playground.status.patience import LONG, PATIENCE
 from playground.status.stoppage import Stoppage
 from playground.status.timeline import Leadership
-
-SOON = SECOND
-"""While other faults are in force, what begins later than this does not count as following the end of one."""
 
 
 class Reaction(NamedTuple):
@@ -48,6 +49,14 @@ class Reaction(NamedTuple):
     """Whether an outage, a stoppage or a backlog of an earlier step goes on."""
     has_older_waits: bool = False
     """Whether a request that became slow in an earlier step still waits."""
+    is_touched: bool = True
+    """False if the step cannot affect the service. The reaction is then empty, and the one before it goes on."""
+    time: range = range(0)
+    """From the beginning of the step to the next one that can affect the service."""
+    moves: Sequence[Move] = ()
+    """The moves that the step has led to, however late."""
+    back_at: int | None = None
+    """When the outages that the step found have all ended; None if there were none, or if one outlasts its time."""
 
     @property
     def unexplained(self) -> int:
@@ -56,7 +65,7 @@ class Reaction(NamedTuple):
 
 
 class Step(NamedTuple):
-    """The `faults` that came together at the beginning of its `time`, and those that `ended` then."""
+    """The `faults` and `repairs` that came together at the beginning of its `time`, and what has `ended` then."""
 
     time: range
     faults: Sequence[FaultSpan]
@@ -66,10 +75,17 @@ class Step(NamedTuple):
     events: Sequence[FaultSpan]
     """What the cluster did to its own nodes."""
     reactions: dict[str, Reaction]
+    repairs: Sequence[FaultSpan] = ()
+    """The commands that have ended faults, wholly or in part. A timed fault ends without one."""
 
     @property
     def is_start(self) -> bool:
-        return not self.faults and not self.ended
+        return not self.faults and not self.is_repair
+
+    @property
+    def is_repair(self) -> bool:
+        """Whether faults only end with it."""
+        return not self.faults and bool(self.ended or self.repairs)
 
     @property
     def harm(self) -> tuple[bool, int, int]:
@@ -84,106 +100,44 @@ class Step(NamedTuple):
         return is_lasting, max(lengths, default=0), requests
 
 
-class _Boundary(NamedTuple):
-    """Where a step begins."""
-
-    at: int
-    faults: list[FaultSpan]
-    ended: list[FaultSpan]
-
-
 def steps_of(
-    overview: Overview, apart: Collection[FaultSpan] = (), lost_at: Mapping[str, Sequence[int]] | None = None
+    overview: Overview,
+    apart: Collection[FaultSpan] = (),
+    lost_at: Mapping[str, Sequence[int]] | None = None,
+    latest: int | None = None,
 ) -> list[Step]:
-    """The steps in order. They cover the whole run.
+    """The steps in order. They cover the whole run, unless only the `latest` ones are wanted, which costs less.
 
     The faults in `apart` join no earlier ones. `lost_at` says, by service, when each lost write was acknowledged.
     """
     commands = [span for span in overview.faults if span.is_command]
-    boundaries = [_Boundary(group[0].since, group, []) for group in _simultaneous(commands, apart)]
-    if not boundaries or boundaries[0].at > 0:
-        boundaries.insert(0, _Boundary(0, [], []))
-    _add_ends(boundaries, commands, overview)
-    starts = [each.at for each in boundaries]
-    times = list(map(range, starts, [*starts[1:], overview.until + 1]))
+    boundaries = boundaries_of(overview, apart)
+    times = times_between(boundaries, overview.until)
+    first = 0 if latest is None else max(0, len(boundaries) - latest)
+
     reactions = {}
-    for name, experience in overview.experiences.items():
-        own = _apart_from_start(experience, commands[0].since) if commands else experience
-        reactions[name] = _reactions(own, times, _windows(boundaries, times), (lost_at or {}).get(name, ()))
+    for service in overview.experiences:
+        lost = (lost_at or {}).get(service, ())
+        reactions[service] = _reactions_from(first, overview, service, boundaries, lost)
+
+    starts = [boundary.at for boundary in boundaries]
     events = [(_step_of(span, starts), span) for span in overview.faults if not span.is_command]
     steps = []
-    for number, (time, boundary) in enumerate(zip(times, boundaries, strict=True)):
-        lasting = [span for span in commands if span.since < time.start < span.until and span not in boundary.ended]
-        own_events = [span for step, span in events if step == number]
-        own_reactions = {name: by_step[number] for name, by_step in reactions.items()}
+    for number in range(first, len(boundaries)):
+        boundary = boundaries[number]
+        in_force = [span for span in commands if span.since < boundary.at < span.until]
         steps.append(
             Step(
-                time=time,
+                time=times[number],
                 faults=boundary.faults,
                 ended=boundary.ended,
-                earlier=lasting,
-                events=own_events,
-                reactions=own_reactions,
+                earlier=[span for span in in_force if span not in boundary.ended],
+                events=[span for step, span in events if step == number],
+                reactions={service: by_step[number] for service, by_step in reactions.items()},
+                repairs=boundary.repairs,
             )
         )
     return steps
-
-
-# ---------------------------------------------------------------- where steps begin
-
-
-def _simultaneous(faults: Sequence[FaultSpan], apart: Collection[FaultSpan]) -> Iterator[list[FaultSpan]]:
-    """No request can tell faults apart that follow each other faster than it becomes slow."""
-    group: list[FaultSpan] = []
-    for fault in faults:
-        if group and (fault.since - group[0].since >= PATIENCE or fault in apart):
-            yield group
-            group = []
-        group.append(fault)
-    if group:
-        yield group
-
-
-def _add_ends(boundaries: list[_Boundary], faults: Sequence[FaultSpan], overview: Overview) -> None:
-    """Add the end of each fault that something follows, which would otherwise stand under an unrelated fault."""
-    changes = sorted({overview.until, *(at for each in faults for at in (each.since, each.until))})
-    for fault in sorted(faults, key=lambda each: each.until):
-        end = fault.until
-        if not fault.since + PATIENCE <= end < overview.until - PATIENCE:
-            continue
-        until = changes[bisect_left(changes, end + PATIENCE)]
-        if any(other.since <= end < other.until for other in faults):
-            until = min(until, end + SOON)
-        place = bisect_left(boundaries, end + PATIENCE, key=lambda each: each.at)
-        latest = boundaries[place - 1]
-        is_joined = end - latest.at < PATIENCE
-        experiences = overview.experiences.values()
-        has_outage = any(_follows(period, fault, until) for own in experiences for period in own.figures.periods)
-        has_election = any(_waited_for(fault, until, own) for own in experiences)
-        if has_outage and is_joined:
-            latest.ended.append(fault)
-        elif has_outage or (has_election and not is_joined and fault not in latest.faults):
-            boundaries.insert(place, _Boundary(end, [], [fault]))
-
-
-def _follows(period: Period, ended: FaultSpan, until: int) -> bool:
-    """Whether the outage begins between the fault's end and `until`, and its cause does not point to other nodes."""
-    if not ended.until <= period.since < until - PATIENCE:
-        return False
-    missing = {each.node for phase in period.phases[:1] for each in phase.cause.missing}
-    return not missing or not missing.isdisjoint(ended.targets)
-
-
-def _waited_for(ended: FaultSpan, until: int, experience: Experience) -> bool:
-    """Whether a leader is elected between the fault's end and `until`, in an outage that its nodes had caused."""
-    if not any(ended.until <= each.since < until for each in experience.elected):
-        return False
-    periods = (each for each in experience.figures.periods if each.since < ended.until <= each.until)
-    missing = {each.node for period in periods for phase in period.phases for each in phase.cause.missing}
-    return not missing.isdisjoint(ended.targets)
-
-
-# ---------------------------------------------------------------- what belongs to each
 
 
 def _step_of(event: FaultSpan, starts: Sequence[int]) -> int:
@@ -193,7 +147,7 @@ def _step_of(event: FaultSpan, starts: Sequence[int]) -> int:
     return last - 1 if is_ended_by_last else last
 
 
-def _windows(boundaries: Sequence[_Boundary], times: Sequence[range]) -> list[range]:
+def _windows(boundaries: Sequence[Boundary], times: Sequence[range]) -> list[range]:
     """The time whose outages each step gets. Faults that are over in a moment leave theirs to one that follows."""
     windows = list(times)
     for place, boundary in enumerate(boundaries[:-1]):
@@ -204,54 +158,138 @@ def _windows(boundaries: Sequence[_Boundary], times: Sequence[range]) -> list[ra
     return windows
 
 
-def _reactions(
-    experience: Experience, times: Sequence[range], windows: Sequence[range], lost_at: Sequence[int]
-) -> list[Reaction]:
-    figures = experience.figures
-    patience = experience.patience
-    stoppages = figures.further_stoppages
-    behind = experience.times_behind()
-    held_back = [group.held_back for group in figures.groups.values() if group.held_back]
-    outages = joined(times_of(chain(experience.outages, *experience.client_outages.values())))
-    harmed = [*outages, *(range(each.since, each.until) for each in stoppages)]
-    harmed += times_of(experience.log.unasked)
-    harmed += (range(each.since, each.until) for each in (*behind, *held_back))
-    inside: list[Request] = []
-    outside: list[Request] = []
-    for request in experience.requests:
-        (inside if request.is_troubled(patience) and _meets(request, outages) else outside).append(request)
-    waits = [range(it.began + patience, it.ended - patience) for it in experience.requests if it.is_troubled(patience)]
-    without_outages = experience._replace(requests=outside)
+def _reactions_from(
+    first: int, overview: Overview, service: str, boundaries: Sequence[Boundary], lost_at: Sequence[int]
+) -> dict[int, Reaction]:
+    """Return one service's reactions by the numbers of their steps, from the step `first` on."""
+    touching = [number for number, boundary in enumerate(boundaries) if boundary.touches(service)]
+    own_boundaries = [boundaries[number] for number in touching]
 
-    def reaction_in(time: range, window: range) -> Reaction:
-        # A command follows the turns of its instant.
-        lost = [at for at in lost_at if time.start < at <= time.stop]
-        elected = [leadership for leadership in experience.elected if time.start < leadership.since <= time.stop]
-        new_stoppages = [stoppage for stoppage in stoppages if stoppage.since in time]
-        newly_behind = [unread for unread in behind if _onset(unread, times, patience) in time]
-        newly_held_back = [unread for unread in held_back if unread.since in time]
-        is_harmed_already = any(time.start + patience in harm for harm in harmed)
-        has_older_waits = any(time.start in wait for wait in waits)
+    experience = overview.experiences[service]
+    if faults := [fault for boundary in own_boundaries for fault in boundary.faults]:
+        experience = _apart_from_start(experience, faults[0].since)
+    skipped = sum(number < first for number in touching)
+    summaries = _Summaries(experience, own_boundaries, overview.until, skipped)
+    moves = moves_by_boundary(overview.figures[service].moves, own_boundaries)
+
+    reactions = {}
+    for number in range(first, len(boundaries)):
+        if number in touching:
+            place = touching.index(number)
+            reactions[number] = summaries.reaction(place, lost_at)._replace(moves=moves[place])
+        else:
+            reactions[number] = _untouched(experience, boundaries[number].at)
+    return reactions
+
+
+def _untouched(experience: Experience, at: int) -> Reaction:
+    no_outages = experience.log._replace(outages=[], unasked=[], of_clients={})
+    figures = experience._replace(requests=[], log=no_outages).summary(at, at)
+    return Reaction(figures, [], (), (), (), (), (), is_touched=False, time=range(at, at))
+
+
+class _Summaries:
+    """Divides the experience of one service among the steps that can affect it, apart from the `skipped` first ones."""
+
+    def __init__(self, experience: Experience, boundaries: Sequence[Boundary], end: int, skipped: int) -> None:
+        self._experience = experience
+        self._times = times_between(boundaries, end)
+        self._windows = _windows(boundaries, self._times)
+        self._skipped = skipped
+
+        figures = experience.figures
+        self._behind = experience.times_behind()
+        self._held_back = [group.held_back for group in figures.groups.values() if group.held_back]
+        self._outages = joined(times_of(chain(experience.outages, *experience.client_outages.values())))
+        self._harmed = [*self._outages, *times_of(experience.log.unasked)]
+        self._harmed += (range(stoppage.since, stoppage.until) for stoppage in figures.further_stoppages)
+        self._harmed += (range(unread.since, unread.until) for unread in (*self._behind, *self._held_back))
+
+        since = self._windows[skipped].start if skipped < len(boundaries) else end + 1
+        recent = [request for request in experience.requests if request.ended >= since]
+        self._troubled = [request for request in recent if request.is_troubled(experience.patience)]
+        in_outages = []
+        others = []
+        for request in recent:
+            if request.is_troubled(experience.patience) and _outage_met(request, self._outages) is not None:
+                in_outages.append(request)
+            else:
+                others.append(request)
+        without_outages = experience._replace(requests=others)
+
+        self._figures: dict[int, ServiceFigures] = {}
+        self._periods: dict[int, Sequence[Period]] = {}
+        for place in range(skipped, len(boundaries)):
+            window = self._windows[place]
+            self._figures[place] = without_outages.summary(window.start, window.stop)
+            self._periods[place] = self._figures[place].periods
+
+        self._failed: dict[int, list[Request]] = {place: [] for place in self._figures}
+        for request in in_outages:
+            has_failed = not request.is_served and request.end is not End.WAITING
+            if has_failed and (step := self._step_that_failed(request)) in self._failed:
+                self._failed[step].append(request)
+
+    def reaction(self, place: int, lost_at: Sequence[int]) -> Reaction:
+        """Return the reaction to one of the steps, without its moves."""
+        experience = self._experience
+        patience = experience.patience
+        time = self._times[place]
+        waits = (range(request.began + patience, request.ended - patience) for request in self._troubled)
         return Reaction(
-            figures=without_outages.summary(window.start, window.stop),
-            failed_in_outages=[],
-            lost=lost,
-            elected=elected,
-            stoppages=new_stoppages,
-            behind=newly_behind,
-            held_back=newly_held_back,
+            figures=self._figures[place],
+            failed_in_outages=self._failed[place],
+            # A command follows the turns of its instant.
+            lost=[at for at in lost_at if time.start < at <= time.stop],
+            elected=[leadership for leadership in experience.elected if time.start < leadership.since <= time.stop],
+            stoppages=[stoppage for stoppage in experience.figures.further_stoppages if stoppage.since in time],
+            behind=[unread for unread in self._behind if _onset(unread, self._times, patience) in time],
+            held_back=[unread for unread in self._held_back if unread.since in time],
             has_requests=time.start >= experience.forgotten_until,
-            is_harmed_already=is_harmed_already,
-            has_older_waits=has_older_waits,
+            is_harmed_already=any(time.start + patience in harm for harm in self._harmed),
+            has_older_waits=any(time.start in wait for wait in waits),
+            time=time,
+            back_at=_back_at(self._periods[place], time),
         )
 
-    reactions = [reaction_in(time, window) for time, window in zip(times, windows, strict=True)]
-    begun = [(period, each) for each in reactions for period in each.figures.periods if not period.is_earlier]
-    for request in inside:
-        if begun and not request.is_served and request.end is not End.WAITING:
-            _, reaction = max(begun, key=lambda pair: _fit(pair[0], request))
-            reaction.failed_in_outages.append(request)
-    return reactions
+    def _step_that_failed(self, request: Request) -> int | None:
+        """Return the step in which the outage began that has failed the request, or else in which it became slow.
+
+        None stands for one of the skipped steps.
+        """
+        own_step = self._step_at(min(request.ended, request.began + self._experience.patience))
+        wanted = range(self._skipped, len(self._windows))
+        if own_step < self._skipped and not self._outages_around(request, wanted):
+            return None
+
+        outage = _outage_met(request, self._outages)
+        assert outage is not None, "Only a request that has met an outage can have failed in one."
+        candidates = self._outages_around(request, range(self._step_at(outage.start), len(self._windows)))
+        if not candidates:
+            return own_step
+        _, place = max(candidates, key=lambda candidate: _fit(candidate[0], request))
+        return place
+
+    def _outages_around(self, request: Request, places: range) -> list[tuple[Period, int]]:
+        """Return the outages that began in these steps and overlap the request, each with its step."""
+        found = []
+        for place in places:
+            if place not in self._periods:
+                window = self._windows[place]
+                self._periods[place] = periods_in(self._experience.log, window.start, window.stop)
+            begun = (period for period in self._periods[place] if not period.is_earlier)
+            found += [(period, place) for period in begun if _overlap(period, request) >= 0]
+        return found
+
+    def _step_at(self, at: int) -> int:
+        return max(0, bisect_right(self._windows, at, key=lambda window: window.start) - 1)
+
+
+def _back_at(periods: Sequence[Period], time: range) -> int | None:
+    found = [period for period in periods if period.is_earlier and period.is_asked]
+    if not found or any(period.is_open or period.until not in time for period in found):
+        return None
+    return max(period.until for period in found)
 
 
 def _onset(behind: Unread, times: Sequence[range], patience: int) -> int:
@@ -262,17 +300,23 @@ def _onset(behind: Unread, times: Sequence[range], patience: int) -> int:
     return min(near, key=lambda start: abs(start - behind.since), default=next(first_fault, behind.since))
 
 
-def _meets(request: Request, outages: Sequence[range]) -> bool:
-    begun = bisect_right(outages, request.ended, key=lambda time: time.start)
-    return begun > 0 and request.began <= outages[begun - 1].stop
+def _outage_met(request: Request, outages: Sequence[range]) -> range | None:
+    """Return the first of these disjoint times that the request overlaps."""
+    place = bisect_left(outages, request.began, key=lambda time: time.stop)
+    if place < len(outages) and outages[place].start <= request.ended:
+        return outages[place]
+    return None
 
 
-def _fit(period: Period, request: Request) -> tuple[bool, bool, int]:
+def _overlap(period: Period, request: Request) -> int:
+    return min(period.until, request.ended) - max(period.since, request.began)
+
+
+def _fit(period: Period, request: Request) -> tuple[bool, int]:
     """A key by which the outage that has failed a request is the greatest."""
-    overlap = min(period.until, request.ended) - max(period.since, request.began)
     has_shard = not period.shards or any(shard in period.shards for shard in request.shards)
     has_kind = period.only in ("", kind_of(request.is_read))
-    return overlap >= 0, has_shard and has_kind and period.client in ("", request.client), overlap
+    return has_shard and has_kind and period.client in ("", request.client), _overlap(period, request)
 
 
 def _apart_from_start(experience: Experience, at: int) -> Experience:

@@ -1,6 +1,6 @@
 """Words a run like the timeline of an incident: each fault in order, and what each service did after it.
 
-`incident` divides the run into *steps*. A step lasts from one fault to the next, and has each service's *reaction*: its
+`incident` divides the run into *steps*. A step begins with a fault or a repair, and has each service's *reaction*: its
 outages, elections and failed requests. This file turns each step into an `Entry`, and `layout` prints the entries.
 
 A *period* is a group of outages that one sentence describes. A *moment* is a command or an observation of the scenario.
@@ -39,7 +39,6 @@ from playground.runs.playing.result import RunResult
 from playground.runs.playing.weaknesses import HARMS, LOST
 from playground.runs.reports.incident import Reaction, Step, steps_of
 from playground.runs.reports.moments import asides, refusal
-from playground.runs.reports.moves_by_step import moves_by_step
 from playground.session.language.validity import ADD_NODE
 from playground.status.causes import Cause, Reason
 from playground.status.patience import PATIENCE, SILENCE
@@ -199,8 +198,10 @@ def _step_entries(
     covered: set[int] = set()
     for step in steps:
         indices = list(_moment_indices(step, moments, covered))
-        covered.update(indices)
         entry = writer.entry(step, [moments[index] for index in indices])
+        if step.is_repair and not entry.lines:
+            continue  # The heading of its fault, or an aside, says all.
+        covered.update(indices)
 
         if last_add_node in indices:
             remarks = [(remark.service, f"{remark.text}. To change that: {remark.remedy}") for remark in unused]
@@ -219,7 +220,7 @@ def _moment_indices(step: Step, moments: Sequence[Moment], covered: Collection[i
     """
     unmatched_faults = list(step.faults)
     for index, moment in enumerate(moments):
-        if moment.kind is Kind.REPAIR and any(fault.until == moment.at for fault in step.ended):
+        if moment.kind is Kind.REPAIR and any(repair.since == moment.at for repair in step.repairs):
             yield index
         elif moment.span in unmatched_faults and index not in covered:
             unmatched_faults.remove(moment.span)
@@ -249,8 +250,6 @@ class _StepWriter:
     def __init__(self, overview: Overview, steps: Sequence[Step], *, verbose: bool) -> None:
         self._overview = overview
         self._verbose = verbose
-        self._moves = {service: moves_by_step(figures.moves, steps) for service, figures in overview.figures.items()}
-        """By service, then by the time of a step: the moves that are reported under that step."""
         self._dated_losses: Counter[str] = Counter()
         """By service: how many of its lost writes belong to some step."""
         for service in overview.experiences:
@@ -259,8 +258,8 @@ class _StepWriter:
         # What the entries so far have said.
         self._previous_causes: dict[str, list[Cause]] = {service: [] for service in overview.experiences}
         """By service: the causes of the outages in the previous entry."""
-        self._previous_end = 0
-        """When the step of the previous entry ended."""
+        self._previous_end = dict.fromkeys(overview.experiences, 0)
+        """By service: when its previous reaction ended."""
         self._named_timeouts: set[tuple[str, str]] = set()
         """Each service with each timeout setting that has been named for it."""
 
@@ -271,23 +270,34 @@ class _StepWriter:
         has_harm = bool(lines)
 
         for service, reaction in step.reactions.items():
-            sentences = list(self._harm_sentences(service, reaction, step.time))
+            if not reaction.is_touched:
+                continue
+            time = reaction.time
+            sentences = list(self._harm_sentences(service, reaction, time))
             if sentences:
                 has_harm = True
-            moves = self._moves[service][step.time]
-            sentences += move_sentences(self._overview.figures[service], moves, step.time, self._verbose)
+            if step.is_repair and self._overview.has_load:
+                sentences = [*self._return_sentences(service, reaction), *sentences]
+            sentences += move_sentences(self._overview.figures[service], reaction.moves, time, self._verbose)
             lines += _labelled(service, sentences)
             self._previous_causes[service] = _main_causes(reaction.figures.periods)
-        self._previous_end = step.time.stop
+            self._previous_end[service] = time.stop
 
         heading = _heading(step, run_end)
         refusals = [refusal(command) for command in commands]
         outcome = "; ".join(text for text in refusals if text)
         if has_harm:
-            heading += _still_in_force(step.earlier)
-        elif self._overview.has_load and not outcome:
+            heading += _still_in_force(_unrepaired(step))
+        elif self._overview.has_load and not outcome and not step.is_repair:
             outcome = _harmless_outcome(step)
         return Entry(instant(step.time.start), heading, lines, outcome)
+
+    def _return_sentences(self, service: str, reaction: Reaction) -> Iterator[str]:
+        """Yield how soon after a repair the outages end, unless their own sentence says when."""
+        earlier = [period for period in reaction.figures.periods if period.is_earlier]
+        if reaction.back_at is None or any(self._is_news(service, period, reaction.time) for period in earlier):
+            return
+        yield f"The outage ends {lasting(reaction.back_at - reaction.time.start)} later."
 
     def _harm_sentences(self, service: str, reaction: Reaction, time: range) -> Iterator[str]:
         """Yield what went wrong in one service during one step: lost writes, outages, backlogs, and then counts."""
@@ -320,7 +330,7 @@ class _StepWriter:
         run_figures = self._overview.figures[service]
         known_causes = self._previous_causes[service]
 
-        periods = [period for period in reaction.figures.periods if self._is_news(period, time, known_causes)]
+        periods = [period for period in reaction.figures.periods if self._is_news(service, period, time)]
         if self._has_only_typed_requests(service):
             periods = [period for period in periods if period.phases or period.lasts]
         minor_periods = [] if self._verbose else _minor_periods(periods)
@@ -347,7 +357,7 @@ class _StepWriter:
         if minor_periods:
             yield _minor_periods_sentence(minor_periods)
 
-    def _is_news(self, period: Period, time: range, known_causes: Sequence[Cause]) -> bool:
+    def _is_news(self, service: str, period: Period, time: range) -> bool:
         """Return whether an outage gets a sentence in this step.
 
         It is reported where it begins, with its whole length, and again only if it gets a new cause.
@@ -355,10 +365,10 @@ class _StepWriter:
         if not period.is_earlier:
             return True
 
-        follows_hidden_step = self._previous_end < time.start
+        follows_hidden_step = self._previous_end[service] < time.start
         if follows_hidden_step:
             return period.lasts or period.until - time.start >= PATIENCE
-        return bool(told_phases(period, known_causes))
+        return bool(told_phases(period, self._previous_causes[service]))
 
     def _without_named_timeouts(self, service: str, period: Period) -> Period:
         """Return the period without the timeout settings that earlier sentences have named, and note its own."""
@@ -412,21 +422,31 @@ def _minor_periods(periods: Sequence[Period]) -> list[Period]:
 
 
 def _heading(step: Step, run_end: int) -> str:
-    """Name the faults that end and begin with a step."""
+    """Name what is done at the beginning of a step, in order."""
     if step.is_start:
         return "the start"
 
-    faults = [f"the end of {visible(fault.command)}" for fault in step.ended]
+    repaired_at = {repair.since for repair in step.repairs}
+    timed_out = [fault for fault in step.ended if fault.until not in repaired_at]
+    actions = [(fault.until, f"the end of {visible(fault.command)}") for fault in timed_out]
+    actions += [(repair.since, visible(repair.command)) for repair in step.repairs]
     for fault in step.faults:
         text = visible(fault.command)
         if fault.since < fault.until < run_end:
             text += f" for {lasting(fault.until - fault.since)}"
-        faults.append(text)
+        actions.append((fault.since, text))
+    faults = [text for _, text in sorted(actions, key=lambda action: action[0])]
 
     if len(faults) > MOST_STEPS:
         unnamed = len(faults) - MOST_NAMED
         faults = [*faults[:MOST_NAMED], f"{unnamed:,} more faults"]
     return "; ".join(faults)
+
+
+def _unrepaired(step: Step) -> list[FaultSpan]:
+    """Return the earlier faults without those that the step has partly ended, as `restart n1` does `kill n1 n2`."""
+    repaired = {node for repair in step.repairs for node in repair.targets}
+    return [fault for fault in step.earlier if repaired.isdisjoint(fault.targets)]
 
 
 def _still_in_force(earlier_faults: Sequence[FaultSpan]) -> str:
@@ -445,7 +465,14 @@ def _harmless_outcome(step: Step) -> str:
     if duration < PATIENCE:
         return ""
 
-    reactions = step.reactions.values()
+    touched = {service: reaction for service, reaction in step.reactions.items() if reaction.is_touched}
+    outcome = _calm_words(list(touched.values()), duration)
+    if outcome and len(touched) < len(step.reactions):  # The others may suffer from an earlier fault meanwhile.
+        return f"{listed(list(touched))}: {outcome}" if touched else ""
+    return outcome
+
+
+def _calm_words(reactions: Sequence[Reaction], duration: int) -> str:
     if any(reaction.is_harmed_already for reaction in reactions):
         return "no new outage"
     if any(reaction.figures.requests for reaction in reactions):

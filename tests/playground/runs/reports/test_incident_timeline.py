@@ -177,7 +177,7 @@ def test_each_fault_is_told_in_order_with_what_each_system_did():
 
 def test_a_short_outage_of_reads_is_not_told_as_part_of_a_long_one_of_writes():
     _, result = script("disk n1 n2 n3 full\nwait 2s\nisolate app1 app2 for 500ms\nwait 1s", RAFT)
-    sentences = [sentence for _, sentence in entries(result)[-1].lines]
+    sentences = [sentence for _, sentence in entries(result)[1].lines]
     assert any(sentence.startswith("Reads are ") for sentence in sentences)
     assert not any(sentence.startswith("Still down") for sentence in sentences)
 
@@ -294,6 +294,8 @@ def test_a_partition_is_not_in_force_under_the_one_that_has_replaced_it():
 
 
 def test_an_outage_does_not_follow_the_end_of_a_fault_that_has_the_name_of_its_node_as_a_word():
-    steps = "at 600ms transfer full\nat 1s disk n2 full for 500ms\nat 1520ms kill full\nwait 1s"
+    steps = "at 600ms transfer full\nat 1s disk n2 full for 500ms\nat 1620ms kill full\nwait 1s"
     _, result = script(f'set {RAFT}\nset nodes=["n1","n2","full"]\n{steps}')
-    assert [step.ended for step in steps_of(result.overview) if step.ended] == []
+    *_, end, kill = steps_of(result.overview)
+    assert (end.is_repair, end.reactions["raft"].figures.periods) == (True, ())
+    assert kill.reactions["raft"].figures.periods
