@@ -1,174 +1,106 @@
-"""What a service with an elected leader has done since the first fault of an episode."""
+"""The line below the picture of a service with an elected leader: who leads now, or why nobody does."""
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from playground.status.causes import Reason
+from playground.status.elections import ASKING, ELECTED, ElectionState
+from playground.status.response import Response, done, stuck, working
+from playground.status.values import Offer
+from playground.status.words import are_needed, listed, they
 
-from playground.status.cause_words import in_words
-from playground.status.elections import ElectionState
-from playground.status.patience import VERY_LONG
-from playground.status.response import Response, done, response_of, stuck, working
-from playground.status.values import Health, Offer
-from playground.status.words import listed, they
-
-LED = "It has a leader."
+LED = "it has a leader"
 """The last wording of several responses. It fits whatever the servers are called."""
 
-
-class Office(NamedTuple):
-    """Who led and who took part when an episode began."""
-
-    at: int
-    leader: str
-    """The last leader, if there was none just then."""
-    elections: int
-    voters: tuple[str, ...]
+FEW = 3
+"""Of more servers than this, a wording names only some."""
 
 
-class Absences:
-    """When voters were last seen to be missing. The state keeps no trace of that once they are back."""
-
-    def __init__(self) -> None:
-        self.away_at: dict[str, int] = {}
-        """By voter: when the leader last could not reach it, or it was behind."""
-        self.no_quorum_at = -1
-        """When there last were too few to elect a leader."""
-
-    def note(self, state: ElectionState) -> None:
-        now = state.world.now
-        if state.leader:
-            self.away_at |= dict.fromkeys((*_missing(state), *state.behind), now)
-        elif not state.eligible:
-            self.no_quorum_at = now
-
-
-def office_of(state: ElectionState) -> Office:
-    timeline = state.timeline
-    return Office(at=state.world.now, leader=timeline.seat.last, elections=timeline.elections, voters=state.voters)
-
-
-def election_response(state: ElectionState, before: Office | None, absences: Absences) -> Response:
-    """The worst trouble comes first, then what is under way, and then the greatest change."""
-    leader = state.leader
+def election_response(state: ElectionState) -> Response:
+    """The present state in a phrase. The worst trouble comes first."""
     if state.lack_of_room:
-        return response_of(state.status)
-    if not leader:
-        return _without_leader(state)
-    if state.servers.full(state.voters):
-        return response_of(state.status)
-    if before is None or not before.leader:
-        if state.status.health is Health.OK:
-            return done(f"{leader} is the leader.", LED)
-        return done(*_leading(state, f"{leader} leads"), LED)
-    if len(state.everyone[leader].to_win) > 1:
-        return working(f"{leader} changes the {state.voters_noun}.", "The members change.")
-    if state.behind:
-        catching_up = f"{they(state.behind, 'catches', 'catch', 3)} up"
-        return working(f"{catching_up} with the leader {leader}.", f"{catching_up}.", "Logs are catching up.")
-    return _at_rest(state, before, absences)
-
-
-def _without_leader(state: ElectionState) -> Response:
+        return stuck(f"no writes: {state.lack_of_room}", "no writes: disk full")
+    if state.leader:
+        return _led(state)
     if not state.eligible:
-        none_left = f"No {state.quorum_noun} is left"
-        return stuck(
-            f"No leader: {in_words(state.lack_of_voters)}.", f"{none_left} to elect a leader.", f"{none_left}."
-        )
+        return _without_quorum(state)
     if candidate := state.favourite():
-        return working(state.campaign(candidate), f"{candidate} wants to be elected.", "It elects a leader.")
+        return _campaign(state, candidate)
     old = state.timeline.seat.last
     if old in state.voters and old not in state.eligible:
-        absence = f"The leader {state.electorate.absence([old])}"
-        return working(f"{absence}, and no other is elected yet.", f"{absence}.", "It lost its leader.")
-    return working("No leader is elected yet.", "It has no leader yet.")
+        return working(f"no leader: {state.electorate.absence([old])}", "no leader yet")
+    return working("no leader yet")
 
 
-def _at_rest(state: ElectionState, before: Office, absences: Absences) -> Response:
-    """A leader works, and the voters that it reaches are up to date."""
+def _led(state: ElectionState) -> Response:
     leader = state.leader
-    has_led_throughout = state.timeline.seat.since <= before.at and state.timeline.elections == before.elections
-    succession = () if has_led_throughout else _succession(state, before, absences)
-    summary = succession[0] if succession else f"{leader} still leads."
-    outsiders = [name for name in state.outsiders if name not in before.voters]
-    if newcomers := [name for name in outsiders if _is_news(state, name, before)]:
-        return _with_outsiders(state, newcomers, summary)
-    if change := _change_of_voters(state, before):
-        return done(f"{change} {summary}", change, "The members changed.")
-    if succession:
-        return done(*succession, LED)
-    if not _missing(state):
-        if back := [name for name in state.voters if absences.away_at.get(name, -1) >= before.at]:
-            follow = they(back, "follows", "follow", 3)
-            return done(f"{follow} the leader {leader} again.", f"{follow} {leader} again.", summary, LED)
-        if outsiders:
-            return _with_outsiders(state, outsiders, summary)
-    return done(*_leading(state, f"{leader} still leads"), LED)
+    own = state.everyone[leader]
+    leads = f"{leader} leads {state.term_noun} {own.aim}"
+    if full := state.servers.full(state.voters):
+        disks = state.servers.full_disks(full)
+        return stuck(f"{leads}; {disks}", f"{leads}; disk full", f"{leader} leads; disk full", "a disk is full")
+    if len(own.to_win) > 1:
+        return working(f"{leads}; the {state.voters_noun} change", leads, LED)
+    if state.behind:
+        return working(f"{leads}; {they(state.behind, 'catches', 'catch', FEW)} up", leads, LED)
+    reached = state.reached(leader)
+    if missing := [name for name in state.voters if name not in reached]:
+        without = f"{leads}, without {listed(missing, FEW)}"
+        counted = f"{leads}, with {len(state.voters) - len(missing)} of {len(state.voters)}"
+        return done(without, counted, leads, LED)
+    if outsiders := state.outsiders:
+        without_vote = f"{leads}; {they(outsiders, 'has', 'have', FEW)} no vote"
+        return done(without_vote, leads, LED, offer=_vote_offer(state))
+    return done(leads, LED)
 
 
-def _succession(state: ElectionState, before: Office, absences: Absences) -> tuple[str, ...]:
-    """The wordings for a leader that has not led throughout the episode."""
-    leader = state.leader
-    winners = [leadership.node for leadership in state.timeline.elected[before.elections :]]
-    if absences.no_quorum_at >= before.at:
-        return f"It is back, and {leader} leads.", f"It is back; {leader} leads."
-    if len(winners) > 1:
-        elections = f"{len(winners)} elections"
-        return f"{leader} leads after {elections}.", f"{elections}; {leader} leads."
-    if winners != [leader]:
-        return (f"{leader} leads {'again' if leader == before.leader else 'now'}.",)
-    if leader == before.leader:
-        return (f"{leader} was elected again.",)
-    return *_replaced(state, before.leader), f"{leader} was elected."
+def _vote_offer(state: ElectionState) -> Offer | None:
+    """The key that makes a new server a voter."""
+    if not state.awaiting_vote:
+        return None
+    name = state.awaiting_vote[0]
+    shorter = (
+        f"Select {name} and press {{key}} to give it a vote.",
+        f"For a vote, select {name} and press {{key}}.",
+        f"{{key}} on {name} lets it vote.",
+    )
+    return Offer("voter", f"{name} has no vote yet. To give it one, {{press}}.", shorter)
 
 
-def _replaced(state: ElectionState, old: str) -> tuple[str, ...]:
-    sentence = f"{state.leader} was elected in {old}'s place."
-    if state.servers.runs(old) and state.members[old].leads:
-        return f"{sentence} {old} does not know it yet.", sentence
-    if (missing := _missing(state)) not in ([], [old]):
-        return f"{sentence} It leads without {listed(missing, 3)}.", sentence
-    if old in state.reached(state.leader) and state.everyone[old].leader == state.leader:
-        return f"{sentence} {old} follows it now.", sentence
-    return (sentence,)
+def _without_quorum(state: ElectionState) -> Response:
+    cause = state.lack_of_voters
+    no_quorum = f"no {state.quorum_noun}"
+    if cause.reason is Reason.NO_SERVER:
+        return stuck(f"no leader: no {cause.subject} is running", f"no {cause.subject} is running", no_quorum)
+    if cause.reason is not Reason.NO_MAJORITY:
+        return stuck(f"no leader: no server reaches enough of its {cause.subject}", no_quorum)
+    share = f"{cause.present} of {cause.total}"
+    if len(state.quorums) > 1:  # The members are changing, so it matters which of the two groups falls short.
+        share += f" {cause.subject}"
+    return stuck(
+        f"no leader: {share} can talk, {are_needed(cause.needed)}",
+        f"no leader: only {share} can talk",
+        f"{no_quorum}: {share}",
+        no_quorum,
+    )
 
 
-def _change_of_voters(state: ElectionState, before: Office) -> str:
-    if joined := [name for name in state.voters if name not in before.voters]:
-        return f"{they(joined, 'has', 'have', 3)} joined."
-    if left := [name for name in before.voters if name not in state.voters]:
-        return f"{they(left, 'has', 'have', 3)} left."
-    return ""
-
-
-def _is_news(state: ElectionState, name: str, before: Office) -> bool:
-    """Whether a server has come in this episode, and no election has followed but one that was due then."""
-    came_at = state.world.node(name).booted_at
-    return came_at >= before.at and state.timeline.seat.since <= came_at + VERY_LONG * state.timeline.patience
-
-
-def _with_outsiders(state: ElectionState, outsiders: list[str], summary: str) -> Response:
-    sentence = f"{they(outsiders, 'has', 'have', 3)} no vote yet."
-    offer = None
-    if name := next((each for each in outsiders if each in state.awaiting_vote), ""):
-        shorter = (
-            f"Select {name} and press {{key}} to give it a vote.",
-            f"For a vote, select {name} and press {{key}}.",
-            f"{{key}} on {name} lets it vote.",
-        )
-        offer = Offer("voter", f"{name} has no vote yet. To give it one, {{press}}.", shorter)
-    return done(f"{sentence} {summary}", sentence, "Not all have a vote.", offer=offer)
-
-
-def _missing(state: ElectionState) -> list[str]:
-    """The voters that the leader cannot talk to."""
-    reached = state.reached(state.leader)
-    return [name for name in state.voters if name not in reached]
-
-
-def _leading(state: ElectionState, leads: str) -> tuple[str, ...]:
-    missing = _missing(state)
-    if not missing:
-        return (f"{leads}.",)
-    without = f"{leads}, without {listed(missing, 3)}"
-    total = len(state.voters)
-    return f"{without}: {total - len(missing)} of {total} are enough.", f"{without}.", f"{leads}."
+def _campaign(state: ElectionState, name: str) -> Response:
+    """The count is that on the candidate's card: its votes, of all voters."""
+    own = state.everyone[name]
+    term = f"{state.term_noun} {own.aim}"
+    if own.role == ASKING:
+        return working(f"electing: {name} asks for pre-votes", f"{name} asks to lead", "electing")
+    if own.role == ELECTED:
+        return working(f"{name} has won {term}, and syncs its followers", f"{name} has won {term}", "electing")
+    if len(own.to_win) > 1:
+        both = f"electing: {name} needs a {state.quorum_noun} of the old and the new {state.voters_noun}"
+        return working(both, f"electing: {name} asks for {state.vote_noun}s", "electing")
+    voters, needed = own.to_win[0]
+    count = f"{own.votes} of {len(voters)} {state.vote_noun}s"
+    return working(
+        f"electing: {name} has {count} in {term}, {are_needed(needed)}",
+        f"electing: {name} has {count}",
+        f"{name} has {count}",
+        f"{name}: {count}",
+        "electing",
+    )

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import TimerFired
 from nodes.observation import Turn
-from playground.status.election_response import Absences, Office, election_response, office_of
+from playground.status.election_response import election_response
 from playground.status.elections import ASKING, CANDIDATE, LEADER, ElectionState, spare
 from playground.status.response import Response
 from playground.status.servers import CUT_OFF
@@ -46,11 +46,9 @@ class ElectionNarrator(Narrator):
         self._members: tuple[tuple[str, ...], tuple[str, ...]] = ((), ())
         """The voters and the learners that the story has named last."""
         self._machines = self.servers.names
-        self._absences = Absences()
 
     def narrate(self, state: ElectionState, turn: Turn | None) -> None:
         everyone = state.everyone
-        self._absences.note(state)
         self._tell_step_downs(state, turn)
         if turn is not None:
             self.tell_turn(turn)
@@ -84,11 +82,8 @@ class ElectionNarrator(Narrator):
             return state.status
         return replace(state.status, sentence=f"{self._shortage(state)}.")
 
-    def note_standing(self, state: ElectionState) -> Office:
-        return office_of(state)
-
-    def response(self, state: ElectionState, before: Office | None) -> Response:
-        return election_response(state, before, self._absences)
+    def response(self, state: ElectionState, before: object) -> Response:
+        return election_response(state)
 
     def _shortage(self, state: ElectionState) -> str:
         """Why nobody can be elected.

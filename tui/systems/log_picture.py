@@ -1,4 +1,4 @@
-"""The picture that Raft and Multi-Paxos share: the graph of the servers and clients, the logs, and notes on them."""
+"""The picture that Raft and Multi-Paxos share: a card for each server, the logs, and notes on them."""
 
 from __future__ import annotations
 
@@ -16,19 +16,28 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
 from tui.frame.scene import Flight, Scene
-from tui.tiles.calm_consensus import draw_calmly
+from tui.tiles.cards.circle import CARDS, card_rows
+from tui.tiles.cards.rows import CardRows
 from tui.tiles.election import Campaign, Refusal, tell_election
 from tui.tiles.graph import Graph
 from tui.tiles.holdings import pair_written, with_store
-from tui.tiles.log_table import Column, LogTable, draw_log_list
+from tui.tiles.log_grid import LogGrid
+from tui.tiles.log_lengths import draw_length, draw_lengths
+from tui.tiles.log_table import Column, LogTable
 from tui.tiles.logs import Logs
-from tui.tiles.member import Member, with_timers
-from tui.tiles.replicas import DETAILED, ROOMY_GRAPH, draw_alone, draw_with_graph
+from tui.tiles.member import Member
+from tui.tiles.replicas import DETAILED, ROOMY_GRAPH, draw_with_graph
 
 NOTES = 5
 """Rows that are left for the notes, before the logs get empty rows between them."""
 
 MOST_PAIRS = 30
+
+FULL_CARD = 4
+"""The rows in which a candidate's card has its term, its timer, its role and its votes."""
+
+WIDEST_LENGTHS = 48
+"""Columns for the logs as bars."""
 
 
 class Consensus(NamedTuple):
@@ -45,18 +54,47 @@ class Consensus(NamedTuple):
 
 
 def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
-    """Draw as much as fits."""
-    if scene.is_calm and scene.followed is None:
-        draw_calmly(canvas, scene, consensus.graph, consensus.logs)
-        return
-    graph = consensus.graph._replace(members=with_timers(scene, consensus.graph.members), written=pair_written)
+    """The servers' cards, and as much of their logs as fits."""
+    graph = consensus.graph._replace(written=pair_written)
     if not scene.shows("table"):
         graph = graph._replace(members=[_with_store(scene, consensus, each) for each in graph.members])
+    if not scene.shows("logs"):
+        _draw_without_logs(canvas, scene, graph)
+    elif scene.is_calm and scene.followed is None:
+        _draw_with_lengths(canvas, scene, graph, consensus)
+    else:
+        _draw_with_table(canvas, scene, graph, consensus)
+
+
+def _draw_without_logs(canvas: Canvas, scene: Scene, graph: Graph) -> None:
+    if CARDS.fits(scene, canvas.width, canvas.height):
+        CARDS.draw(canvas, scene, graph)
+    else:
+        CardRows(canvas, scene, graph).draw(lambda heading: None, lambda row, name: None)
+
+
+def _draw_with_lengths(canvas: Canvas, scene: Scene, graph: Graph, consensus: Consensus) -> None:
+    """For a small tile among others. Each log has a row of its own, unless that would cramp the cards."""
+    servers = scene.moment.servers
+    choices = [(len(servers), FULL_CARD), *((rows, FULL_CARD - 1) for rows in (len(servers), 3, 2, 1))]
+    choices += [(3, 2), (2, 2), (1, 2)]
+    for rows, card in choices:
+        above = canvas.height - rows
+        if (found := card_rows(scene, canvas.width, above)) >= card:
+            gap = int(card_rows(scene, canvas.width, above - 1) == found and above > ROOMY_GRAPH)
+            CARDS.draw(canvas.part(0, 0, canvas.width, above - gap), scene, graph)
+            below = canvas.part((canvas.width - WIDEST_LENGTHS) // 2, above, WIDEST_LENGTHS, rows)
+            scene.steady(below, "panel", lambda own: draw_lengths(own, consensus.logs(), servers))
+            return
+    CardRows(canvas, scene, graph).draw(
+        lambda heading: heading.fitted(0, 0, "log"), lambda row, name: draw_length(row, consensus.logs(), name)
+    )
+
+
+def _draw_with_table(canvas: Canvas, scene: Scene, graph: Graph, consensus: Consensus) -> None:
+    """The logs entry by entry, and in a wide picture notes on the election and on the selected server."""
     servers = len(scene.moment.servers)
     is_detailed = canvas.width >= DETAILED
-    if not scene.shows("logs"):
-        draw_alone(canvas, scene, graph)
-        return
 
     def draw_panel(panel: Canvas) -> None:
         has_columns = is_detailed and scene.shows("table")
@@ -76,8 +114,13 @@ def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
     if is_detailed and canvas.height >= wanted + servers + 2 + ROOMY_GRAPH:
         wanted += servers + 2  # For an empty row above each log.
     least = (rows + scene.shows("table"), rows)  # With the key, or else without it.
-    if not any(draw_with_graph(canvas, scene, graph, draw_panel, each, wanted, is_long=True) for each in least):
-        draw_log_list(canvas, scene, graph, consensus.logs())
+    for each in least:
+        if draw_with_graph(canvas, scene, graph, draw_panel, each, wanted, is_long=True, painter=CARDS):
+            return
+    cards = CardRows(canvas, scene, graph)
+    grid = LogGrid(scene, consensus.logs(), cards.room)
+    used = cards.draw(grid.draw_header, grid.draw_row)
+    grid.draw_key(Flow(canvas.part(0, max(used, canvas.height - 1), canvas.width, 1)))
 
 
 def _with_store(scene: Scene, consensus: Consensus, member: Member) -> Member:

@@ -9,12 +9,17 @@ from typing import NamedTuple
 from algorithms.machine import Rule, Words
 from algorithms.wording import filled
 from playground.status.words import listed
+from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
+from tui.frame.moment import Bar
 from tui.frame.scene import Scene
-from tui.tiles.member import Member, Tally
+from tui.tiles.member import Member, Tally, candidate
 
 LINGERS = 2.5
 """Seconds for which a refusal or a victory stays in the picture."""
+
+NO_VOTE = "has no vote"
+"""The caption of a server that is no voter."""
 
 Reasons = Mapping[Rule, tuple[str, str]]
 """By the rule of a refusal's note, or of its `reason`: the words for a caption, and for a sentence about the voter."""
@@ -87,6 +92,14 @@ def refusing(member: Member, refusals: Mapping[str, Refusal]) -> Member:
 def voting(member: Member, words: str, tally: Tally) -> Member:
     """The member with its vote, once the candidate has counted it. Any sooner, the picture would have two counts."""
     return member._replace(remark=words, tone="good", has_answered=True) if member.name in tally.granted else member
+
+
+def campaigning(canvas: Canvas, name: str, tally: Tally, noun: str, timer: Bar | None) -> Member:
+    """A candidate with its count of votes, which `noun` names, and the timer after which it tries again."""
+    member = candidate(canvas, name, tally.words("pre-votes" if tally.is_pre_vote else noun), tally)
+    if member.tally is None:
+        return member
+    return member._replace(role="wants to lead" if tally.is_pre_vote else "candidate", timer=timer and timer.fraction)
 
 
 def tell_election(flow: Flow, campaigns: Sequence[Campaign], refusals: Mapping[str, Refusal]) -> None:

@@ -7,7 +7,7 @@ leaves no room, each side gets an ellipse of its own.
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
 from itertools import combinations, pairwise, product
 from typing import NamedTuple
@@ -90,6 +90,13 @@ class Graph(NamedTuple):
     """If it is given, a lesson that hides the messages says below each client what it was told."""
 
 
+class Painter(NamedTuple):
+    """A way to draw a `Graph`. `fits` says whether the scene's servers have room in so many columns and rows."""
+
+    fits: Callable[[Scene, int, int], bool]
+    draw: Callable[[Canvas, Scene, Graph], None]
+
+
 def fits(scene: Scene, width: int, height: int) -> bool:
     """Whether a graph of the scene's servers can be read at this size."""
     return height >= 7 and arrange(width, min(height, TALLEST), scene.topology) is not None
@@ -100,7 +107,7 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     canvas = canvas.part(0, (canvas.height - TALLEST) // 2, canvas.width, TALLEST)
     is_roomy = canvas.width >= WITH_CLIENTS[0] and canvas.height >= WITH_CLIENTS[1]
     has_corners = scene.is_calm and canvas.width >= CALM_WITH_CLIENTS[0] and canvas.height >= CALM_WITH_CLIENTS[1]
-    clients = _clients(scene, graph, is_roomy or has_corners)
+    clients = clients_shown(scene, graph, is_roomy or has_corners)
     room = canvas.width, canvas.height - graph.note_rows, scene.topology, tuple(it.name for it in clients)
     places = parted(*room, may_swap=scene.moment.aim.is_staged) or arrange(*room)
     assert places is not None, "The caller has asked whether the graph fits."
@@ -109,7 +116,7 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     members = _spelled_out(members, places)
     taken: set[Cell] = set()
     traffic = Traffic(scene, points, places.walls, taken)
-    dots = _spokes(canvas, scene, graph, points)
+    dots = spokes_of(canvas, scene, graph, points)
     traffic.add_trails(canvas, dots)
     dots.draw(canvas)
     for x in places.walls:
@@ -131,6 +138,9 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
         canvas.text(0, 0, f"{canvas.look.glyphs.bar_full} timer", canvas.colors.dim)
     if places.rows <= 2 and (noun := next((member.badge_noun for member in members if member.short_badge), "")):
         _in_a_corner(canvas, f"{noun[0]}: {noun}", taken)
+
+
+GRAPH = Painter(fits, draw_graph)
 
 
 def _spelled_out(members: list[Member], places: Places) -> list[Member]:
@@ -157,7 +167,7 @@ def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     if scene.is_walk:  # Its messages would cover each other in one lane.
         draw_remarks(canvas, scene)
         return
-    members = [*_clients(scene, graph, is_roomy=True), *graph.members]
+    members = [*clients_shown(scene, graph, is_roomy=True), *graph.members]
     if sum(len(each.name) + 3 for each in members) > canvas.width:
         members = list(graph.members)
     has_chips = sum(len(each.name) + 3 for each in members) <= canvas.width
@@ -178,7 +188,7 @@ def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:
             lane.centred(columns[member.name], 0, member.caption, member.color(canvas))
 
 
-def _clients(scene: Scene, graph: Graph, is_roomy: bool) -> Sequence[Member]:
+def clients_shown(scene: Scene, graph: Graph, is_roomy: bool) -> Sequence[Member]:
     """While something is followed, the clients that have a part in it are drawn at any size, and no others.
 
     A lesson's few clients are always there, so that the servers do not move when one of them begins.
@@ -206,7 +216,8 @@ def _clients(scene: Scene, graph: Graph, is_roomy: bool) -> Sequence[Member]:
     return clients_of(scene) if graph.clients is None else graph.clients
 
 
-def _spokes(canvas: Canvas, scene: Scene, graph: Graph, points: Mapping[str, Point]) -> Dots:
+def spokes_of(canvas: Canvas, scene: Scene, graph: Graph, points: Mapping[str, Point]) -> Dots:
+    """The lines of the graph's ties, or of its mesh, between the machines that can talk."""
     blocked = scene.world.network.blocked
     lines = []
     if graph.has_mesh and len(graph.members) <= MESH:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from math import ceil
 from typing import NamedTuple
 
@@ -14,7 +14,6 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
-from tui.frame.moment import Bar, timer_of
 from tui.frame.scene import Scene
 
 WALL = "a partition: no message between servers crosses it"
@@ -76,6 +75,8 @@ class Member(NamedTuple):
     is_dim: bool = False
     notes: tuple[str, ...] = ()
     """Rows below the caption, in a graph that has `note_rows`."""
+    role: str = ""
+    """What it is, if its caption counts votes. Only a card has a row for both."""
 
     @property
     def has_bare_timer(self) -> bool:
@@ -122,22 +123,6 @@ def candidate(canvas: Canvas, name: str, caption: str, tally: Tally | None = Non
     return Member(name, caption, canvas.look.glyphs.roles[Role.CANDIDATE], meaning, loud=True, tally=tally)
 
 
-def with_timers(scene: Scene, members: Sequence[Member]) -> list[Member]:
-    """The members with their election timers as they are now. Nothing else of a member moves in every frame.
-
-    All bars have one scale, the longest timeout, so a timer that has drawn a shorter one begins with a shorter bar.
-    """
-    longest = getattr(scene.spec.settings, "election_timeout_longest", 0)
-
-    def timed(member: Member) -> Member:
-        timer = timer_of(scene.world.now, scene.world.node(member.name), scene.spec.name, "election")
-        if timer is None:
-            return member
-        return member._replace(timer=Bar(timer.name, timer.left, max(timer.whole, longest)).fraction)
-
-    return [each if each.timer is None else timed(each) for each in members]
-
-
 def as_shown(scene: Scene, member: Member) -> Member:
     """The member without the details that a lesson hides, and with its part in what is followed."""
     if member.badge_noun and not scene.shows("terms"):
@@ -146,7 +131,7 @@ def as_shown(scene: Scene, member: Member) -> Member:
         member = member._replace(timer=None, countdown=None, caption=member.caption or "follower")
     if member.tally and not scene.shows("votes"):
         has_won = len(member.tally.granted) >= member.tally.needed
-        member = member._replace(tally=None, caption="elected" if has_won else "candidate")
+        member = member._replace(tally=None, role="", caption="elected" if has_won else "candidate")
     if member.has_answered and not scene.shows("votes"):
         member = member._replace(remark="")
     if scene.followed is None:

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from tui.drawing.canvas import Canvas
 from tui.frame.scene import Scene
-from tui.tiles.graph import Graph, draw_graph, fits
+from tui.tiles.graph import GRAPH, Graph, Painter, draw_graph, fits
 from tui.tiles.member import as_shown, draw_rows, draw_state, draw_voters, mark_acting, rows_of
 from tui.tiles.traffic import draw_lane
 
@@ -28,7 +28,14 @@ Row = Callable[[Canvas, str], None]
 
 
 def draw_with_graph(
-    canvas: Canvas, scene: Scene, graph: Graph, panel: Panel, rows: int, wanted: int = 0, is_long: bool = False
+    canvas: Canvas,
+    scene: Scene,
+    graph: Graph,
+    panel: Panel,
+    rows: int,
+    wanted: int = 0,
+    is_long: bool = False,
+    painter: Painter = GRAPH,
 ) -> bool:
     """Draw the graph beside the panel or above it, and say whether it fits. Otherwise nothing is drawn.
 
@@ -39,18 +46,18 @@ def draw_with_graph(
     half = min(max(33, width * 10 // 21 if width > 90 else width * 11 // 20), 4 * height)
     if is_long and scene.moment.aim.is_staged and len(graph.members) >= CROWD and width <= 90:
         half = 33
-    can_stand_beside = width - half > 18 and height >= rows and fits(scene, half, height)
+    can_stand_beside = width - half > 18 and height >= rows and painter.fits(scene, half, height)
     above = max(height - max(rows, wanted), min(height - rows, 12))
     is_better_beside = (width >= 90 and not (is_long and above >= ROOMY_GRAPH)) or (width >= 66 and above < 12)
     if is_long and not scene.shows("table"):  # A lesson's quoted messages need the full width, too.
         above = min(height - rows, max(above, ROOMY_GRAPH))
         is_better_beside = False
-    if fits(scene, width, above) and not (can_stand_beside and is_better_beside):
-        gap = int(above > 13)
-        draw_graph(canvas.part(0, 0, width, above - gap), scene, graph)
+    if painter.fits(scene, width, above) and not (can_stand_beside and is_better_beside):
+        gap = int(above > 13 and painter.fits(scene, width, above - 1))
+        painter.draw(canvas.part(0, 0, width, above - gap), scene, graph)
         scene.steady(canvas.part(0, above, width, height), "panel", panel)
     elif can_stand_beside:
-        draw_graph(canvas.part(0, 0, half, height), scene, graph)
+        painter.draw(canvas.part(0, 0, half, height), scene, graph)
         scene.steady(canvas.part(half + (3 if width > 90 else 2), 0, width, height), "panel", panel)
     else:
         return False

@@ -21,11 +21,11 @@ from tui.drawing.canvas import Canvas
 from tui.frame.moment import timer_of
 from tui.frame.scene import Flight, Scene
 from tui.systems.log_picture import Consensus, client_words, draw_consensus, payload_words, unsynced
-from tui.tiles.election import Campaign, Reasons, refusals_of, refusing, voting
+from tui.tiles.election import NO_VOTE, Campaign, Reasons, campaigning, refusals_of, refusing, voting
 from tui.tiles.graph import Graph, Spoke
 from tui.tiles.log_table import Column
 from tui.tiles.logs import Entry, Log, Logs, Terms
-from tui.tiles.member import Member, Tally, candidate, leaders
+from tui.tiles.member import Member, Tally, leaders
 
 REASONS: Reasons = {
     rules.ANSWER_PRE_PREPARE: ("follows {leader}", "it has heard {leader} lately"),
@@ -182,11 +182,9 @@ def _member(
     elif _is_preparing(state) and state.preparation is None and not scene.shows("pre-votes"):
         member = Member(name, "timed out")
     elif _is_preparing(state):
-        tally = _tally(state)
-        noun = "pre-votes" if state.preparation is None else "promises"
-        member = candidate(canvas, name, tally.words(noun), tally)
+        member = campaigning(canvas, name, _tally(state), "promises", timer)
     elif timer is None or not state.may_count():
-        member = Member(name, "acceptor" if state.may_count() else "non-voter")
+        member = Member(name, "acceptor" if state.may_count() else NO_VOTE)
     elif (asker := states.get(promised.proposer)) and _is_preparing(asker) and asker.preparation is not None:
         member = voting(Member(name, timer=timer.fraction), f"promised {asker.name}", _tally(asker))
     else:

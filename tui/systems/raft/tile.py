@@ -20,11 +20,11 @@ from tui.drawing.paper import clip
 from tui.frame.moment import timer_of
 from tui.frame.scene import Flight, Scene
 from tui.systems.log_picture import Consensus, client_words, draw_consensus, payload_words, unsynced
-from tui.tiles.election import LINGERS, Campaign, Reasons, refusals_of, refusing, voting
+from tui.tiles.election import LINGERS, NO_VOTE, Campaign, Reasons, campaigning, refusals_of, refusing, voting
 from tui.tiles.graph import Graph, Spoke
 from tui.tiles.log_table import Column
 from tui.tiles.logs import Entry, Log, Logs, Terms
-from tui.tiles.member import Member, Tally, candidate, leaders
+from tui.tiles.member import Member, Tally, leaders
 
 REASONS: Reasons = {
     rules.ONE_VOTE: ("voted {other}", "it has voted for {other} in this term"),
@@ -204,8 +204,8 @@ def _member(
     elif state.role == "pre_candidate" and not scene.shows("pre-votes"):
         member = Member(name, "timed out")
     else:
-        tally = _tally(state)
-        member = candidate(canvas, name, tally.words("votes" if state.role == "candidate" else "pre-votes"), tally)
+        timer = timer_of(scene.world.now, scene.world.node(name), scene.spec.name, "election")
+        member = campaigning(canvas, name, _tally(state), "votes", timer)
     return member.numbered("term", state.current_term)
 
 
@@ -221,16 +221,16 @@ def _leader(scene: Scene, member: Member, state: State) -> Member:
     if member.ill or not (scene.is_news(won_at, LINGERS) or won_at == scene.world.now):
         return member
     tally = _tally(state)
-    return member._replace(caption=f"won: {len(tally.granted)} of {tally.voters}", tally=tally)
+    return member._replace(role=member.caption, caption=f"won: {len(tally.granted)} of {tally.voters}", tally=tally)
 
 
 def _follower(scene: Scene, states: Mapping[str, State], state: State) -> Member:
     name = state.name
     if name in state.configuration.learners:
-        return Member(name, "learner")
+        return Member(name, NO_VOTE, role="learner")
     timer = timer_of(scene.world.now, scene.world.node(name), scene.spec.name, "election")
     if timer is None or not is_voter(state.configuration, name):
-        return Member(name, "follower" if is_voter(state.configuration, name) else "non-voter")
+        return Member(name, "follower" if is_voter(state.configuration, name) else NO_VOTE)
     # A vote stays on the disk after its election is over.
     chosen = states.get(state.voted_for or name, state)
     won_at = scene.timeline.elected[-1].since if scene.timeline.elected else 0

@@ -1,0 +1,151 @@
+"""One server as a card: its name and its term, and below them its election timer, its role and its vote."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from rich.cells import cell_len
+
+from playground.session.spec import ServiceSpec
+from tui.drawing.canvas import Canvas
+from tui.frame.moment import Moment, timer_of
+from tui.frame.scene import Scene
+from tui.tiles.member import Member, Tally, as_shown, draw_tally, draw_timer, fitting
+
+QUIET_TINT = 0.09
+LOUD_TINT = 0.24
+"""The share of its server's colour that a card has. Those of a leader and a candidate stand out."""
+
+SLOW = 10_000
+"""In a frame that covers less virtual time than this (us), a timer can be watched as it runs down."""
+
+
+class Row(NamedTuple):
+    """A row below the name: words, the timer's bar, or a box for each vote. A low card keeps the lowest `rank`s."""
+
+    rank: int
+    words: str = ""
+    color: str = ""
+    is_bold: bool = False
+    is_timer: bool = False
+    tally: Tally | None = None
+
+    def fitted(self, width: int) -> str:
+        """The words in their longest form that fits."""
+        is_too_long = cell_len(self.words) > width
+        return fitting(self.words.replace("votes for", "voted") if is_too_long else self.words, width)
+
+
+def cards_of(scene: Scene, members: Sequence[Member]) -> list[Member]:
+    """The servers as their cards show them now, without what a lesson hides.
+
+    At full speed, heartbeats refill the timers in most frames. Bars that followed each would only flicker, and cost the
+    terminal bytes, so they are then read as seldom as the rest of the card.
+    """
+    is_slow = scene.time.stride < SLOW
+    shares = _timers(scene.moment, scene.spec) if is_slow else scene.recent(_timers)
+    cards = []
+    for member in members:
+        if member.timer is not None:
+            member = member._replace(timer=shares.get(member.name, member.timer))
+        cards.append(as_shown(scene, member))
+    return cards
+
+
+def _timers(moment: Moment, spec: ServiceSpec) -> dict[str, float]:
+    """The share of its bar that each election timer has left.
+
+    All bars have one scale, the longest timeout, so the shortest bar is that of the next server to time out.
+    """
+    longest = spec.settings.election_timeout_longest
+    world = moment.world
+    shares = {}
+    for name in moment.servers:
+        if timer := timer_of(world.now, world.node(name), spec.name, "election"):
+            shares[name] = max(0, timer.left) / max(timer.whole, longest)
+    return shares
+
+
+def rows_of_card(canvas: Canvas, member: Member, height: int) -> list[Row]:
+    """The most important rows that fit below the name, from top to bottom."""
+    rows = _all_rows(canvas, member)
+    kept = sorted(rows, key=lambda row: row.rank)[: height - 1]
+    return [row for row in rows if row in kept]
+
+
+def _all_rows(canvas: Canvas, member: Member) -> list[Row]:
+    colors = canvas.colors
+    color = member.color(canvas)
+    tally = member.tally
+    is_paused = canvas.is_paused(member.name)
+    rows = []
+    if member.timer is not None and not is_paused:
+        rows.append(Row(3, is_timer=True))
+    if member.role:
+        rows.append(Row(5 if member.timer is not None else 0, member.role, color, member.loud))
+    if member.caption:
+        rows.append(Row(2, member.caption, color, member.loud))
+    if is_paused and member.caption != "paused":
+        rows.append(Row(1, "paused", colors.vermilion))
+    rows += [Row(4, note, colors.text) for note in member.notes]
+    if member.remark:
+        is_refusal = member.has_answered and member.tone == "bad"  # No fault, and red would look like one.
+        tone = colors.gold if is_refusal else member.remark_color(canvas)
+        rows.append(Row(3 if tally else 1, member.remark, tone, member.tone != "plain"))
+    if tally is not None:
+        rows.append(Row(6, tally=tally))
+    return rows
+
+
+def draw_card(box: Canvas, member: Member, badge: str) -> int:
+    """Draw the card from the top of its box, and return the rows that it fills."""
+    rows = rows_of_card(box, member, box.height)
+    card = tinted(box, member)
+    for y in range(1 + len(rows)):
+        card.text(0, y, " " * card.width)
+    _draw_heading(card, member, badge)
+    margin = int(card.width >= 16)
+    for y, row in enumerate(rows, 1):
+        if row.is_timer:
+            draw_timer(card, margin, y, card.width - 2 * margin, member)
+        elif row.tally is not None:
+            draw_tally(card, card.width // 2, y, row.tally)
+        else:
+            card.centred(card.width // 2, y, row.fitted(card.width), row.color, row.is_bold)
+    return 1 + len(rows)
+
+
+def tinted(canvas: Canvas, member: Member) -> Canvas:
+    """The same cells, with the card's colour as their background."""
+    card = canvas.part(0, 0, canvas.width, canvas.height)
+    is_up = canvas.is_up(member.name)
+    color = canvas.color_of(member.name) if is_up else canvas.colors.grey
+    is_loud = is_up and member.loud and not member.ill
+    card.ground = canvas.look.tint(canvas.ground, color, LOUD_TINT if is_loud else QUIET_TINT)
+    return card
+
+
+def _draw_heading(card: Canvas, member: Member, badge: str) -> None:
+    """The name in the left corner, and the term in the right one."""
+    end = draw_name(card, member)
+    margin = int(card.width - end - cell_len(badge) >= 3)
+    color = card.colors.bright if member.loud else card.colors.text
+    card.text(card.width - margin - cell_len(badge), 0, badge, color, member.loud)
+
+
+def draw_name(canvas: Canvas, member: Member) -> int:
+    """The server's chip with the sign of its role. Returns the column after it."""
+    if not member.sign or not canvas.is_up(member.name):
+        return canvas.chip(0, 0, member.name)
+    canvas.explain(member.sign, canvas.colors.text, member.meaning)
+    return canvas.chip(0, 0, member.name, member.sign)
+
+
+def badges_of(members: Sequence[Member], width: int) -> tuple[dict[str, str], str]:
+    """Each server's `term 2`, or `t2` for all if one card is too narrow; and then a key to that, such as `t: term`."""
+    numbered = [member for member in members if member.badge]
+    if all(len(member.name) + 2 + len(member.badge) <= width for member in numbered):
+        return {member.name: member.badge for member in numbered}, ""
+    noun = numbered[0].badge_noun
+    return {member.name: member.short_badge for member in numbered}, f"{noun[0]}: {noun}"

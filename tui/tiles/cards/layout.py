@@ -1,0 +1,283 @@
+"""Places the servers' cards, the clients and the walls of a partition so that no two share a cell.
+
+The cards stand in a circle, clockwise from the top. Several shapes of card are tried, the roomiest first, and an
+arrangement counts only once its boxes are seen to be apart. So the places depend on the size and on who can reach
+whom, and never on what a card says.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping
+from functools import lru_cache
+from itertools import combinations
+from typing import NamedTuple
+
+from playground.runs.commands.topology import Side, Topology
+from tui.drawing.dots import Point
+from tui.tiles.parting import CLIENT_ROWS, Floor
+
+NARROWEST = 11
+"""The columns of ` n1  term 2`."""
+USUAL_WIDTH = 18
+WIDEST = 26
+"""For cards that list what their server has stored."""
+
+TALLEST = 5
+AIRY = 4
+"""A card with so many rows seldom fills them, so the next may follow without a gap."""
+
+LANE = 4
+"""The columns that messages need beside cards that follow each other without a gap."""
+
+NARROWEST_CLIENT = 9
+
+WALLS = (3, 1)
+"""The columns between two sides: the wall with a margin, or else without."""
+
+Names = tuple[str, ...]
+
+
+class Box(NamedTuple):
+    """The cells that one machine may fill."""
+
+    x: int
+    y: int
+    width: int
+    height: int
+
+    @property
+    def middle(self) -> int:
+        return self.x + self.width // 2
+
+    def touches(self, other: Box) -> bool:
+        """Whether they overlap, or stand side by side without a column between them."""
+        shares_columns = self.x <= other.x + other.width and other.x <= self.x + self.width
+        return shares_columns and self.y < other.y + other.height and other.y < self.y + self.height
+
+
+class Layout(NamedTuple):
+    """Each machine's box, the point at which its messages and lines end, and the columns of the walls."""
+
+    boxes: Mapping[str, Box]
+    ports: Mapping[str, Point]
+    walls: tuple[int, ...] = ()
+
+
+class Shape(NamedTuple):
+    """The size of all cards. If they are `stacked` without gaps, their messages pass beside them."""
+
+    width: int
+    height: int
+    is_stacked: bool = False
+
+    @property
+    def pitch(self) -> int:
+        """The least rows from the top of a card to that of the card below it."""
+        return self.height if self.is_stacked or self.height >= AIRY else self.height + 1
+
+
+@lru_cache(maxsize=256)
+def lay_out(
+    width: int, height: int, topology: Topology, clients: Names = (), widest: int = USUAL_WIDTH, may_swap: bool = False
+) -> Layout | None:
+    """The roomiest arrangement; None if the cards do not fit. Clients are left out only if no shape has room for them.
+
+    The largest side of a partition is on the left, unless the picture `may_swap` the sides to move fewer cards.
+    """
+    for shown in dict.fromkeys((clients, ())):
+        for shape in _shapes(width, widest):
+            for layout in _arrangements(Box(0, 0, width, height), topology, shown, shape, may_swap):
+                if layout is not None and _is_clear(layout, width, height):
+                    return layout
+    return None
+
+
+def _shapes(width: int, widest: int) -> Iterator[Shape]:
+    """A card takes about a third of the width, so that the middle stays free for messages."""
+    most = max(NARROWEST, min(widest, width // 3 + 1))
+    widths = [each for each in dict.fromkeys((most, USUAL_WIDTH, 16, 13, NARROWEST)) if each <= most]
+    for height in range(TALLEST, 1, -1):
+        for is_stacked in (False, True) if height < AIRY else (False,):
+            for each in widths:
+                if height < TALLEST or each >= 16:  # The fifth row is only worth its room in a large picture.
+                    yield Shape(each, height, is_stacked)
+
+
+def _arrangements(
+    room: Box, topology: Topology, clients: Names, shape: Shape, may_swap: bool
+) -> Iterator[Layout | None]:
+    if len(topology.sides) == 2 and shape.height >= AIRY and shape.width >= 16:
+        yield _cut_through(room, topology, clients, shape, may_swap)
+    for wall in WALLS if topology.is_split else WALLS[:1]:
+        yield _side_by_side(room, topology.sides, clients, shape, wall)
+
+
+def _is_clear(layout: Layout, width: int, height: int) -> bool:
+    """Whether all boxes are inside the picture, and clear of each other and of the walls."""
+    boxes = layout.boxes.values()
+    for box in boxes:
+        if box.x < 0 or box.y < 0 or box.x + box.width > width or box.y + box.height > height:
+            return False
+        if any(box.x <= wall < box.x + box.width for wall in layout.walls):
+            return False
+    return not any(one.touches(other) for one, other in combinations(boxes, 2))
+
+
+def _cut_through(room: Box, topology: Topology, clients: Names, shape: Shape, may_swap: bool) -> Layout | None:
+    """The circle without a partition, of which as few machines as possible move to their side of the wall."""
+    whole = _side_by_side(room, (Side(topology.servers),), clients, shape)
+    if whole is None:
+        return None
+    homes = {name: (box.middle + 0.5, box.y + 0.5) for name, box in whole.boxes.items()}
+    sides = topology.sides
+    orders = [sides, sides[::-1]] if may_swap else [sides]
+    found = Floor(homes, clients, room.width, shape.width + 2, shape.height).parted(orders)
+    if found is None:
+        return None
+    points, wall = found
+    boxes = {}
+    for name, (x, y) in points.items():
+        home = whole.boxes[name]
+        boxes[name] = home._replace(x=int(x) - home.width // 2, y=int(y))
+    return Layout(boxes, {name: _centre(box) for name, box in boxes.items()}, (wall,))
+
+
+def _side_by_side(room: Box, sides: tuple[Side, ...], clients: Names, shape: Shape, wall: int = 0) -> Layout | None:
+    """Each side in columns of its own, `wall` columns apart. A client that reaches several stands with the first."""
+    widths = _widths(room.width - wall * (len(sides) - 1), sides, shape)
+    if widths is None:
+        return None
+    elsewhere = {name for side in sides[1:] for name in side.clients}
+    boxes: dict[str, Box] = {}
+    ports: dict[str, Point] = {}
+    walls = []
+    left = 0
+    for side, width in zip(sides, widths, strict=True):
+        own = tuple(name for name in clients if name in side.clients or (not left and name not in elsewhere))
+        top = 0 if not clients else _rows_for_clients(room, sides, clients, shape)
+        found = _arranged(Box(left, top, width, room.height - top), side.servers, shape)
+        if found is None:
+            return None
+        in_corners = _clients_in_a_row(Box(left, 0, width, CLIENT_ROWS), own, shape)
+        boxes |= found.boxes | in_corners
+        ports |= {**found.ports, **{name: (box.middle + 0.5, 0.5) for name, box in in_corners.items()}}
+        walls.append(left + width + wall // 2)
+        left += width + wall
+    return Layout(boxes, ports, tuple(walls[:-1]))
+
+
+def _widths(total: int, sides: tuple[Side, ...], shape: Shape) -> list[int] | None:
+    """Each side has room for one card. Most of the rest goes to the largest side, which may then form a circle."""
+    spare = total - shape.width * len(sides)
+    if spare < 0:
+        return None
+    weights = [len(side.servers) ** 3 for side in sides]
+    if spare > len(sides) * (shape.width + LANE):
+        weights = [len(side.servers) for side in sides]
+    widths = [shape.width + spare * weight // sum(weights) for weight in weights]
+    widths[0] += total - sum(widths)
+    return widths
+
+
+def _rows_for_clients(room: Box, sides: tuple[Side, ...], clients: Names, shape: Shape) -> int:
+    """The rows above the cards. The top of a circle leaves its corners free for two clients."""
+    has_corners = len(sides) == 1 and len(sides[0].servers) > 2 and room.width >= shape.width + 2 * NARROWEST_CLIENT + 2
+    if has_corners and len(clients) <= 2:
+        return int(room.height > 15)
+    return CLIENT_ROWS + (room.height > 15)
+
+
+def _clients_in_a_row(row: Box, clients: Names, shape: Shape) -> dict[str, Box]:
+    """As many as fit. One or two stand at the ends of the row, clear of a card in its middle."""
+    clients = clients[: (row.width + 1) // (NARROWEST_CLIENT + 1)]
+    if not clients:
+        return {}
+    if len(clients) <= 2:
+        corner = (row.width - shape.width) // 2 - 1
+        width = max(NARROWEST_CLIENT, min(shape.width, corner))
+        starts = [row.x, row.x + row.width - width][: len(clients)]
+    else:
+        step = (row.width + 1) // len(clients)
+        width = step - 1
+        starts = [row.x + place * step for place in range(len(clients))]
+    return {name: Box(x, row.y, width, row.height) for name, x in zip(clients, starts, strict=True)}
+
+
+def _arranged(room: Box, names: Names, shape: Shape) -> Layout | None:
+    """A circle where two cards fit side by side, and else a column."""
+    between = LANE if shape.is_stacked else 2
+    if len(names) > 2 and room.width >= 2 * shape.width + between:
+        return _circle(room, names, shape)
+    return _column(room, names, shape)
+
+
+def _circle(room: Box, names: Names, shape: Shape) -> Layout | None:
+    """One card at the top, then pairs, and one at the bottom if the count is even."""
+    count = len(names)
+    levels = count // 2 + 1
+    rows = _rows(room, levels, shape) or _flat_rows(room, count, shape)
+    if rows is None:
+        return None
+    # A flat circle would hide its lines behind the cards, so a wide room is not filled.
+    span = min(room.width - shape.width, max(2 * shape.width + 2 * LANE, 3 * room.height))
+    centre = room.x + (room.width - shape.width) / 2
+    sines = [math.sin(2 * math.pi * place / count) for place in range(count)]
+    nearest = span / 2 if shape.is_stacked else min(span, shape.width + LANE) / 2
+    boxes = {}
+    ports = {}
+    for place, name in enumerate(names):
+        level = min(place, count - place)
+        is_in_pair = 0 < 2 * level < count
+        offset = max(nearest, span / 2 * abs(sines[level]) / max(sines)) if is_in_pair else 0
+        is_left = place > count - place
+        x = math.floor(centre - offset) if is_left else math.ceil(centre + offset)
+        box = Box(x, rows[level], shape.width, shape.height)
+        boxes[name] = box
+        ports[name] = _beside(box, is_left) if is_in_pair and shape.is_stacked else _centre(box)
+    return Layout(boxes, ports)
+
+
+def _column(room: Box, names: Names, shape: Shape) -> Layout | None:
+    """The cards below each other. With spare columns they zigzag, so that a line need not pass behind a card."""
+    rows = _rows(room, len(names), shape)
+    spare = room.width - shape.width
+    if rows is None or (shape.is_stacked and spare < LANE):
+        return None
+    boxes = {}
+    for place, (name, y) in enumerate(zip(names, rows, strict=True)):
+        shift = spare * (place % 2) if len(names) > 2 and spare >= LANE else spare // 2
+        boxes[name] = Box(room.x + (0 if shape.is_stacked else shift), y, shape.width, shape.height)
+    ports = {name: _beside(box, is_left=True) if shape.is_stacked else _centre(box) for name, box in boxes.items()}
+    return Layout(boxes, ports)
+
+
+def _rows(room: Box, levels: int, shape: Shape) -> list[int] | None:
+    """The top rows of so many levels, evenly spread around the room's middle."""
+    span = room.height - shape.height
+    if span < (levels - 1) * shape.pitch:
+        return None
+    used = min(span, (levels - 1) * (shape.height + 8))
+    top = room.y + (span - used) // 2
+    return [top + used * level // max(1, levels - 1) for level in range(levels)]
+
+
+def _flat_rows(room: Box, count: int, shape: Shape) -> list[int] | None:
+    """In a wide, low room, the top card and the bottom one reach between the pairs next to them."""
+    pairs = (count - 1) // 2
+    has_bottom = count % 2 == 0
+    inner = room._replace(y=room.y + CLIENT_ROWS, height=room.height - CLIENT_ROWS * (1 + has_bottom))
+    rows = _rows(inner, pairs, shape)
+    if rows is None or room.width < 3 * shape.width + 2 * LANE:
+        return None
+    return [room.y, *rows, room.y + room.height - shape.height]
+
+
+def _centre(box: Box) -> Point:
+    """The middle of the two rows that every card fills."""
+    return box.x + box.width / 2, box.y + 1.0
+
+
+def _beside(box: Box, is_left: bool) -> Point:
+    """The cell next to a card, towards the middle of the picture."""
+    return box.x + box.width + 0.5 if is_left else box.x - 0.5, box.y + 0.5
