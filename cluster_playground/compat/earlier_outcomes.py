@@ -8,9 +8,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from playground.figures.measure.requests import Request
 from playground.figures.meter import ServiceMeter
-from playground.figures.words.cost import cost_sentence
+from playground.figures.record import Cost
 from playground.status.response import Stage
 from playground.status.values import Line
+from playground.status.words import lasting
 from tui.dashboard.narrative import action_at, given_at
 
 if TYPE_CHECKING:
@@ -74,6 +75,16 @@ class SinceAction:
         else:
             got = Got.SERVED
         return Clients(got, (cost_sentence(cost, goes_on=stage is not Stage.DONE),))
+
+
+def cost_sentence(cost: Cost, goes_on: bool) -> str:
+    """The figures that are not zero, as one sentence. It says "so far" if the cost `goes_on`."""
+    figures = cost.figures
+    paid = [f"down for {lasting(figures.longest_outage)}"] if figures.longest_outage else []
+    counts = {"failed": figures.failed, "stale": figures.stale_reads, "lost": figures.lost_writes, "slow": figures.slow}
+    paid += [f"{count:,} {label}" for label, count in counts.items() if count]
+    phrases = ", ".join(paid) or "no outage, and no failed request"
+    return f"The cost since {cost.since / 1e6:.1f} s{', so far' if goes_on else ''}: {phrases}."
 
 
 def last_action(run: LiveRun) -> Line | None:

@@ -4,6 +4,7 @@ OF_1_1_0 = {
     "playground.cli.guessed_arguments:has_only_tests": "cluster_playground.compat.earlier_programs",
     "playground.figures.meter:MOST_ERRORS": "playground.figures.tally",
     "playground.figures.meter:START_LOOK": "playground.figures.startup",
+    "playground.figures.words.cost:cost_sentence": "cluster_playground.compat.earlier_outcomes",
     "playground.runs.playing.shortcuts:SETTLING_LOAD": "playground.runs.playing.easing:AFTER_EARLY_END",
     "playground.session.load:TRICKLE": "playground.session.workload",
     "playground.systems.broker.state.settling:TRICKLE": "playground.session.workload",

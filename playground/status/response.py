@@ -1,4 +1,4 @@
-"""What a service has done since the first fault of an episode, in a newcomer's words."""
+"""What the servers of a service are doing now, in a few words for the line of its tile."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Response(Record, frozen=True):
 
     stage: Stage
     wordings: tuple[str, ...]
-    """Sentences that say it, from long to short. The last has at most `SHORTEST` characters."""
+    """Phrases that say it, from long to short. The last has at most `SHORTEST` characters."""
     offer: Offer | None = None
 
 
@@ -63,10 +63,5 @@ def response_of(status: Status) -> Response:
 
 
 def wordings_of(status: Status) -> tuple[str, ...]:
-    """The sentence of a status, and its headline for where that does not fit."""
-    if len(status.sentence) <= SHORTEST:
-        return (status.sentence,)
-    headline = fitted(status.headline, HEADLINE)
-    if headline.partition(" ")[0].isalpha():  # A name such as n1 keeps its small letter.
-        headline = headline[0].upper() + headline[1:]
-    return status.sentence, f"{headline}."
+    """The sentence of a status as a phrase, and its headline for where that does not fit."""
+    return status.sentence.removesuffix("."), fitted(status.headline, HEADLINE)

@@ -59,10 +59,9 @@ class Narrator:
         return ()
 
     def response(self, state: Any, before: Any) -> Response | None:
-        """What the servers have done since the episode began; `before` is None if there was none.
+        """What the servers are doing now, for the line of the tile. The default leaves that to the status.
 
-        Many faults and repairs may lie between, so a state that equals `before` does not mean that nothing has
-        happened. The default leaves that to the sentence of the status.
+        `before` is None if no episode has begun. What past actions have cost is told by the table, and not here.
         """
         return None
 

@@ -41,7 +41,7 @@ class Offer(Record, frozen=True):
     sentence: str
     """It speaks of one node, and has `{press}` where the screen says "select it and press J"."""
     shorter: tuple[str, ...] = ()
-    """Wordings for a small tile, with `{key}` for the key's name. Without any, such a tile leaves the offer out."""
+    """Has no effect. Plug-ins for earlier releases may pass it."""
 
 
 class Status(Record, frozen=True):

@@ -46,6 +46,14 @@ def in_tenths(microseconds: int) -> str:
     return f"{max(0.1, microseconds / 1e6):,.1f} s"
 
 
+def as_sentence(phrase: str) -> str:
+    """The phrase with a capital and a full stop. A name such as n1 keeps its small letter."""
+    first_word = phrase.partition(" ")[0].rstrip(":,;")
+    if first_word.isalpha():
+        phrase = phrase[0].upper() + phrase[1:]
+    return f"{phrase.removesuffix('.')}."
+
+
 def fitted(text: str, room: int) -> str:
     """The text in at most `room` characters. Names can be long, so no wording alone can promise that."""
     return text if len(text) <= room else f"{text[: room - 3].rstrip(' ,;:')}..."

@@ -19,6 +19,10 @@ class Selection:
         self.service = spec.services[0].name
         self.is_on_node = False
         """Whether the user has selected a node last, and not a tile."""
+        self.is_tile_chosen = False
+        """Whether the user has selected `service`, which is otherwise only the default."""
+        self._cell: tuple[int, str] | None = None
+        self._commands_before_cell = 0
         self.link: tuple[str, str] | None = None
         self.filter = ""
         """The words that an event must have to be shown."""
@@ -98,9 +102,28 @@ class Selection:
 
     def pick_service(self, service: str) -> None:
         """Select a service, and show it."""
+        self.pick_tile(service)
+        self._voice.paint()
+
+    def pick_tile(self, service: str) -> None:
+        """Select a service as the user's own choice, which outranks a cell of the table of costs."""
         self.service = service
         self.is_on_node = False
-        self._voice.paint()
+        self.is_tile_chosen = True
+        self._cell = None
+
+    def pick_cell(self, at: int, service: str) -> None:
+        """Select the cell of the table of costs for the action of this instant, until the next command."""
+        self.pick_tile(service)
+        self.is_tile_chosen = False
+        self._cell = at, service
+        self._commands_before_cell = len(self._playback.run.session.interventions)
+
+    @property
+    def cell(self) -> tuple[int, str] | None:
+        """The instant and the service of the cell that was picked, if no command has come since."""
+        is_current = len(self._playback.run.session.interventions) == self._commands_before_cell
+        return self._cell if is_current else None
 
     def action_previous_service(self) -> None:
         """Select the previous service."""

@@ -13,6 +13,8 @@ from playground.session.plugin.followed import Followed
 from tui.dashboard import layout
 from tui.dashboard.about import draw_about
 from tui.dashboard.charts import draw_charts
+from tui.dashboard.cost_rows import CostRows
+from tui.dashboard.cost_table import draw_costs
 from tui.dashboard.events import draw_events
 from tui.dashboard.header import draw_header, draw_progress
 from tui.dashboard.machines import draw_machines
@@ -63,6 +65,7 @@ PAINTERS: dict[str, Callable[[Canvas, Picture], None]] = {
     layout.HEADER: _draw_first_line,
     layout.ABOUT: draw_about,
     layout.MACHINES: draw_machines,
+    layout.COSTS: draw_costs,
     layout.STORY: draw_telling,
     layout.TABS: draw_tabs,
     layout.NODE: draw_node,
@@ -79,6 +82,7 @@ class Board:
         self._time = ScreenTime()
         self._memories: dict[str, Memory] = {}
         self._run: LiveRun | None = None
+        self._costs: CostRows
         self._clock = 0.0
 
     def film(self, run: LiveRun, view: Viewpoint, clock: float) -> Picture:
@@ -103,6 +107,7 @@ class Board:
             topology=topology,
             scene=partial(self._scene, run, view, moment, topology, followed),
             age=self._time.age,
+            costs=lambda: self._costs.of(view.costed),
             followed=followed,
             progress=progress_of(run.session),
         )
@@ -113,6 +118,7 @@ class Board:
             self._run = run
             self._memories = {}
             self._time = ScreenTime()
+            self._costs = CostRows(run, self._time)
         self._time.advance(run.session.world.now, seconds)
         if self._time.is_still:
             run.readings.forget()  # A picture that stays is exact to the microsecond.
@@ -218,7 +224,7 @@ def _followed_in(run: LiveRun, view: Viewpoint) -> Followed | None:
 
 def paint_part(name: str, picture: Picture, size: tuple[int, int], look: Look) -> Canvas:
     """One part, by its name in the layout."""
-    grounds = {layout.HEADER: look.palette.bar, layout.TABS: look.palette.ground}
+    grounds = {layout.HEADER: look.palette.bar, layout.COSTS: look.palette.bar, layout.TABS: look.palette.ground}
     canvas = Canvas.blank(*size, look, picture.machines, grounds.get(name, ""))
     if name in PAINTERS:
         PAINTERS[name](canvas, picture)

@@ -33,7 +33,8 @@ def draw_charts(canvas: Canvas, picture: Picture) -> None:
     width = max(NARROWEST, canvas.width - 4)
     is_wide = width >= BESIDE
     column = max(TABLE, width // 2) if is_wide else width
-    report = report_so_far(run, _in_report(picture), Widths(width, width - column - GAP if is_wide else width, column))
+    widths = Widths(width, width - column - GAP if is_wide else width, column)
+    report = report_so_far(run, tuple(run.monitor.services), widths)
 
     below_strips = len(report.headline) + len(report.faults) + len(report.strips) + 2
     rebalanced = [each for each in report.holdings if each.is_rebalanced]
@@ -56,13 +57,6 @@ def draw_charts(canvas: Canvas, picture: Picture) -> None:
     draw_bars(page.part(0, below_strips - 1, width, height), rebalanced)
     draw_bars(page.part(0, bottom, width, height), others)
     draw_scrolled(canvas, page, page.height, picture.view, "charts")
-
-
-def _in_report(picture: Picture) -> tuple[str, ...]:
-    """The services with a tile, and any other that is selected or has done harm."""
-    view = picture.view
-    services = picture.run.monitor.services
-    return tuple(name for name in services if name in (*view.tiles, view.service) or services[name].harm_words())
 
 
 def _strips(canvas: Canvas, report: ReportSoFar) -> None:

@@ -21,7 +21,10 @@ def draw_followed(canvas: Canvas, picture: Picture, followed: Followed) -> None:
         inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 2)
     indent = len(f"{followed.steps[-1].at / 1e6:.3f} s") + 4
     width = max(1, inner.width - indent)
-    rows = [(step, place, text) for step in followed.steps for place, text in enumerate(wrap(step.text, width))]
+    rows: list[tuple[Step, int, str]] = []
+    for step in followed.steps:
+        words = f"{step.text} {_cost(picture, followed.service)}" if step.is_outcome else step.text
+        rows += [(step, place, text) for place, text in enumerate(wrap(words, width))]
     newest = next(place for place, row in enumerate(rows) if row[0] is followed.steps[-1])
     spare = 1 if followed.ahead and len(rows) - newest < inner.height - 2 else 0
     first = min(newest, max(0, len(rows) + spare - inner.height))
@@ -35,6 +38,15 @@ def draw_followed(canvas: Canvas, picture: Picture, followed: Followed) -> None:
     if first and canvas.height > 3:
         earlier = sum(not place for _, place, _ in rows[:first])
         draw_hint(canvas, canvas.height - 1, counted(earlier, "earlier step"))
+
+
+def _cost(picture: Picture, service: str) -> str:
+    """The table's cell for the latest action, as a sentence. A reaction ends with it."""
+    rows = picture.costs()
+    if not rows or service not in rows[-1].cells:
+        return ""
+    facts = "; ".join(fact.wordings[0] for fact in rows[-1].cells[service])
+    return f"The cost: {facts}."
 
 
 def _row(row: Canvas, step: Step, text: str, indent: int, is_first: bool, is_newest: bool) -> None:

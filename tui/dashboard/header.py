@@ -1,20 +1,18 @@
-"""The dashboard's first line: what is running, the worst news, what the figures count, the time and the pace."""
+"""The dashboard's first line: what is running, the worst news, the key that mends it, the time and the pace."""
 
 from __future__ import annotations
 
 from rich.cells import cell_len
 
 from tui.dashboard.followed import SIGNS
-from tui.dashboard.layout import RESULT, ROOMY, TILE, UPRIGHT
-from tui.dashboard.narrative import action_at, actor_of, given_at, is_action
+from tui.dashboard.layout import RESULT, ROOMY, UPRIGHT
 from tui.dashboard.picture import Picture, Staging, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
+from tui.drawing.wrapping import first_fit
+from tui.input.remedies import remedy_for
 from tui.live.what_if import WHAT_IF
-
-ROOM_FOR_BOTH = 90
-"""In fewer columns, a failed check leaves no room for the time that the figures count."""
 
 
 def draw_header(canvas: Canvas, picture: Picture) -> None:
@@ -29,10 +27,8 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     conclusion = picture.conclusion
     if conclusion is not None and not (run.is_at_the_end or conclusion.harm):
         conclusion = None  # The run has gone on, and may yet do harm.
-    spans = _spans(picture)
+    left = left.part(0, 0, _draw_remedy(left, picture), 1)
     if verdict.violation and conclusion is None:
-        if spans and left.width >= ROOM_FOR_BOTH:
-            left = left.part(0, 0, left.right(0, spans[-1]) - 1, 1)
         left.put(
             x,
             0,
@@ -64,18 +60,14 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
         checks = ""
     words, checks = ("", "") if "status" in picture.view.hidden else (words, checks)
     title = picture.view.title or "cluster playground"
-    reserved = len(spans[-2]) if spans and not picture.view.title else 0
     for name in (title, WHAT_IF if title.startswith(f"{WHAT_IF} ") else "playground"):
-        if x + len(name) + len(words) + reserved + 4 <= left.width:
+        if x + len(name) + len(words) + 4 <= left.width:
             x = left.text(x, 0, name, colors.bright, bold=True) + 2
             break
     if words:
         x = left.fitted(x, 0, f"{sign} {words}", color, bold=True) + 2
-    facts = [fact for fact in (checks, "" if is_calm else f"seed {run.session.seed}") if fact]
-    room = left.width - x - sum(len(fact) + 2 for fact in facts)
-    span = [each for each in spans if len(each) <= room][:1] or spans[-1:]
-    for fact in (*span, *facts):
-        if x + len(fact) <= left.width:
+    for fact in (checks, "" if is_calm else f"seed {run.session.seed}"):
+        if fact and x + len(fact) <= left.width:
             x = left.text(x, 0, fact) + 2
 
 
@@ -104,24 +96,24 @@ def draw_progress(canvas: Canvas, picture: Picture, staging: Staging) -> None:
     left.fitted(x, 0, staging.title, colors.bright, bold=True)
 
 
-def _spans(picture: Picture) -> list[str]:
-    """The time that the tiles' figures count, in wordings from long to short. There is none before the first action."""
-    run = picture.run
-    episode = run.monitor.episode
-    if episode.since is None or picture.view.hidden & {"status", "captions"}:
-        return []
-    if run.is_at_the_end or picture.view.zoom not in ("", TILE):  # These count the whole run.
-        return []
-    if all(picture.outcome(service).cost is None for service in picture.view.tiles):
-        return []
-    since = f"{episode.since / 1e6:.1f} s"
-    until = "" if episode.until is None else f", until {episode.until / 1e6:.1f} s"
-    spans = [f"figures since {since}{until}", f"figures since {since}", f"since {since}"]
-    line = action_at(run, given_at(run, episode.since))
-    if line is not None and is_action(line) and actor_of(run, line) == "you":
-        did = line.text[0].lower() + line.text[1:].removesuffix(".")
-        spans.insert(0, f"figures since you {did} at {since}{until}")
-    return spans
+def _draw_remedy(row: Canvas, picture: Picture) -> int:
+    """Name the key that ends the faults, if a system cannot recover by itself. Returns the columns left of that."""
+    view = picture.view
+    if "status" in view.hidden or not view.keys:  # An exported page has no keys.
+        return row.width
+    stuck = {service for service in view.watched if picture.outcome(service).cannot_recover}
+    world = picture.run.session.world
+    nodes = [name for name in picture.machines if not stuck.isdisjoint(world.node(name).factories)]
+    remedy = remedy_for(world, nodes, view.node) if nodes else None
+    if remedy is None or remedy.action not in view.keys:
+        return row.width
+
+    key = view.keys[remedy.action]
+    hints = (f"{press}{key}: {words}" for words in remedy.wordings for press in ("press ", ""))
+    hint = first_fit(hints, row.width * 2 // 5)
+    x = row.right(0, hint, row.colors.gold, bold=True)
+    row.target(x, 0, len(hint), "key", key)
+    return x - 1
 
 
 def _is_calm(canvas: Canvas, picture: Picture) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 HEADER = "header"
 MACHINES = "machines"
 ABOUT = "about"
+COSTS = "costs"
 STORY = "story"
 TABS = "tabs"
 NODE = "node"
@@ -40,6 +41,9 @@ TWO_ROWS = 50
 
 LOW = 28
 """A board with fewer rows has the story without its border."""
+
+COSTS_FRAME = 2
+"""The rows of the table of costs that are no actions: its headings, and its totals."""
 
 
 def tile_id(place: int) -> str:

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from algorithms.machine import Record, counted
 from playground.debug.travel.keyframes import progress_of
 from playground.runs.commands.topology import Topology, topology_of
-from playground.runs.narration.story.outcome import Outcome, Sign
+from playground.runs.narration.story.outcome import Outcome, Sign, Totals
 from playground.session.plugin.adapter import WithClients
 from playground.session.plugin.followed import Followed, Tone
 from playground.session.session import Session
@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from playground.debug.replicas import Replicas
     from playground.debug.sequence.conversation import Conversation
     from playground.runs.reports.on_screen.conclusion import Conclusion
+    from tui.dashboard.cost_rows import CostRow
     from tui.live.live import LiveRun
 
 
@@ -83,6 +84,13 @@ class Spotlight(NamedTuple):
 
     service: str = ""
     thing: tuple[str, str] | None = None
+
+
+class Cell(NamedTuple):
+    """A cell of the table of costs: the time from its action to the next (us), and its service."""
+
+    time: range
+    service: str
 
 
 class Staging(NamedTuple):
@@ -160,11 +168,22 @@ class Viewpoint(Struct):
     staging: Staging | None = None
     rows_read: int = 0
     """Rows by which a scenario's description or result is scrolled."""
+    actions: int = 0
+    """How many actions the run has had, for each of which the table of costs wants a row."""
+    clicked_cell: tuple[int, str] | None = None
+    """The instant of the action, and the service, of the cell that the user has clicked since the last command."""
+    is_tile_chosen: bool = False
+    """Whether the user has selected `service`, which is otherwise only the default."""
 
     @property
     def watched(self) -> tuple[str, ...]:
         """The services that the story tells of: the enlarged one, or else all that have a tile."""
         return (self.service,) if self.zoom == TILE else self.tiles
+
+    @property
+    def costed(self) -> tuple[str, ...]:
+        """The services that have a column in the table of costs: those whose tiles are in sight."""
+        return self.tiles if self.shows_several else (self.service,)
 
     @property
     def shows_several(self) -> bool:
@@ -188,6 +207,8 @@ class Picture(Struct, frozen=True):
     """Returns the scene of a service."""
     age: Callable[[int], float]
     """Seconds since the screen showed an instant."""
+    costs: Callable[[], list[CostRow]] = list
+    """Returns the latest rows of the table of costs, oldest first."""
     followed: Followed | None = None
     progress: tuple[int, ...] = ()
     """The run's `progress_of` when the picture was taken."""
@@ -212,40 +233,53 @@ class Picture(Struct, frozen=True):
         return replace(status, sentence=offered) if offered else status
 
     def outcome(self, service: str) -> Outcome:
-        """What the service did in the latest episode, and what its clients paid."""
+        """How the service is doing now, for the sign and the line of its tile."""
         if service not in self.outcomes:
             self.outcomes[service] = self._with_result(service, self.run.readings.of(service).outcome)
         return self.outcomes[service]
 
     def _with_result(self, service: str, outcome: Outcome) -> Outcome:
-        """Above a result, a tile has its figures. Its checks may also have found harm that no watcher sees."""
-        if (conclusion := self.conclusion) is None:
-            return outcome
-        found = conclusion.harm.get(service, "")
-        if not self.run.is_at_the_end:
-            is_news = found and not self.run.monitor.services[service].harm.alarm
-            return replace(outcome, harm=found, is_harm_earlier=True) if is_news else outcome
-        if outcome.cost is not None and (figures := conclusion.result.figures.get(service)):
-            outcome = replace(outcome, cost=replace(outcome.cost, since=0, figures=figures), is_harm_earlier=False)
-        return replace(outcome, harm=found or outcome.harm)
+        """The checks of a scenario's result may have found harm that no watcher sees."""
+        found = self.conclusion.harm.get(service, "") if self.conclusion is not None else ""
+        is_newer = not self.run.is_at_the_end and self.run.monitor.services[service].harm.alarm
+        return replace(outcome, harm=found) if found and not is_newer else outcome
+
+    def totals(self, service: str) -> Totals | None:
+        """The harm of the whole run so far; None without requests. Above a result, it has the result's figures."""
+        totals = self.run.monitor.services[service].totals()
+        if totals is None or self.conclusion is None or not self.run.is_at_the_end:
+            return totals
+        figures = self.conclusion.result.figures.get(service)
+        return Totals(figures.failed, figures.stale_reads, figures.lost_writes) if figures else totals
+
+    def selected_cell(self) -> Cell | None:
+        """The cell of the table that the user has clicked, or else the worst of the latest action; None without any.
+
+        A tile that the user has chosen, or that the tour speaks of, decides the column.
+        """
+        view = self.view
+        rows = self.costs()
+        if not rows:
+            return None
+        if view.clicked_cell is not None:
+            at, service = view.clicked_cell
+            for row in rows:
+                if row.time.start == at and service in row.cells:
+                    return Cell(row.time, service)
+        is_chosen = view.is_tile_chosen or view.is_lesson or bool(view.spotlight.service)
+        return Cell(rows[-1].time, view.service if is_chosen else rows[-1].worst(view.service))
 
     def offered(self, service: str, offer: Offer | None) -> str:
         """The offer's sentence with the user's key; empty if no key does that here, as on an exported page."""
-        return next(iter(self.offer_wordings(service, offer)), "")
-
-    def offer_wordings(self, service: str, offer: Offer | None) -> tuple[str, ...]:
-        """What is `offered`, from long to short. The short ones cannot say that another tile must be selected."""
         if offer is None or offer.action not in self.view.keys:
-            return ()
+            return ""
         able = [name for name, display in self.run.log.displays.items() if offer.action in display.actions]
         if able and service not in able:
-            return ()
+            return ""
         key = self.view.keys[offer.action]
         acted_on = self.view.service if self.view.service in able else next(iter(able), service)
-        if acted_on != service:
-            return (offer.sentence.replace("{press}", f"select it in {self.called(service)} and press {key}"),)
-        sentence = offer.sentence.replace("{press}", f"select it and press {key}")
-        return sentence, *(wording.replace("{key}", key) for wording in offer.shorter)
+        where = "" if acted_on == service else f" in {self.called(service)}"
+        return offer.sentence.replace("{press}", f"select it{where} and press {key}")
 
     @property
     def servers(self) -> tuple[str, ...]:
@@ -260,6 +294,14 @@ class Picture(Struct, frozen=True):
     def called(self, service: str) -> str:
         """The service's name in a heading."""
         return self.run.monitor.title(service).removeprefix("the ")
+
+    def heading(self, service: str) -> tuple[str, str]:
+        """What a tile is, and which real system it is like. A name that the user gave a service stays as it is."""
+        watched = self.run.monitor.services[service]
+        heading = watched.timeline.kind.heading_with(watched.timeline.spec.settings)
+        if heading is None or service != watched.system.name:
+            return self.called(service), ""
+        return heading.title, f"like {heading.model}"
 
 
 def machines_of(session: Session) -> dict[str, Machine]:
@@ -303,7 +345,7 @@ def tone_color(canvas: Canvas, tone: Tone) -> str:
 MEANINGS = {
     "✓": "the system has done what it can about the faults, and serves its clients",
     "…": "the system is still at work",
-    "!": "something is wrong, some clients wait, or reads were stale",
+    "!": "something is wrong, or some clients wait",
     "✕": "the system serves nobody, or has lost or falsified data",
 }
 

@@ -4,18 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import lru_cache
+from typing import NamedTuple
 
 from textual.geometry import Region, Size
 
 from tui.dashboard.board import paint_part
+from tui.dashboard.cost_rows import MOST_ROWS
 from tui.dashboard.layout import (
     ABOUT,
+    COSTS,
+    COSTS_FRAME,
     EVENTS,
     HEADER,
     LOW,
     MACHINES,
     NARROWEST,
     NODE,
+    REQUEST,
     RESULT,
     STORY,
     TABS,
@@ -35,8 +40,8 @@ SHORTEST_TILE = 6
 ABOVE_TILES = {HEADER: 1, MACHINES: 4}
 """The rows of each part."""
 
-FULL_TILE = 21
-"""The rows in which a narrow tile has its table of figures."""
+FULL_TILE = 18
+"""The rows in which a narrow tile has its whole picture."""
 
 SHORTEST_TELLING = 6
 """The rows in which a result shows its whole sentence, with the border."""
@@ -55,6 +60,22 @@ ONE_ROW_OF_TABS = 64
 BESIDE_NODE = 106
 """From so many columns on, an enlarged part stands beside the inspector."""
 
+LOWEST_WITH_COSTS = 18
+"""A lower board has no table of costs."""
+
+TALL = 44
+"""From so many rows on, the table of costs and the story get more."""
+
+
+class CostRoom(NamedTuple):
+    """The rows that the table of costs has, and those that the tiles leave it. The story makes up the difference."""
+
+    rows: int
+    kept: int
+
+
+NO_COSTS = CostRoom(0, 0)
+
 
 def paint_board(picture: Picture, size: Size, look: Look) -> Paper:
     """All parts on one page."""
@@ -72,10 +93,25 @@ def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
     rows = view.telling_rows
     if not rows and (has_about or view.telling == RESULT):  # A saved run has a result, and no steps.
         rows = _rows_of_scenario(height, view)
+    costs = _cost_rows(height, view)
     if view.zoom or view.is_upright:
         part = tile_id(view.tiles.index(view.service)) if view.zoom in (TILE, "") else view.zoom
-        return enlarge(width, height, part, has_about, view.focus == NODE, view.is_full, rows)
-    return arrange(width, height, len(view.tiles), has_about, rows)
+        return enlarge(width, height, part, has_about, view.focus == NODE, view.is_full, rows, costs)
+    return arrange(width, height, len(view.tiles), has_about, rows, costs)
+
+
+def _cost_rows(height: int, view: Viewpoint) -> CostRoom:
+    """The rows of the table of costs, which stands wherever tiles do."""
+    is_out_of_place = view.zoom not in ("", TILE) or view.is_full or view.focus == NODE or view.telling == REQUEST
+    if is_out_of_place or height < LOWEST_WITH_COSTS or view.hidden & {"status", "captions"}:
+        return NO_COSTS
+    if view.description or view.telling == RESULT:  # The steps tell of the earlier actions.
+        rows = COSTS_FRAME + (1 if height < LOW else 2 if height < TALL else 4)
+        return CostRoom(rows, rows)
+    most = 1 if height < 22 else 2 if height < LOW else 3 if height < TALL else MOST_ROWS
+    # The story gives up rows for later actions, so that the tiles keep their size.
+    kept = COSTS_FRAME + (most - 1 if height < LOW else 1 if height < TALL else most - 1)
+    return CostRoom(COSTS_FRAME + min(most, view.actions), kept)
 
 
 def _rows_of_scenario(height: int, view: Viewpoint) -> int:
@@ -86,7 +122,7 @@ def _rows_of_scenario(height: int, view: Viewpoint) -> int:
         return max(SHORTEST_TELLING, height // 6)
     least = SHORTEST_STEPS + SHORTEST_TELLING
     rows = max(least, min(TALLEST_TELLING, height // 3))
-    below_full_tiles = height - sum(ABOVE_TILES.values()) - FULL_TILE
+    below_full_tiles = height - sum(ABOVE_TILES.values()) - FULL_TILE - _cost_rows(height, view).rows
     if view.shows_several and below_full_tiles >= least:
         return min(rows, below_full_tiles)
     return rows
@@ -94,16 +130,24 @@ def _rows_of_scenario(height: int, view: Viewpoint) -> int:
 
 @lru_cache(maxsize=16)
 def enlarge(
-    width: int, height: int, part: str, has_about: bool, has_node: bool, is_full: bool, telling: int = 0
+    width: int,
+    height: int,
+    part: str,
+    has_about: bool,
+    has_node: bool,
+    is_full: bool,
+    telling: int = 0,
+    costs: CostRoom = NO_COSTS,
 ) -> dict[str, Region]:
     """As `arrange`, with one part in place of the tiles. The machines share one row with the names of the services."""
     rows = {
         HEADER: 1,
         TABS: 1 if width >= ONE_ROW_OF_TABS else 2,
         part: 0,
+        COSTS: costs.rows,
         ABOUT: 1 if has_about and not is_full else 0,
     }
-    rows[STORY] = 1 if is_full else _story_rows(height, telling, sum(rows.values()))
+    rows[STORY] = 1 if is_full else _story_rows(height, telling, sum(rows.values()), costs)
     found = _stacked(width, height, rows, part)
     room = found[part]
     if has_node and width >= BESIDE_NODE:
@@ -116,13 +160,16 @@ def enlarge(
 
 
 @lru_cache(maxsize=16)
-def arrange(width: int, height: int, tiles: int, has_about: bool = False, telling: int = 0) -> dict[str, Region]:
+def arrange(
+    width: int, height: int, tiles: int, has_about: bool = False, telling: int = 0, costs: CostRoom = NO_COSTS
+) -> dict[str, Region]:
     """The region of each part. `telling` are the rows below the tiles, if other than the usual ones are wanted.
 
     With `has_about`, a scenario's steps share those with the story. A low screen then has its machines in one row.
     """
     above = {HEADER: 1, TABS: 1} if has_about and height < LOW else ABOVE_TILES
-    rows = above | {"tiles": 0, STORY: _story_rows(height, telling, sum(above.values()))}
+    rows = above | {"tiles": 0, COSTS: costs.rows}
+    rows[STORY] = _story_rows(height, telling, sum(rows.values()), costs)
     found = _stacked(width, height, rows, "tiles")
     room = found.pop("tiles")
     if has_about:
@@ -152,12 +199,13 @@ def with_events(found: dict[str, Region]) -> dict[str, Region]:
     return found | shrunk | {EVENTS: events, STORY: Region(0, story.bottom - 1, story.width, 1)}
 
 
-def _story_rows(height: int, telling: int, above: int) -> int:
+def _story_rows(height: int, telling: int, above: int, costs: CostRoom) -> int:
     """`above` rows are taken already, without those of the tiles."""
     room = max(0, height - above)
     if telling:
         return telling if room - telling >= SHORTEST_TILE else room
-    return 2 if height < LOW else 5 if height < 32 else 6 if height < 44 else 8
+    usual = 2 if height < LOW else 4 if height < 32 else 6 if height < TALL else 8
+    return usual + costs.kept - costs.rows
 
 
 def _stacked(width: int, height: int, rows: dict[str, int], rest: str) -> dict[str, Region]:

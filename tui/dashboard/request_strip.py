@@ -23,6 +23,8 @@ CALM = 0.45
 TO_COME = 0.5
 """After going back, the future has this share of its colour."""
 
+ACTION = "▸"
+
 DOWN_GROUND = 0.6
 """The sign of an outage is only a line, so its whole cell gets this share of its colour."""
 
@@ -94,6 +96,8 @@ def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
         history = run.readings.of(service).history
         losses = watched.losses.marks
     draw_strip(strip, history, 0, span, run.now)
+    for at in _instants_of_actions(picture):
+        _mark_action(strip, at * strip.width // span)
     marks = [(at, "!", "data was lost or stale", row.colors.vermilion) for at in losses]
     if (parting := run.branches.diverges_at) is not None:
         marks.append((parting, "≠", "from here on, this is not the saved run", row.colors.gold))
@@ -102,3 +106,15 @@ def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
     for at, sign, meaning, color in marks:
         strip.sign(at * strip.width // span, 0, sign, color, f"in the strip of requests: {meaning}")
     strip.target(0, 0, strip.width, "instant", str(span))
+
+
+def _instants_of_actions(picture: Picture) -> list[int]:
+    """Those of the actions that have a row in the table of costs. More marks would hide the strip."""
+    return [row.time.start for row in picture.costs()]
+
+
+def _mark_action(strip: Canvas, x: int) -> None:
+    """Put the mark into the cell before the action, so that it does not hide a short outage that follows."""
+    strip.sign(
+        max(0, x - 1), 0, ACTION, strip.colors.bright, "in the strip of requests: an action of the table follows"
+    )

@@ -24,8 +24,9 @@ STEPS_ROWS = 9
 
 
 def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> None:
-    """Set `view.telling` and `view.telling_rows`. A user who selects lines of the story gets the story."""
+    """Set the fields of the view that decide the layout. A user who selects lines of the story gets the story."""
     finale = run.finale
+    view.actions = run.monitor.episode.actions
     view.telling = ""
     view.telling_rows = 0
     if view.focus == layout.STORY:

@@ -1,19 +1,17 @@
-"""What every tile has around its system's picture: a title above, and below it the outcome and a strip of requests."""
+"""What every tile has around its system's picture: a title above, and below it one line and a strip of requests."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
-from tui.dashboard.about import wrapped
 from tui.dashboard.layout import ROOMY
 from tui.dashboard.modulo import draw_modulo
-from tui.dashboard.outcome import WIDE, draw_outcome, rows_of_outcome
 from tui.dashboard.picture import Picture, draw_box, draw_hint, gateways_of, outcome_badge
 from tui.dashboard.request_strip import draw_tile_strip
+from tui.dashboard.tile_line import draw_line, rows_of_line
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
-from tui.input.remedies import remedy_for
 from tui.tiles.case_table import draw_case
 
 LARGEST_SCENE = 140, 34
@@ -49,12 +47,9 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
         inner = canvas.part(margin, 1, canvas.width - 2 * margin, canvas.height - 2)
     rows = 0
     if "captions" not in view.hidden:
-        rows = draw_outcome(inner, picture, service)
+        rows = draw_line(inner, picture, service)
     elif staging is not None and staging.has_outcome:
-        rows = rows_of_outcome(inner.width, inner.height, is_lesson=True)
-    if rows and (more := _rows_of_detail(inner, picture)):
-        rows += more
-        _detail(inner.part(0, inner.height - rows, inner.width, more), picture, service)
+        rows = rows_of_line(inner.width, inner.height, has_sentences=True)
     if inner.height - rows >= 4 and (connected := _real_clients(picture, service)):
         rows += 1
         _connected(inner.part(0, inner.height - rows, inner.width, 1), connected)
@@ -83,58 +78,17 @@ def _frame(canvas: Canvas, picture: Picture, service: str) -> None:
     has_status = "status" not in view.hidden
     is_unwell = has_status and (picture.outcome(service).is_unwell or picture.outcome(service).harm)
     color = outcome_badge(canvas, picture, service)[1] if is_unwell else ""
-    title, model = _heading(picture, service)
+    title, model = picture.heading(service)
     end = draw_box(canvas, title, color, is_selected=service == view.service and view.shows_several)
-    hints = _remedy(picture, service, room=canvas.width - end - 4) if has_status else []
+    hints = []
     zooms_out = view.zoom and view.focus != "node" and picture.followed is None  # The key ends a walk first.
     if zooms_out and view.keys and len(picture.run.log.services) > 1:
         hints.append(f"{view.keys['out']}: zoom out")
     if model and end + len(model) + sum(len(hint) + 3 for hint in hints) + 2 < canvas.width:
         end = canvas.text(end, 0, f"{model} ")
-    draw_hint(canvas, 0, *hints, after=end, color=canvas.colors.bright if is_unwell else "")
+    draw_hint(canvas, 0, *hints, after=end)
     if has_status:
         draw_tile_strip(canvas.part(1, canvas.height - 1, canvas.width - 2, 1), picture, service)
-
-
-def _remedy(picture: Picture, service: str, room: int) -> list[str]:
-    """The hint for the key that ends the faults, if the service cannot recover by itself. A page has no keys."""
-    if not picture.outcome(service).cannot_recover:
-        return []
-    world = picture.run.session.world
-    nodes = [name for name in picture.machines if service in world.node(name).factories]
-    remedy = remedy_for(world, nodes, picture.view.node)
-    if remedy is None or remedy.action not in picture.view.keys:
-        return []
-    key = picture.view.keys[remedy.action]
-    hints = (f"{press}{key}: {words}" for words in remedy.wordings for press in ("press ", ""))
-    return [hint for hint in hints if len(hint) <= room][:1]
-
-
-def _rows_of_detail(inner: Canvas, picture: Picture) -> int:
-    """A large tile adds the status in the system's own terms. A lesson has it in place of the response."""
-    if picture.view.is_lesson or picture.followed is not None:
-        return 0
-    if inner.width >= WIDE:
-        return 1 if inner.height >= 12 else 0
-    return 2 if inner.width >= ROOMY[0] and inner.height >= ROOMY[1] else 0
-
-
-def _detail(canvas: Canvas, picture: Picture, service: str) -> None:
-    outcome = picture.outcome(service)
-    status = picture.status(service)
-    if status.sentence not in outcome.wordings and not picture.offered(service, outcome.response.offer):
-        lines = wrapped(status.sentence, canvas.width, canvas.height)
-        for y, line in enumerate(lines, canvas.height - len(lines)):
-            canvas.text(0, y, line)
-
-
-def _heading(picture: Picture, service: str) -> tuple[str, str]:
-    """What the tile is, and which real system it is like. A name that the user gave a service stays as it is."""
-    watched = picture.run.monitor.services[service]
-    heading = watched.timeline.kind.heading_with(watched.timeline.spec.settings)
-    if heading is None or service != watched.system.name:
-        return picture.called(service), ""
-    return heading.title, f"like {heading.model}"
 
 
 def _is_calm(canvas: Canvas, picture: Picture) -> bool:

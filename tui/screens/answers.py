@@ -99,9 +99,10 @@ class Answers:
         answer = self._traced(line.at, until, line.service, lambda graph: of_line(_played_past(graph, line.at), line))
         return partial(Causes, graph=answer.graph, answer=answer), answer.heading
 
-    def diagram(self) -> Answer:
-        """How the service has reacted to the last action."""
-        excerpt = latest_reaction(self._run, self._branches.keyframes, self._service)
+    def diagram(self, service: str = "", until: int | None = None) -> Answer:
+        """How a service, by default the selected one, has reacted to the last action up to the instant `until`."""
+        recording = self._run if until is None else self._run.up_to(until)
+        excerpt = latest_reaction(recording, self._branches.keyframes, service or self._service)
         return partial(Causes, graph=excerpt.stretch.graph, excerpt=excerpt), ""
 
     def comparison(self, name: str, shown: Sequence[str]) -> Answer:

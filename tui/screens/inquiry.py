@@ -14,8 +14,11 @@ from playground.debug.travel.journal import past_of
 from playground.io.errors import BadInput, NothingFails
 from playground.session.events.sentences import in_all
 from playground.session.timelines import title_of
+from playground.status.patience import PATIENCE
 from tui.control.background import Background
 from tui.control.controls import Controls
+from tui.dashboard.picture import Cell
+from tui.live.live import LiveRun
 
 if TYPE_CHECKING:
     from tui.screens.answers import Answer, Answers
@@ -28,6 +31,11 @@ def _with_heading(heading: str, answer: Answer) -> Answer:
     """For an answer whose subject the user has not picked: the heading says why it is this one."""
     window: Callable[..., Screen[None]] = answer[0]
     return partial(window, heading=heading.strip()), heading.strip()
+
+
+def _ends_with_typed_request(run: LiveRun, cell: Cell) -> bool:
+    """Whether the user has sent a request since the cell's action. It has no row, but is the latest news."""
+    return any(each.is_request and each.at >= cell.time.start + PATIENCE for each in run.session.interventions[-1:])
 
 
 class Inquiry:
@@ -91,7 +99,10 @@ class Inquiry:
             self._attempt(TRACING, self._about_server(node, service))
 
     def _about_server(self, node: str, service: str) -> Callable[[Answers], Answer]:
-        """Its role if it leads or if that is news, and else the latest change of the service."""
+        """Its role if it leads or if that is news, and else the latest change of the service.
+
+        If the answer is about the time before the last action, its heading begins by saying that nothing has changed.
+        """
         self._controls.playback.stand_still()
         session = self._controls.run.session
         world = session.world
@@ -99,33 +110,54 @@ class Inquiry:
         has_roles = inspection.roles and any(inspection.current_role(world, service, it) for it in session.spec.nodes)
         held = past_of(session).roles.get((node, service))
         change = latest_change(self._controls.run.log.lines, service, node)
+        acted_at, since_action = self._last_action()
+        title = title_of(session.spec, service)
+
         state = ""
         if world.machine(node, service) is None:
             state = f"{node} does not run {service}." if world.node(node).up else f"{node} is down."
         elif world.node(node).paused:
             state = f"{node} is paused."
         elif change is not None and has_roles:
-            if held is None or held.since > change.after or session.timelines[service].leader == node:
+            is_old = change.line.at < acted_at
+            if held is None or held.since > change.after or is_old or session.timelines[service].leader == node:
                 change = None
             elif held.role:
                 state = f"{node}'s role is {held.role.replace('_', '-')}."
-        title = title_of(session.spec, service)
+
         if change is not None:
-            return lambda answers: _with_heading(f"{state} {change.words(title)}", answers.event(change.line))
-        faults = past_of(session).faults
-        if has_roles and held is not None and held.role and faults and held.since < faults[-1].seen.at:
+            change = change._replace(follows_last_fault=change.line.at >= acted_at)
+            unchanged = "" if change.follows_last_fault else f"Nothing major has changed in {title} {since_action}."
+            heading = " ".join(filter(None, (state, unchanged, change.words(title))))
+            return lambda answers: _with_heading(heading, answers.event(change.line))
+        if has_roles and held is not None and held.role and held.since < acted_at:
             role = held.role.replace("_", "-")
-            unchanged = f"{state} The last action has not changed {node}'s role in {title}."
-            unchanged += f" It has been {role} since {held.since / 1e6:.3f} s, and this is why."
-            return lambda answers: _with_heading(unchanged, answers.why(f"role({node}, {service})"))
+            heading = f"{state} {node}'s role in {title} has not changed {since_action}."
+            heading += f" It has been {role} since {held.since / 1e6:.3f} s, and this is why."
+            return lambda answers: _with_heading(heading, answers.why(f"role({node}, {service})"))
         if has_roles:
             return lambda answers: answers.why(f"role({node}, {service})")
         heading = f"{state} The event log has no major change in {title}. This is the latest event of {node}."
         return lambda answers: _with_heading(heading, answers.why(node))
 
+    def _last_action(self) -> tuple[int, str]:
+        """The instant of the last row of the table of costs, and a clause that names it; 0 if there is no row."""
+        rows = self._controls.view.still().costs()
+        if not rows:
+            return 0, ""
+        return rows[-1].time.start, f"since the last action ({rows[-1].names[0]})"
+
     def action_diagram(self) -> None:
-        """Open the sequence diagram of the selected service."""
-        self._attempt(TRACING, lambda answers: answers.diagram())
+        """Open the sequence diagram for the selected cell of the table of costs, or else of the selected service."""
+        self._controls.playback.stand_still()
+        picture = self._controls.view.still()
+        cell = picture.selected_cell()
+        if cell is None or (picture.view.clicked_cell is None and _ends_with_typed_request(picture.run, cell)):
+            self._attempt(TRACING, lambda answers: answers.diagram())
+            return
+        is_latest = picture.run.now in cell.time
+        until = None if is_latest else cell.time.stop - 1
+        self._attempt(TRACING, lambda answers: answers.diagram(cell.service, until))
 
     def action_violation(self) -> None:
         """Run all checks on the run so far, and open the first violation."""

@@ -165,6 +165,8 @@ class DashboardView:
         shown = self.past or run
         view.node = selection.node if selection.node in shown.session.world.names else shown.session.spec.nodes[0]
         view.link = selection.link
+        view.clicked_cell = selection.cell
+        view.is_tile_chosen = selection.is_tile_chosen
         view.everything = selection.everything
         view.chosen = selection.items(shown)
         view.pace = run.pace_words()
@@ -477,10 +479,12 @@ class DashboardView:
             view.focus = event.part if event.part == EVENTS else self._foci()[0]
             view.line = None
         if kind != "key" and (service or kind == "service"):
-            selection.look_at(service or selection.service)
-            selection.is_on_node = False
+            selection.pick_tile(service or selection.service)
         # After the first click of two has healed a link, the line of another may have taken its place.
-        if event.target is not None and not (event.is_double and kind == "broken link"):
+        if event.target is not None and kind == "cell":
+            at, _, name = event.target.value.partition(" ")
+            selection.pick_cell(int(at), name)
+        elif event.target is not None and not (event.is_double and kind == "broken link"):
             self._pick(event.target, service, event.x)
         is_zoomable = kind in ("node", "line") or (service and not view.zoom)
         if event.is_double and is_zoomable and view.focus != NODE:

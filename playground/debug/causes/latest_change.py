@@ -27,7 +27,7 @@ class Change(NamedTuple):
         event = f"at {self.line.at / 1e6:.3f} s: {sentence(self.line)}"
         if self.follows_last_fault:
             return f"What changed in {title}, {event}"
-        return f"What changed in {title} before the last action, {event} For what has followed, press esc and then d."
+        return f"This is the latest change before it, {event}"
 
 
 def latest_change(lines: Iterable[Happening], service: str, node: str) -> Change | None:

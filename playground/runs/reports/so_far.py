@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from playground.runs.commands.fault_spans import fault_spans, testing_times, with_events
+from playground.runs.commands.fault_spans import fault_spans, repair_spans, testing_times, with_events
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.playing.overview import Overview
 from playground.session.session import Session
@@ -28,4 +28,6 @@ def overview_so_far(session: Session, monitor: Monitor, services: Sequence[str])
         experiences[name] = experience
         own = monitor.balance[name].added_to(watched.with_harm(experience.figures))
         figures[name] = replace(own, recovery=monitor.recovery[name].counts())
-    return Overview(now, with_events(faults, halts, monitor.recovery, now), experiences, figures, unloaded={})
+    spans = with_events(faults, halts, monitor.recovery, now)
+    repairs = repair_spans(session.interventions, monitor.first_nodes, halts)
+    return Overview(now, spans, experiences, figures, unloaded={}, repairs=repairs)

@@ -7,14 +7,13 @@ its cost only over many requests. So a walk watches on until the outcome has set
 from __future__ import annotations
 
 from algorithms.units import SECOND
-from playground.figures.words.cost import cost_sentence
 from playground.runs.commands.shortfalls import trouble_of
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.narration.story.outcome import Sign
 from playground.session.plugin.followed import Step, Tone
 from playground.session.session import Session
 from playground.status.response import Stage
-from playground.status.words import listed
+from playground.status.words import as_sentence, listed
 
 GRID = 50_000
 """An outcome is costly, so it is looked at once in so much time."""
@@ -73,13 +72,10 @@ class Ending:
         return (is_finished or is_resting) and now - last_step_at >= patience
 
     def step(self, safety: str) -> Step:
-        """What the service did, what its clients paid, and which faults go on. `safety` says that nothing was lost."""
+        """How the service is doing now, and which faults go on. `safety` says that nothing was lost."""
         watched = self._watched
         outcome = watched.outcome()
-        sentences = [outcome.wordings[0]]
-        if outcome.cost is not None:
-            goes_on = outcome.is_unwell or outcome.cost.still_waiting > 0 or outcome.response.stage is Stage.WORKING
-            sentences.append(cost_sentence(outcome.cost, goes_on))
+        sentences = [as_sentence(outcome.wordings[0])]
         if watched.is_checked and not outcome.harm:
             sentences.append(safety)
         sentences.append(self._faults_in_force())

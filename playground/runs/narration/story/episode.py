@@ -9,6 +9,7 @@ from nodes.faults import Calm
 from nodes.world import World
 from playground.runs.commands.no_effect import is_void
 from playground.runs.narration.story.outcome import Account
+from playground.status.patience import PATIENCE
 
 REACTION = 300_000
 """So soon after an action, a service may look well only because it has not noticed yet (us)."""
@@ -35,6 +36,9 @@ class Episode:
         """When it was over; None while it goes on."""
         self.acted_at = 0
         """The instant of the latest action."""
+        self.actions = 0
+        """How many actions the run has had. Those that no request can tell apart count as one."""
+        self._counted_at = -PATIENCE
         self.recovers_from: int | None = None
         """That of the latest action after which the services get their time to recover anew. A further fault of a link
         is none, because it may never meet a packet."""
@@ -42,6 +46,9 @@ class Episode:
     def note_action(self, at: int, restarts_recovery: bool = True) -> None:
         """Begin an episode, unless one goes on. An action at time 0 begins one only if it leaves a fault in force."""
         self.acted_at = at
+        if at - self._counted_at >= PATIENCE:
+            self.actions += 1
+            self._counted_at = at
         if restarts_recovery:
             self.recovers_from = at
         if at > 0 and (self.since is None or self.until is not None):

@@ -24,6 +24,8 @@ class Losses:
         self._narrator = narrator
         self.marks: deque[int] = deque(maxlen=MOST_MARKS)
         """The latest instants at which there was a new cause for alarm."""
+        self.found_at: list[int] = []
+        """For each write that counts as lost: the instant at which that became known."""
         self._seen = self._marked = 0
         self._lost = self._stale = self._regained = 0
         self._forbidden = 0
@@ -41,6 +43,8 @@ class Losses:
         say = self._narrator.say
         ever_lost = harm.lost + harm.regained
         self._seen = ever_lost + harm.stale
+        del self.found_at[harm.lost :]
+        self.found_at += [now] * (harm.lost - len(self.found_at))
         if harm.alarms > self._marked:
             self._marked = harm.alarms
             self.marks.append(now)

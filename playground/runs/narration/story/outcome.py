@@ -1,4 +1,4 @@
-"""The outcome of an episode in one service: what its servers did, and what its clients paid.
+"""How one service is doing now, and the account of what the latest episode has cost its clients.
 
 An *action* is a fault, a repair, a new machine, or any other command but a client's usual request. An *episode* lasts
 from an action until no fault is in force and all services have recovered, so further actions in that time belong to it.
@@ -7,9 +7,9 @@ Times are microseconds of true time.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from copy import copy
 from enum import Enum
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -18,6 +18,7 @@ from playground.checks.harm import Harm
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import Cost, ServiceFigures
 from playground.status.response import Response, Stage
+from playground.status.words import as_sentence
 
 
 class Sign(Enum):
@@ -29,12 +30,18 @@ class Sign(Enum):
     FAILURE = "✕"
 
 
+class Totals(NamedTuple):
+    """The harm of the whole run so far. A count is None if nothing measures it."""
+
+    failed: int
+    stale: int | None
+    lost: int | None
+
+
 class Outcome(Record, frozen=True):
-    """What a tile says about the latest episode. Its sign, its sentence and its advice all come from this."""
+    """How a service is doing now. A tile's sign and its line, and the advice on a key, all come from this."""
 
     response: Response
-    cost: Cost | None
-    """None if no client has ever asked."""
     is_suffering: bool
     """Whether clients wait or fail now."""
     cannot_recover: bool
@@ -44,8 +51,10 @@ class Outcome(Record, frozen=True):
     is_down: bool = False
     harm: str = ""
     """What the service has lost or falsified in this run, in a few words."""
-    is_harm_earlier: bool = False
-    """Whether some of that came before the episode, so that the cost has less."""
+    shards_down: tuple[str, ...] = ()
+    """How many of its shards the meter counts as down, in wordings from long to short; none if there are none."""
+    waiting: tuple[str, ...] = ()
+    """Who waits although the servers have done their part, in wordings from long to short."""
 
     @property
     def is_unwell(self) -> bool:
@@ -59,38 +68,25 @@ class Outcome(Record, frozen=True):
             return Sign.FAILURE
         if stage is Stage.WORKING:
             return Sign.AT_WORK
-        have_clients_paid = self.cost is not None and (self.is_suffering or self.cost.figures.stale_reads)
-        return Sign.TROUBLE if stage is Stage.STUCK or have_clients_paid else Sign.WELL
+        return Sign.TROUBLE if self.is_unwell else Sign.WELL
 
     @property
     def wordings(self) -> tuple[str, ...]:
-        """The sentence beside the `sign`, from long to short."""
-        return self.worst_first(self.response.wordings)
+        """The line beside the `sign`, from long to short. What the clients suffer outranks the servers' own view."""
+        of_servers = self.response.wordings
+        if self.shards_down:
+            present = self.shards_down
+        elif self.waiting:
+            present = (*(f"{wording}, but {self.waiting[0]}" for wording in of_servers), *self.waiting)
+        else:
+            present = of_servers
+        if not self.harm:
+            return present
+        return *(f"{self.harm}; {wording}" for wording in present), self.harm
 
-    def worst_first(self, wordings: Sequence[str]) -> tuple[str, ...]:
-        """These wordings about the servers, after the reason for the `sign` if that is another one."""
-        if not (facts := self._worst_fact()):
-            return tuple(wordings)
-        return (*(f"{facts[0]} {wording}" for wording in wordings), *facts)
-
-    def _worst_fact(self) -> tuple[str, ...]:
-        """In wordings from long to short; none if the response is the worst, or the figures say who waits."""
-        if self.harm and self.is_harm_earlier:
-            return (f"In this run: {self.harm}.",)
-        if self.harm:
-            return (f"{self.harm[0].upper()}{self.harm[1:]}.",)
-        if self.response.stage is not Stage.DONE or self.cost is None:
-            return ()
-        figures = self.cost.figures
-        if self.is_unserved and not self.cost.still_waiting:
-            return ("Requests have failed.",)
-        if self.is_suffering and not self.is_unserved:
-            return ("Consumers are behind.",)
-        if not figures.stale_reads:
-            return ()
-        if figures.total_outage or figures.failed:
-            return ("It gave old values.",)
-        return "It stayed up, but gave old values.", "It gave old values."
+    def after_harm(self, sentence: str) -> str:
+        """A sentence about the servers, after one on the `harm` if there is any."""
+        return f"{as_sentence(self.harm)} {sentence}" if self.harm else sentence
 
 
 class Account:
@@ -121,10 +117,6 @@ class Account:
         """Whether clients have suffered after `close`."""
         return self._troubles() != self._final_troubles
 
-    @property
-    def has_earlier_alarm(self) -> bool:
-        return bool(self._earlier_harm.alarm)
-
     def _troubles(self) -> tuple[int, ...]:
         return self._meter.troubled, self._harm.stale, self._harm.lost
 
@@ -136,6 +128,10 @@ class Account:
 def with_harm(figures: ServiceFigures, meter: ServiceMeter, harm: Harm, earlier: Harm) -> ServiceFigures:
     """The figures with the lost writes and the stale reads that have come since the `earlier` count."""
     stale = harm.stale - earlier.stale
-    counts_stale = meter.has_read and (harm.counts_reads or meter.has_written)
     lost = max(0, harm.lost - earlier.lost)  # An earlier loss may have come back.
-    return replace(figures, stale_reads=stale if stale or counts_stale else None, lost_writes=lost)
+    return replace(figures, stale_reads=stale if stale or counts_stale_reads(meter, harm) else None, lost_writes=lost)
+
+
+def counts_stale_reads(meter: ServiceMeter, harm: Harm) -> bool:
+    """Whether a count of 0 stale reads says anything."""
+    return meter.has_read and (harm.counts_reads or meter.has_written)

@@ -7,26 +7,27 @@ from typing import Protocol
 
 from msgspec.structs import replace
 
-from algorithms.machine import Asked, Note, SetTimer, TimerFired
+from algorithms.machine import Asked, Note, SetTimer, TimerFired, counted
 from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
 from playground.checks.harm import Harm
 from playground.figures.balance import BalanceMeter
 from playground.figures.experience import Measurement
+from playground.figures.measure.requests import End
 from playground.figures.meter import ServiceMeter
 from playground.figures.recent import RecentRequests
-from playground.figures.record import Cost, Outage, ServiceFigures
+from playground.figures.record import Outage, ServiceFigures
 from playground.figures.words.outages import what_is_down
 from playground.runs.narration.story.episode import Episode
 from playground.runs.narration.story.losses import Losses
-from playground.runs.narration.story.outcome import Account, Outcome, with_harm
+from playground.runs.narration.story.outcome import Account, Outcome, Totals, counts_stale_reads, with_harm
 from playground.session.plugin.registry import system_of
 from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
 from playground.status.patience import LONG, SILENCE, VERY_LONG
 from playground.status.response import Response, Stage, response_of
-from playground.status.state import ServiceState
+from playground.status.state import WHOLE, ServiceState
 from playground.status.timeline import Timeline
 from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, Status
 from playground.status.words import fitted, lasting, listed, they
@@ -239,27 +240,57 @@ class ServiceMonitor:
         self.account = Account(self.meter, self.harm, at, self.narrator.note_standing(self.state()))
 
     def outcome(self) -> Outcome:
-        """What the servers have done in the latest episode, and what the clients have paid."""
+        """What the servers are doing now, and what the clients get."""
         status = self.status()
         response = None if status.is_starting else self.narrator.response(self.state(), self.account.before)
         response = response or self._plain_response()
-        is_unserved = not status.is_starting and self.requests.are_suffering(self._world.now)
+        down = frozenset[str]() if status.is_starting else self.shards_down()
+        is_unserved = bool(down) or (not status.is_starting and self.requests.are_suffering(self._world.now))
         is_suffering = is_unserved or (not status.is_starting and self.meter.behind_by(self._world.now) > 0)
         has_stayed_unserved = is_unserved and self._has_had_time(response.stage)
         is_unexplained = response.stage is Stage.DONE or (response.stage is Stage.WORKING and has_stayed_unserved)
+        waiting: tuple[str, ...] = ()
         if is_unserved and is_unexplained and self._is_everyone_in_reach():
             response = self._count(Stage.STUCK if has_stayed_unserved else Stage.DONE)
+        elif is_suffering and response.stage is Stage.DONE:
+            waiting = self._who_waits() if is_unserved else ("consumers are behind",)
         cannot_recover = response.stage is Stage.STUCK or has_stayed_unserved
-        cost = None if status.is_starting else self._cost()
         return Outcome(
             response=response,
-            cost=cost,
             is_suffering=is_suffering,
             cannot_recover=cannot_recover,
             is_unserved=is_unserved,
             is_down=status.health is Health.DOWN,
             harm=self.harm_words(),
-            is_harm_earlier=self.account.has_earlier_alarm,
+            shards_down=self._count_of_shards(down),
+            waiting=waiting,
+        )
+
+    def _count_of_shards(self, down: frozenset[str]) -> tuple[str, ...]:
+        total = len(self.state().shards) if down and self.meter.shard_noun else 0
+        if not total:
+            return ()
+        count = total if WHOLE in down else len(down)
+        verb = "is" if count == 1 else "are"
+        shards = f"{count} of {counted(total, self.meter.shard_noun)}"
+        return f"{shards} {verb} down", f"{shards} down", f"{count} of {total} {verb} down"
+
+    def _who_waits(self) -> tuple[str, ...]:
+        clients = self.requests.unserved(self._world.now)
+        if not clients:
+            return ("requests fail",)
+        return f"{they(clients, 'is', 'are', 2)} not served", "requests wait or fail"
+
+    def totals(self) -> Totals | None:
+        """The failed requests, stale reads and lost writes of the whole run; None if no client has ever asked."""
+        meter = self.meter
+        harm = self.harm
+        if not meter.client_outages and not meter.ends:
+            return None
+        return Totals(
+            failed=meter.ends[End.FAILED] + meter.ends[End.UNKNOWN],
+            stale=harm.stale if harm.stale or counts_stale_reads(meter, harm) else None,
+            lost=harm.lost if harm.lost or self._sees_losses else None,
         )
 
     def _plain_response(self) -> Response:
@@ -280,7 +311,7 @@ class ServiceMonitor:
         """What the clients get, for when the servers show no reason. A fault in force need not be the reason."""
         now = self._world.now
         tally = self.requests.tally(now, max(now - TALLIED, self._monitor.episode.since or 0))
-        return Response(stage, (tally, "Requests wait or fail.") if stage is Stage.STUCK else (tally,))
+        return Response(stage, (tally.removesuffix("."), "requests wait or fail"))
 
     def _note_unserved(self, status: Status) -> None:
         now = self._world.now
@@ -310,14 +341,6 @@ class ServiceMonitor:
         """How much later the service's last step may come because it has real timeouts (us)."""
         real = self.system.production if self._monitor.is_production else None
         return real.longest_reaction if real is not None else 0
-
-    def _cost(self) -> Cost | None:
-        if not self.meter.client_outages and not self.meter.ends:
-            return None
-        cost = self.account.cost(self._world.now)
-        balance = self._monitor.balance.get(self._name)
-        moves = tuple(balance.moves_since(cost.since)) if balance else ()
-        return replace(cost, figures=replace(self._without_unseen_losses(cost.figures), moves=moves))
 
     def with_harm(self, figures: ServiceFigures) -> ServiceFigures:
         """The figures of the whole run, with the lost writes and the stale reads that are known so far."""

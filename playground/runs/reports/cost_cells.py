@@ -1,0 +1,239 @@
+"""Says in a few words what one step of a run cost one service, for a cell of the dashboard's table.
+
+A cell is made from the same `Reaction` as the sentences of `timeline`, so the screen and the report of a run agree.
+Each fact has a noun, and a tense that tells whether it is over. Times are microseconds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from enum import IntEnum
+from typing import NamedTuple
+
+from algorithms.machine import counted
+from algorithms.units import SECOND
+from playground.figures.measure.intervals import joined
+from playground.figures.record import Period
+from playground.runs.reports.incident import Reaction
+from playground.status.backlog import Unread
+from playground.status.holdings import Held, Move
+from playground.status.patience import LONG, PATIENCE
+from playground.status.words import at_least, lasting, listed
+
+TOO_EARLY = LONG * PATIENCE
+"""So soon after an action, a request that it has stopped may not even be slow yet."""
+
+SETTLED = SECOND
+"""A step that has ended a fault, or has changed the members, may do harm for so long."""
+
+MOVED_NOUNS = {
+    Held.COPIES: ("copy", "copies"),
+    Held.REPLICAS: ("replica", "replicas"),
+    Held.SESSIONS: ("session", "sessions"),
+    Held.LOCKS: ("lock", "locks"),
+}
+
+
+class Weight(IntEnum):
+    """How bad a fact is, from harmless to worst."""
+
+    NOTHING = 0
+    CHANGE = 1
+    """Something has moved or was elected, which is no harm by itself."""
+    DELAY = 2
+    """Requests were slow, or consumers fell behind."""
+    ERRORS = 3
+    """Requests failed or were stale, or a single client was not served."""
+    OUTAGE = 4
+    STILL_DOWN = 5
+    LOSS = 6
+
+
+class Fact(NamedTuple):
+    """One thing that followed an action."""
+
+    weight: Weight
+    wordings: tuple[str, ...]
+    """From long to short."""
+    size: int = 0
+    """A time or a count, which ranks facts of one weight."""
+    is_open: bool = False
+    """Whether it can change although nothing new happens, as the length of an outage does."""
+
+
+class Present(NamedTuple):
+    """What a cell must know of the instant at which it is made."""
+
+    now: int
+    has_faults: bool
+    """Whether a fault of the step is still in force."""
+    is_at_work: bool
+    """Whether the service's servers are still reacting."""
+
+
+def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]:
+    """Return the facts of a reaction, the worst first. There is always at least one."""
+    if not reaction.is_touched:
+        return [Fact(Weight.NOTHING, ("not affected",), size=-1)]
+
+    harms = sorted(_harms(reaction, shard_noun), key=lambda fact: -fact.weight)
+    changes = list(_changes(reaction))
+    if harms:
+        return [*harms, *changes]
+    if reaction.back_at is not None:
+        after = lasting(reaction.back_at - reaction.time.start)
+        return [Fact(Weight.CHANGE, (f"served again after {after}", f"back after {after}")), *changes]
+
+    # There was no leader for a while, which only chance has kept from the clients.
+    if reaction.elected:
+        return changes
+    return [*changes, _harmless(reaction, present)]
+
+
+def _harmless(reaction: Reaction, present: Present) -> Fact:
+    """Say "no harm" only where that is known."""
+    is_latest = present.now in reaction.time
+    age = len(reaction.time)
+    if not reaction.has_requests:
+        return Fact(Weight.NOTHING, ("too long ago to count", "too long ago"))
+    if age < TOO_EARLY:
+        words = "too early to tell" if is_latest else "too brief to tell"
+        return Fact(Weight.NOTHING, (words,), is_open=is_latest)
+    if reaction.is_harmed_already:
+        return Fact(Weight.NOTHING, ("no new harm",), is_open=is_latest)
+    if not reaction.figures.requests:
+        return Fact(Weight.NOTHING, ("no requests",), is_open=is_latest)
+    if is_latest and (present.has_faults or present.is_at_work or age < SETTLED):
+        return Fact(Weight.NOTHING, ("no harm so far", "no harm yet"), is_open=present.is_at_work or age < SETTLED)
+    return Fact(Weight.NOTHING, ("no harm",))
+
+
+# ---------------------------------------------------------------- harm
+
+
+def _harms(reaction: Reaction, shard_noun: str) -> Iterator[Fact]:
+    figures = reaction.figures
+    if lost := len(reaction.lost):
+        yield Fact(Weight.LOSS, (f"{counted(lost, 'write')} lost",), lost)
+
+    begun = [period for period in figures.periods if not period.is_earlier]
+    yield from _outages([period for period in begun if not period.client], shard_noun)
+    for stoppage in reaction.stoppages:
+        yield Fact(Weight.OUTAGE, (f"no {stoppage.work} for {lasting(stoppage.length)}",), stoppage.length, True)
+
+    if stale := figures.stale_reads:
+        yield Fact(Weight.ERRORS, (counted(stale, "stale read"),), stale)
+    if failed := figures.failed + len(reaction.failed_in_outages):
+        yield Fact(Weight.ERRORS, (f"{counted(failed, 'request')} failed", f"{failed:,} failed"), failed)
+    if of_clients := [period for period in begun if period.client]:
+        yield _unserved(of_clients)
+
+    if backlogs := [*reaction.behind, *reaction.held_back]:
+        yield _backlog(max(backlogs, key=lambda unread: unread.length))
+
+    # An outage says already that requests had to wait.
+    if not begun and figures.waiting:
+        verb = "waits" if figures.waiting == 1 else "wait"
+        yield Fact(Weight.DELAY, (f"{counted(figures.waiting, 'request')} {verb}",), figures.waiting, is_open=True)
+    if not begun and figures.slow:
+        yield Fact(Weight.DELAY, (counted(figures.slow, "slow request"), f"{figures.slow:,} slow"), figures.slow)
+
+
+def _outages(periods: Sequence[Period], shard_noun: str) -> Iterator[Fact]:
+    """Yield a fact for what is still down, and one for what has come back."""
+    going_on = [period for period in periods if period.lasts]
+    ended = [period for period in periods if not period.lasts]
+    if going_on:
+        length = max(period.longest for period in going_on)
+        subjects = _subjects(going_on, shard_noun)
+        wordings = (f"{subject.words}still down, {at_least(length)}" for subject in subjects)
+        yield Fact(Weight.STILL_DOWN, tuple(wordings), length, is_open=True)
+
+    times = joined(range(period.since, period.until) for period in ended)
+    if len(times) > 1:
+        length = sum(map(len, times))
+        outages = counted(len(times), "outage")
+        yield Fact(Weight.OUTAGE, (f"{outages}, {lasting(length)} in all", f"{outages}, {lasting(length)}"), length)
+    elif ended:
+        length = max(period.longest for period in ended)
+        subjects = _subjects(ended, shard_noun)
+        wordings = (f"{subject.words}{subject.was} down {lasting(length)}" for subject in subjects)
+        yield Fact(Weight.OUTAGE, tuple(wordings), length, is_open=any(period.is_open for period in ended))
+
+
+class _Subject(NamedTuple):
+    """What was down, with a space at its end; empty for the whole service. `was` is the verb that agrees with it."""
+
+    words: str
+    was: str
+
+
+def _subjects(periods: Sequence[Period], shard_noun: str) -> list[_Subject]:
+    """Name what these periods took down, in wordings from long to short."""
+    kinds = {period.only for period in periods}
+    only = kinds.pop() if len(kinds) == 1 else ""
+    total = max(period.shard_count for period in periods)
+    if not total:
+        return [_Subject(f"{only} ", "were")] if only else [_Subject("", "was")]
+
+    is_partial = all(period.shards for period in periods)
+    count = len({shard for period in periods for shard in period.shards}) if is_partial else total
+    shards = counted(count, shard_noun)
+    was = "was" if count == 1 else "were"
+    subjects = [_Subject(f"{shards} ", was), _Subject(f"{count} of {total} ", was), _Subject(f"{count} ", was)]
+    if only:
+        subjects.insert(0, _Subject(f"{only} of {shards} ", "were"))
+    return subjects
+
+
+def _unserved(periods: Sequence[Period]) -> Fact:
+    """Sum up the outages that single clients had while the others were served."""
+    clients = sorted({period.client for period in periods})
+    who = listed(clients) if len(clients) == 1 else counted(len(clients), "client")
+    length = max(period.longest for period in periods)
+    if any(period.lasts for period in periods):
+        wordings = (f"{who} still unserved, {at_least(length)}", f"{who} still unserved")
+        return Fact(Weight.ERRORS, wordings, length, is_open=True)
+    was = "was" if len(clients) == 1 else "were"
+    return Fact(Weight.ERRORS, (f"{who} {was} unserved {lasting(length)}", f"{who} waited {lasting(length)}"), length)
+
+
+def _backlog(unread: Unread) -> Fact:
+    if unread.is_open:
+        time = at_least(unread.length)
+        return Fact(Weight.DELAY, (f"readers still behind, {time}", f"readers lag {time}"), unread.length, is_open=True)
+    time = lasting(unread.length)
+    return Fact(Weight.DELAY, (f"readers were behind {time}", f"readers lagged {time}"), unread.length)
+
+
+# ---------------------------------------------------------------- changes that are no harm
+
+
+def _changes(reaction: Reaction) -> Iterator[Fact]:
+    if reaction.elected:
+        yield Fact(Weight.CHANGE, (f"{reaction.elected[-1].node} elected",))
+    for kind in Held:
+        moves = [move for move in reaction.moves if move.kind is kind]
+        if fact := _moved(kind, moves):
+            yield fact
+
+
+def _moved(kind: Held, moves: Sequence[Move]) -> Fact | None:
+    planned = sum(sum(move.gained.values()) for move in moves)
+    moved = sum(move.moved for move in moves)
+    if not planned:
+        return None
+    if kind is Held.LEADERS:
+        return Fact(Weight.CHANGE, (counted(planned, "new leader"),), planned)
+    if kind is Held.PARTITIONS:
+        return Fact(Weight.CHANGE, (f"{counted(planned, 'partition')} changed reader", f"{planned} changed reader"))
+    if kind is Held.VOTES:
+        return Fact(Weight.CHANGE, (counted(planned, "new voter"),), planned)
+    if kind not in MOVED_NOUNS:
+        return None
+
+    items = counted(planned, *MOVED_NOUNS[kind])
+    if moved < planned:
+        wordings = (f"{moved:,} of {items} moved", f"{moved:,} of {planned:,} moved")
+        return Fact(Weight.CHANGE, wordings, moved, is_open=True)
+    return Fact(Weight.CHANGE, (f"{items} moved", f"{moved:,} moved"), moved)

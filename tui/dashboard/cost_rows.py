@@ -1,0 +1,137 @@
+"""The rows of the table of costs: the latest actions, and what each cost each service.
+
+They are the steps of the run's report, so they take too long to be made for every frame. `CostRows` decides when.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Sequence
+from itertools import takewhile
+from typing import TYPE_CHECKING, NamedTuple
+
+from playground.debug.travel.keyframes import progress_of
+from playground.status.patience import PATIENCE
+from playground.status.response import Stage
+from playground.status.values import Line
+from tui.dashboard.action_names import names_of_actions
+from tui.dashboard.narrative import is_action, lines_of
+from tui.frame.screen_time import ScreenTime
+from tui.live.live import LiveRun
+
+if TYPE_CHECKING:
+    from playground.runs.reports.cost_cells import Fact
+    from playground.runs.reports.incident import Step
+
+MOST_ROWS = 5
+
+STAYS = 0.5
+"""Seconds of screen time for which the rows are used again while time runs, unless an outage begins or ends."""
+
+
+class CostRow(NamedTuple):
+    """One action, or several that came together."""
+
+    time: range
+    """From the action to the next one (us)."""
+    names: tuple[str, ...]
+    """What was done, from long to short."""
+    cells: dict[str, list[Fact]]
+    """By service: what followed, the worst first."""
+
+    def worst(self, preferred: str) -> str:
+        """Return the service that the action has cost most. The `preferred` one wins a tie."""
+
+        def severity(service: str) -> tuple[int, int, bool]:
+            fact = self.cells[service][0]
+            return fact.weight, fact.size, service == preferred
+
+        return max(self.cells, key=severity)
+
+
+class CostRows:
+    """Keeps the rows of one run from picture to picture."""
+
+    def __init__(self, run: LiveRun, time: ScreenTime) -> None:
+        self._run = run
+        self._time = time
+        self._rows: list[CostRow] = []
+        self._made_at = 0.0
+        self._made_for: Hashable = None
+        self._progress: tuple[int, ...] = ()
+        self._counts: Hashable = None
+
+    def of(self, services: tuple[str, ...]) -> list[CostRow]:
+        """Return the latest rows, oldest first. They are exact whenever time stands."""
+        run = self._run
+        if not run.monitor.episode.actions:
+            return []
+
+        # The tiles name what is down in every frame, and the table must not contradict them.
+        down = [run.readings.of(service).down for service in services]
+        wanted = (services, len(run.session.interventions), *down)
+        if wanted != self._made_for or self._is_outdated(services):
+            self._rows = rows_so_far(run, services)
+            self._made_at = self._time.seconds
+            self._made_for = wanted
+            self._progress = progress_of(run.session)
+            self._counts = _counts(run, services)
+        return self._rows
+
+    def _is_outdated(self, services: Sequence[str]) -> bool:
+        if self._time.is_still:
+            return self._progress != progress_of(self._run.session)
+        if self._time.seconds - self._made_at < STAYS:
+            return False
+        facts = (fact for row in self._rows for cell in row.cells.values() for fact in cell)
+        return any(fact.is_open for fact in facts) or self._counts != _counts(self._run, services)
+
+
+def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:
+    """Return what changes with every new fact. While it stays and no fact is open, the rows stay true."""
+    monitors = [run.monitor.services[service] for service in services]
+    troubles = [(watched.meter.troubled, watched.harm.stale, watched.harm.lost) for watched in monitors]
+    # Waits grow without any event.
+    is_unsettled = any(watched.meter.overdue(run.now) or watched.meter.behind_by(run.now) for watched in monitors)
+    return run.monitor.told, run.now if is_unsettled else 0, *troubles
+
+
+def rows_so_far(run: LiveRun, services: Sequence[str]) -> list[CostRow]:
+    """Make the latest rows for this instant, oldest first."""
+    # The first screen needs nothing of the reports.
+    from playground.runs.reports.incident import steps_of
+    from playground.runs.reports.so_far import overview_so_far
+
+    overview = overview_so_far(run.session, run.monitor, services)
+    # A wiped disk loses its writes in the very instant of the command, which would count as before it.
+    lost_at = {service: [at + 1 for at in run.monitor.services[service].losses.found_at] for service in services}
+    steps = [step for step in steps_of(overview, lost_at=lost_at, latest=MOST_ROWS) if not step.is_start]
+    if not steps:
+        return []
+
+    told = takewhile(lambda line: line.at > steps[0].time.start - PATIENCE, lines_of(run, ()))
+    actions = [line for line in told if is_action(line)]
+    actions.reverse()
+    return [CostRow(step.time, _names(run, step, actions), _cells(run, step)) for step in steps]
+
+
+def _names(run: LiveRun, step: Step, actions: Sequence[Line]) -> tuple[str, ...]:
+    """Return the story's words for the step, and then its commands. Not every command has a line in the story."""
+    spans = [*step.repairs, *step.faults]
+    commands = [span.command for span in spans] or [f"end of {span.command}" for span in step.ended]
+    instants = {span.since for span in spans} | {span.until for span in step.ended}
+    lines = [line for line in actions if line.at in instants]
+    servers = [name for name in run.session.world.names if name not in run.session.spec.clients]
+    in_words = names_of_actions(lines, servers) if lines else ()
+    return *in_words, "; ".join(commands)
+
+
+def _cells(run: LiveRun, step: Step) -> dict[str, list[Fact]]:
+    from playground.runs.reports.cost_cells import Present, cell_of
+
+    has_faults = any(span.since < run.now <= span.until for span in (*step.faults, *step.earlier))
+    cells = {}
+    for service, reaction in step.reactions.items():
+        is_at_work = run.readings.of(service).outcome.response.stage is Stage.WORKING
+        shard_noun = run.monitor.services[service].meter.shard_noun
+        cells[service] = cell_of(reaction, shard_noun, Present(run.now, has_faults, is_at_work))
+    return cells
