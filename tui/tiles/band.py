@@ -1,154 +1,267 @@
-"""The line of the ring, in Braille dots. The length of an arc is its share of the hash values."""
+"""The solid band of a hash ring: its geometry, its coloured arcs, and an arrow for clockwise.
+
+A place on the ring is a fraction of a turn, clockwise from the top. The length of an arc is its share of the hash
+values. The ring's tile and the cases of practice both draw with this.
+"""
 
 from __future__ import annotations
 
 import math
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from itertools import accumulate, pairwise, product
 from typing import NamedTuple
 
+from tui.drawing.blocks import POINTS, WHOLE, one_coloured, two_coloured
 from tui.drawing.canvas import Canvas
-from tui.drawing.dots import BITS, BRAILLE, Point
-from tui.drawing.theme import mix
+from tui.drawing.dots import Point
+from tui.drawing.theme import ink
+from tui.tiles.labels import Labels
 
-THIN, USUAL, THICK = range(3)
-STROKES = (0.3, 0.62, 1.1)
-"""Half the width of each stroke, in columns. A large ring has wider ones."""
+STEPS = 720
+"""The angles at which the way around an oval is measured."""
 
-STEPS = 360
+GAP = 0.9
+"""Columns between two arcs, where they need a gap."""
+GAP_IN_ASCII = 1.8
+
+THICKENING = 0.7
+"""A thick arc reaches further inwards by this share of the band's thickness."""
+
+STRIPE = 1.5
+"""The least length of an arc that can be seen, in columns."""
+
+SOLID, FAINT, HATCHED = "█░▒"
+"""The textures of arcs where colours are not shown."""
+IN_ASCII = {SOLID: "#", FAINT: ".", HATCHED: ":"}
 
 
 class Arc(NamedTuple):
-    """The places up to `end`, in turns, from the end of the arc before it."""
+    """The places from the end of the arc before this one up to `end`."""
 
     end: float
-    owner: str
-    stroke: int
+    color: str
+    is_thick: bool = False
+    has_gap: bool = False
+    """Whether a gap sets it apart from the next arc. Without colours, they would merge otherwise."""
+    texture: str = SOLID
+    """What fills it on a screen without colours. Any character will do."""
 
 
 class Oval(NamedTuple):
-    """A ring in the middle of a canvas of `width` and `height` cells. Its radii are in columns, and a row is two."""
+    """A ring in the middle of a canvas of `width` and `height` cells.
+
+    `across` and `down` are the radii of the band's middle line. All lengths are in columns, and a row counts as two.
+    """
 
     width: int
     height: int
     across: float
     down: float
+    thickness: float
 
     @classmethod
-    def within(cls, width: int, height: int, margin: int) -> Oval:
-        """The largest one that leaves so many columns, and a row, for labels. A low one is stretched for its names."""
-        rows = height - (2 if margin else 0)
-        down = rows - (1 if rows < 16 else 1.5)
-        across = max(1.0, min(width / 2 - 1.5 - margin, down * max(1.0, min(1.5, 2.1 - rows / 14))))
-        return cls(width, height, across, max(1.0, min(down, across + 0.5)))
+    def within(cls, width: int, height: int, columns: int = 0, rows: int = 0, stretch: float = 1.0) -> Oval:
+        """The largest ring that leaves so many `columns` free on each side, and `rows` above and below.
+
+        It is a circle, unless it may be `stretch` times as wide as high.
+        """
+        most_down = height - 2 * rows
+        across = min(width / 2 - columns, most_down * stretch)
+        down = min(most_down, across)
+        thickness = max(1.7, min(3.0, down / 7.5))
+        return cls(width, height, max(1.0, across - thickness / 2), max(1.0, down - thickness / 2), thickness)
+
+    @property
+    def columns(self) -> int:
+        """The width of the ring itself."""
+        return round(2 * self.across + self.thickness)
 
     @property
     def length(self) -> float:
-        """The way around, in columns."""
+        """The way around."""
         return _lengths(self)[-1]
 
     def point(self, place: float, inset: float = 0.0) -> Point:
-        """The position in cells of a place on the ring, or `inset` columns inside it. Place 0 is at the top."""
-        angle = 2 * math.pi * bisect_left(_lengths(self), place % 1.0 * self.length) / STEPS
-        x, y = (self.across - inset) * math.sin(angle), (self.down - inset) * math.cos(angle)
-        return self.width / 2 + x, (self.height - y) / 2
+        """The position in cells of a place on the band's middle line, or `inset` columns inside that."""
+        angle = math.tau * bisect_left(_lengths(self), place % 1.0 * self.length) / STEPS
+        right = (self.across - inset) * math.sin(angle)
+        up = (self.down - inset) * math.cos(angle)
+        return self.width / 2 + right, (self.height - up) / 2
+
+    def inside(self, place: float, distance: float) -> Point:
+        """The position that is `distance` columns from the band's inner edge."""
+        return self.point(place, self.thickness / 2 + distance)
+
+    def outside(self, place: float, distance: float) -> Point:
+        """The position that is `distance` columns from the band's outer edge."""
+        return self.point(place, -self.thickness / 2 - distance)
 
     def angle(self, point: Point) -> float:
         """The direction of a point from the middle, in turns clockwise from the top."""
-        return math.atan2(point[0] - self.width / 2, self.height - 2 * point[1]) / (2 * math.pi)
+        return math.atan2(point[0] - self.width / 2, self.height - 2 * point[1]) / math.tau
+
+    def room(self, rows: int) -> int:
+        """The width of the widest block of so many rows that fits into the middle."""
+        height = (rows - 1) / max(0.1, self.down - self.thickness / 2)
+        if height >= 1:
+            return 0
+        return int(2 * (self.across - self.thickness / 2) * math.sqrt(1 - height**2))
 
 
-@lru_cache(maxsize=8)
+@lru_cache(maxsize=16)
 def _lengths(oval: Oval) -> tuple[float, ...]:
     """The way from the top to each angle. On an oval, equal angles are not equal shares."""
-    angles = (2 * math.pi * step / STEPS for step in range(STEPS + 1))
-    points = [(oval.across * math.sin(each), oval.down * math.cos(each)) for each in angles]
+    angles = (math.tau * step / STEPS for step in range(STEPS + 1))
+    points = [(oval.across * math.sin(angle), oval.down * math.cos(angle)) for angle in angles]
     return (0.0, *accumulate(math.dist(*pair) for pair in pairwise(points)))
 
 
 class Cell(NamedTuple):
-    """A cell on the ring, with its dots for each stroke."""
+    """A cell that a thick arc touches. Its areas are those of `tui.drawing.blocks`."""
 
-    place: float
     x: int
     y: int
-    dots: tuple[int, ...]
+    usual: int
+    """The area that an arc of the usual thickness covers."""
+    places: tuple[float, ...]
+    """The places of the points that a thick arc covers, in their order."""
+    areas: tuple[int, ...]
+    """For each number, the area of so many of those points."""
+
+    def between(self, start: float, end: float) -> int:
+        """The area of a thick arc between two places."""
+        return self.areas[bisect_right(self.places, end)] & ~self.areas[bisect_right(self.places, start)]
 
 
 @lru_cache(maxsize=8)
 def cells_of(oval: Oval) -> tuple[Cell, ...]:
-    """The cells that the thickest stroke touches, clockwise from the top."""
-    found = []
-    scale = max(1.0, min(1.5, oval.down / 13))
+    """The cells of the band. They take milliseconds to find, and depend only on its size."""
+    outer = -oval.thickness / 2
+    inner = oval.thickness / 2
+    innermost = inner + THICKENING * oval.thickness
+    cells = []
     for x, y in product(range(oval.width), range(oval.height)):
-        place, distance = _polar(oval, x + 0.5, y + 0.5)
-        if distance < STROKES[THICK] * scale + 1.2:
-            dots = [(bit, _polar(oval, x + column / 2 + 0.25, y + row / 4 + 0.125)[1])
-                    for row, bits in enumerate(BITS) for column, bit in enumerate(bits)]  # fmt: skip
-            strokes = tuple(sum(bit for bit, away in dots if away <= half * scale) for half in STROKES)
-            found += [Cell(place, x, y, strokes)] if strokes[THICK] else []
-    return tuple(sorted(found))
+        if not outer - 1.2 < _polar(oval, x + 0.5, y + 0.5)[1] < innermost + 1.2:
+            continue
+        points = []
+        usual = 0
+        for bit, (right, down) in enumerate(POINTS):
+            place, inset = _polar(oval, x + right, y + down)
+            if outer <= inset <= innermost:
+                points.append((place, 1 << bit))
+            if outer <= inset <= inner:
+                usual |= 1 << bit
+        if points:
+            places, bits = zip(*sorted(points), strict=True)
+            cells.append(Cell(x, y, usual, places, (0, *accumulate(bits))))
+    return tuple(cells)
 
 
 def _polar(oval: Oval, x: float, y: float) -> tuple[float, float]:
-    """The place of a point, and its distance from the ring in columns."""
+    """The place of a position, and how many columns it lies inside the band's middle line."""
     right = (x - oval.width / 2) / oval.across
     up = (oval.height - 2 * y) / oval.down
-    angle = math.atan2(right, up) % (2 * math.pi)
+    angle = math.atan2(right, up) % math.tau
     slope = math.hypot(math.sin(angle) / oval.across, math.cos(angle) / oval.down)
-    return _lengths(oval)[round(angle / (2 * math.pi) * STEPS)] / oval.length, abs(math.hypot(right, up) - 1) / slope
+    lengths = _lengths(oval)
+    step = max(1, round(angle / math.tau * STEPS))
+    return lengths[step] / lengths[-1], (1 - math.hypot(right, up)) / slope
 
 
-def painted(oval: Oval, arcs: Sequence[Arc]) -> Iterator[tuple[Cell, Arc]]:
-    """Each cell with the arc whose colour it takes. The arcs cover one turn in order.
+def striped(oval: Oval, arcs: Sequence[Arc]) -> list[Arc]:
+    """Arcs that can be seen, in place of hundreds that cannot.
 
-    A cell has one colour, and may lie on many arcs. It goes to the node among them that has so far got least of what
-    it is owed, so that even hundreds of stripes add up to each node's share.
+    Each stripe takes the look that has so far got least of its share, so that the stripes add up to the true shares.
     """
-    cells = cells_of(oval)
-    owed = defaultdict[str, float](float)
-    whole = sum(cell.dots[USUAL].bit_count() for cell in cells) or 1
+    count = max(1, round(oval.length / STRIPE))
+    owed = defaultdict[Arc, float](float)
+    stripes = []
+    index = 0
     at = 0.0
-    number = 0
-    for cell in cells:
-        size = cell.dots[USUAL].bit_count() / whole
-        end = at + size
-        here = [arcs[number]]
-        while arcs[number].end < end and number + 1 < len(arcs):
-            owed[arcs[number].owner] += arcs[number].end - at
-            at = arcs[number].end
-            number = number + 1
-            here.append(arcs[number])
-        owed[arcs[number].owner] += end - at
-        arc = max(here, key=lambda each: owed[each.owner])
-        at = end
-        owed[arc.owner] = owed[arc.owner] - size
-        yield cell, arc
+    for number in range(1, count + 1):
+        end = number / count
+        while at < end:
+            arc = arcs[index]
+            reached = min(arc.end, end)
+            owed[arc._replace(end=0.0, has_gap=False)] += reached - at
+            at = reached
+            if arc.end <= end:
+                index += 1
+        look = max(owed, key=owed.__getitem__)
+        owed[look] -= 1 / count
+        stripes.append(look._replace(end=end))
+    return stripes
 
 
-def draw_band(
-    canvas: Canvas, oval: Oval, arcs: Sequence[Arc], marks: Mapping[str, str], cut_off: Collection[str]
-) -> None:
-    """Draw the arcs, each in its node's mark if there are `marks`.
+def draw_band(canvas: Canvas, oval: Oval, arcs: Sequence[Arc]) -> None:
+    """Draw arcs that cover one turn in their order. The last one must end at 1."""
+    has_blocks = canvas.look.glyphs.braille
+    gap = GAP if has_blocks else GAP_IN_ASCII
+    spans = list(_spans(arcs, gap / oval.length))
+    ends = [arc.end for arc in arcs]
+    for cell in cells_of(oval):
+        first = bisect_left(ends, cell.places[0])
+        last = bisect_left(ends, cell.places[-1])
+        areas = []
+        for start, end, arc in spans[first : last + 1]:
+            area = cell.between(start, end)
+            if not arc.is_thick:
+                area &= cell.usual
+            if area:
+                areas.append((area, arc))
+        if not areas:
+            continue
+        if has_blocks and not canvas.look.monochrome:
+            _draw_in_colours(canvas, cell, areas)
+        else:
+            _draw_in_textures(canvas, cell, areas)
 
-    That of a node which is down is thin and grey, and that of one which is `cut_off` thin and red.
-    """
-    for cell, (_, owner, stroke) in painted(oval, arcs):
-        color = mix(canvas.ground, canvas.color_of(owner), 0.55 if stroke == THIN else 1.0)
-        if not canvas.is_up(owner):
-            color = canvas.colors.grey
-            stroke = THIN
-        elif owner in cut_off:
-            color = canvas.colors.vermilion
-            stroke = THIN
-        dots = cell.dots[stroke]
-        if marks or not canvas.look.glyphs.braille:
-            sign = marks.get(owner, ":*#"[stroke]) if canvas.is_up(owner) else "."
-            width = max(stroke, USUAL)  # In whole cells, a thinner line would fall apart.
-            canvas.text(cell.x, cell.y, sign if cell.dots[width].bit_count() > width + 1 else "", color)
-        elif dots:
-            canvas.text(cell.x, cell.y, chr(BRAILLE + dots), color, bold=True)
-            canvas.explain(chr(BRAILLE + dots), color, "an arc, to scale: it belongs to the token at its clockwise end")
+
+def _spans(arcs: Sequence[Arc], gap: float) -> Iterator[tuple[float, float, Arc]]:
+    """Each arc with the places where its colour starts and ends. A short arc keeps at least half of its length."""
+    start = 0.0
+    for previous, arc in pairwise((arcs[-1], *arcs)):
+        margin = min(gap / 2, (arc.end - start) / 4)
+        first = start + margin if previous.has_gap else start
+        last = arc.end - margin if arc.has_gap else arc.end
+        yield first, last, arc
+        start = arc.end
+
+
+def _draw_in_colours(canvas: Canvas, cell: Cell, areas: Sequence[tuple[int, Arc]]) -> None:
+    by_color = {canvas.ground: WHOLE}
+    for area, arc in areas:
+        by_color[canvas.ground] &= ~area
+        by_color[arc.color] = by_color.get(arc.color, 0) | area
+    colors = list(by_color)
+    char, front, back = two_coloured(tuple(by_color.values()))
+    if front or back:
+        canvas.put(cell.x, cell.y, char, ink(colors[front], colors[back]))
+
+
+def _draw_in_textures(canvas: Canvas, cell: Cell, areas: Sequence[tuple[int, Arc]]) -> None:
+    """Only a solid arc has smooth edges. Any other fills the cells of which it covers about half."""
+    covered = sum(area for area, _ in areas)
+    _, arc = max(areas, key=lambda pair: pair[0].bit_count())
+    has_blocks = canvas.look.glyphs.braille
+    if has_blocks and arc.texture == SOLID:
+        canvas.text(cell.x, cell.y, one_coloured(covered), arc.color)
+    elif covered.bit_count() >= 0.35 * len(POINTS):
+        char = arc.texture if has_blocks else IN_ASCII.get(arc.texture, arc.texture)
+        canvas.text(cell.x, cell.y, char, arc.color)
+
+
+def draw_clockwise(labels: Labels, oval: Oval, text: str = "→") -> None:
+    """Put an arrow below the top of the ring."""
+    canvas = labels.canvas
+    for distance, shift in product((1.0, 2.0, 3.0), (0, 1, 2)):
+        x, y = map(int, oval.inside(0.0, distance))
+        columns = range(x + shift, x + shift + len(text))
+        if all(labels.is_blank(column, y) for column in columns):
+            labels.taken.update((column, y) for column in columns)
+            canvas.text(x + shift, y, text, canvas.colors.text)
+            canvas.explain("→", canvas.colors.text, "clockwise: a key belongs to the next token in this direction")
+            return

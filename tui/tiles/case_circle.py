@@ -5,28 +5,27 @@ from __future__ import annotations
 from playground.teaching.practice.case import POSITIONS, CirclePicture, Point
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
-from tui.tiles.band import USUAL, Arc, Oval, draw_band
+from tui.tiles.band import Arc, Oval, draw_band, draw_clockwise
 from tui.tiles.labels import Labels
 
 MARGIN = 7
 """Columns on each side of the ring, for the keys."""
 
-KEY_LANES = (-2.2, -3.5, -5.0, 3.5, 5.5)
+KEY_LANES = (-2.4, -3.5, -5.0, 3.5, 5.5)
 TOKEN_LANES = (0.0, 2.0, 4.0)
 """Where a label may go, the best first, in columns inside the ring."""
 
 
 def draw_circle(canvas: Canvas, picture: CirclePicture) -> bool:
     """Returns whether every token and key has found room."""
-    oval = Oval.within(canvas.width, canvas.height, MARGIN)
-    arcs = [Arc(token.position / POSITIONS, token.name, USUAL) for token in picture.tokens]
-    draw_band(canvas, oval, [*arcs, Arc(1.0, arcs[0].owner, USUAL)], {}, ())
+    oval = Oval.within(canvas.width, canvas.height, MARGIN, rows=1, stretch=1.3)
+    arcs = [Arc(token.position / POSITIONS, canvas.color_of(token.name)) for token in picture.tokens]
+    draw_band(canvas, oval, [*arcs, Arc(1.0, arcs[0].color)])
     labels = Labels(canvas)
     placed = [_token(labels, oval, token, "") for token in picture.tokens]
     placed += [_token(labels, oval, token, "+") for token in picture.joining]
     placed += [_key(labels, oval, key) for key in picture.keys]
-    dim = ink(canvas.colors.dim, canvas.ground)
-    labels.put("0 →", dim, [oval.point(0.0, 2.5)], ("", ""), at=0)
+    draw_clockwise(labels, oval, "0 →")
     return all(placed)
 
 

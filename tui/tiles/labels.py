@@ -27,6 +27,13 @@ class Labels:
         is_inside = 0 <= x <= self.canvas.width - width and 0 <= y < self.canvas.height
         return is_inside and not any((column, y) in self.taken for column in range(x - 1, x + width + 1))
 
+    def is_blank(self, x: int, y: int) -> bool:
+        """Whether nothing at all is drawn in this cell."""
+        canvas = self.canvas
+        if not (0 <= x < canvas.width and 0 <= y < canvas.height) or (x, y) in self.taken:
+            return False
+        return canvas.page.chars[canvas.top + y][canvas.left + x] == " "
+
     def put(self, text: str, style: Style, points: Iterable[Point], target: tuple[str, str], at: float = 0.5) -> int:
         """Write at the first free point, which lies `at` this share of the text. `target` is what a click selects.
 

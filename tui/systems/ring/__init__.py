@@ -1,10 +1,12 @@
-"""The ring store on the screen.
+"""The ring store on the screen. Start with `display`, which is all that the rest of the screen knows, then read `tile`.
 
-`spread` and `keys` read the machines and their disks: where all keys belong, and what has become of one. `tile` shares
-the room among the parts that draw this. The `wheel` is the ring with its tokens, its keys and one key's walk, on the
-line that `tui.tiles.band` draws; `buckets` replaces it for hash mod n. `middle` has the words inside it. Of a
-rebalance, `transfer` knows who sends to whom and draws the bars, and `routes` draws the lines. `shares`, `replicas`,
-`change` and `chunks` are the tables and sentences beside the ring.
-
-Start with `display`, which is all that the rest of the screen knows, then read `tile`.
+| job | modules |
+| --- | --- |
+| read the machines | `spread` (all keys), `key_on_disks` (one key), `move` (a rebalance), into `values` |
+| share the room | `tile`, and `ring_and_bars` for the part that every size has |
+| draw the ring | `circle`, on the band of `tui.tiles.band`; `token_names`, `key_walk` and `live_writes` |
+| write inside it | `middle`, `stale_read` |
+| draw beside it | `bars`, `key_panel`, `move_steps`, `file_strip`, `lesson_boxes` |
+| replace it for hash mod n | `buckets` |
+| put things into words | `messages`, `words`, `questions` |
 """

@@ -8,9 +8,9 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
-from tui.systems.ring.change import Move
-from tui.systems.ring.frame import KeyFace, marks_for
+from tui.systems.ring.move import Move
 from tui.systems.ring.spread import Spread
+from tui.systems.ring.values import KeyFace, marks_for
 
 
 def draw_buckets(canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: KeyFace | None) -> None:

@@ -51,9 +51,10 @@ def inspect(view: Record) -> Inspection:
 
 DISPLAY = Display(
     name="ring",
-    help="The ring of all hash values, to scale. Each arc belongs to the node at its clockwise end. In a rebalance, "
-    "copies travel along lines, and each receiver has a bar. Choose a key with up and down, a click, or a get or put "
-    "in the console to see its replicas. N removes the selected node, or adds it again.",
+    help="The ring of all hash values, to scale. Each arc belongs to the token at its clockwise end. A bar counts the "
+    "copies that a node holds. In a rebalance, arcs change colour, and bars gain + and give up their hollow part. "
+    "Choose a key with up and down, a click, or a get or put in the console to see its replicas. N removes the "
+    "selected node, or adds it again.",
     picture=draw_tile,
     messages=MESSAGES,
     inspect=inspect,

@@ -9,55 +9,83 @@ from rich.cells import cell_len
 
 from algorithms.machine import counted
 from playground.systems.ring.movement import copies_of
+from playground.systems.ring.narration.member_change import Beats
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
-from tui.systems.ring.change import Move, countdown_of
-from tui.systems.ring.frame import KeyFace
+from tui.systems.ring.move import Move, countdown_of
 from tui.systems.ring.spread import Spread, circle_of
+from tui.systems.ring.values import KeyFace
 from tui.tiles.band import Oval
 from tui.tiles.labels import LONGEST, Labels
 
 Wordings = tuple[tuple[str, ...], ...]
 """Several ways to say it, each as its lines. The longest is first."""
 
+NUDGES = tuple(product((1, 0), (0, -1, 1, -2, 2), (0, 1, -1, 2, -2)))
+"""How the words make way for labels, the best first: free columns beside them, rows down, and columns right."""
+
 
 def draw_middle(canvas: Canvas, oval: Oval, labels: Labels, wordings: Wordings, color: str = "") -> bool:
-    """Draw the first wording for which the labels leave room, with a gap on both sides. Returns whether one fits."""
+    """Draw the first wording for which the band and the labels leave room. Returns whether one fits."""
     for lines in wordings:
-        if max(map(cell_len, lines)) > 2 * oval.across - 6 or len(lines) > max(2, oval.down - 7):
+        if max(map(cell_len, lines)) > oval.room(len(lines)) - 2:
             continue
-        for gap, drop, shift in product((1, 0), (0, -1, 1, -2, 2), (0, 1, -1, 2, -2)):
+        for gap, drop, shift in NUDGES:
+            if drop and max(map(cell_len, lines)) > oval.room(len(lines) + 2 * abs(drop)) - 2:
+                continue
             middle = canvas.width // 2 + shift
             top = (canvas.height - len(lines) + 1) // 2 + drop
-            rows = [(canvas.start_of(middle, cell_len(each)), y, each) for y, each in enumerate(lines, top)]
-            is_inside = not drop or abs(drop) + len(lines) <= oval.down - 8
-            if is_inside and all(labels.is_free(x - gap, y, cell_len(text) + 2 * gap) for x, y, text in rows):
+            rows = [(canvas.start_of(middle, cell_len(text)), y, text) for y, text in enumerate(lines, top)]
+            if all(labels.is_free(x - gap, y, cell_len(text) + 2 * gap) for x, y, text in rows):
                 for x, y, text in rows:
-                    canvas.text(x - 1, y, f" {text} ", color or (canvas.colors.text if y == top else ""))
+                    canvas.text(x, y, text, color or (canvas.colors.text if y == top else ""))
                 return True
     return False
 
 
 def wordings_of(scene: Scene, spread: Spread, move: Move, key: KeyFace | None, is_crowded: bool) -> Wordings:
-    """A calm ring leaves a countdown to its tile, and a rebalance to its lines and bars."""
+    """The first that applies: a followed request, a countdown, a rebalance, or the number of keys."""
     followed = scene.followed
     if followed is not None and followed.key and key is not None:
         return (followed.label, f"hash at {key.place:.0%}"), (clip(followed.label, 7),)
-    if not scene.is_calm and (countdown := countdown_of(scene, spread)) and scene.shows("captions"):
+    if (countdown := countdown_of(scene, spread)) and scene.shows("captions"):
         node = clip(countdown.node, LONGEST)
         left = f"in {countdown.seconds} s"
         return (f"removing {node} {left}",), (f"removing {node}", left), ("removing", f"{node} {left}")
-    if spread.is_moving and scene.is_calm and move.transfer.receivers:
-        return ()
     if spread.is_moving:
-        what = " ".join(spread.beats.subject if spread.beats else ()).strip() or "rebalance"
-        count = f"{move.arrived:,} of {move.total:,}"
-        counts = (what, count, "copies arrived"), (what, f"{count} copies"), (what, count)
-        return (*counts, (what,)) if move.total else ((what,),)
+        return _progress(spread, move)
     if not scene.shows("statistics"):
         return ()
+    if move.is_shown and spread.beats is not None and spread.moves and not spread.is_named:
+        return _result(spread.beats, spread.has_rival)
     return scene.cached("counts", (spread, is_crowded), lambda: _counts(scene, spread, is_crowded))
+
+
+def _progress(spread: Spread, move: Move) -> Wordings:
+    node, verb = spread.beats.subject if spread.beats else ("", "")
+    what = f"{node} {verb}" if node else "rebalance"
+    if not move.total:
+        return ((what,),)
+    count = f"{move.arrived:,} of {move.total:,}"
+    return (what, count, "copies moved"), (what, count, "moved"), (count, "moved"), (what,)
+
+
+def _result(beats: Beats, has_rival: bool) -> Wordings:
+    """The share of the copies that a rebalance has moved, and the share that hash mod n would have moved."""
+    node, verb = beats.subject
+    what = {"joins": f"{node} joined", "leaves": f"{node} left"}.get(verb, "rebalanced")
+    own, rival = beats.percentages()
+    moved = f"{own} moved"
+    alone = (what, f"{own} of the copies moved"), (what, moved), (moved,)
+    if not has_rival:
+        return alone
+    return (
+        (what, f"{own} of the copies moved", f"hash mod n: {rival}"),
+        (what, moved, f"hash mod n: {rival}"),
+        (what, moved, f"mod n: {rival}"),
+        *alone,
+    )
 
 
 def _counts(scene: Scene, spread: Spread, is_crowded: bool) -> Wordings:

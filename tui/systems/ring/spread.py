@@ -21,8 +21,8 @@ from playground.systems.ring.lookup import deleted_keys, store_of
 from playground.systems.ring.movement import Change
 from playground.systems.ring.narration.member_change import NAMED, Beats
 from tui.frame.moment import Moment
-from tui.systems.ring.frame import Circle
-from tui.systems.ring.keys import HINT_CELL, Cells
+from tui.systems.ring.key_on_disks import HINT_CELL, Cells
+from tui.systems.ring.values import Circle
 
 MOST_KEYS = 3_000
 """Of a larger store the tile shows a sample, and says so."""
@@ -74,18 +74,14 @@ class Spread(Struct, frozen=True, eq=False):
         """Whether the tokens are too many to be shown one by one."""
         return max(len(self.old.bounds), len(self.new.bounds)) > STRIPES
 
-    def owned_before(self, node: str) -> int:
-        """Of how many of the `keys` the node was a replica before the latest change."""
-        return len(_belonging(frozenset(self.keys), self.old, self.settings.n).get(node, ()))
-
     def copies(self) -> tuple[int, int]:
         """The copies of the `keys` that running replicas hold, and those that other running nodes must delete."""
-        belonging = _belonging(frozenset(self.keys), self.new, self.settings.n)
+        due = belonging(frozenset(self.keys), self.new, self.settings.n)
         held = extra = 0
         for name, own in self.stored.items():
             if name not in self.idle:
                 live = self.keys.keys() & own
-                rightful = len(live & belonging.get(name, set()))
+                rightful = len(live & due.get(name, set()))
                 held += rightful
                 extra += len(live) - rightful
         return held, extra
@@ -158,13 +154,13 @@ def _places(names: frozenset[str], settings: RingSettings) -> dict[str, float]:
 
 
 @lru_cache(maxsize=4)
-def _belonging(keys: frozenset[str], ring: HashRing, n: int) -> dict[str, set[str]]:
+def belonging(keys: frozenset[str], ring: HashRing, n: int) -> dict[str, set[str]]:
     """The keys of which each node is a replica."""
-    belonging: dict[str, set[str]] = {name: set() for name in ring.nodes}
+    due: dict[str, set[str]] = {name: set() for name in ring.nodes}
     for key in keys:
         for name in ring.homes(key, n):
-            belonging[name].add(key)
-    return belonging
+            due[name].add(key)
+    return due
 
 
 def newest(rings: Mapping[str, Ring], selected: str) -> Ring | None:

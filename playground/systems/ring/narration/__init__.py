@@ -3,7 +3,7 @@
 `what_happened` has the dashboard's lines, `event_log` the sorts of events, and `messages` what each message says.
 `request_walkthrough` follows a request step by step, and `fault_walkthrough` the reaction to a fault.
 
-`report` is its section of a report. `since_fault` sums up what it has done about a fault, and `one_key` feeds a
+`report` is its section of a report. `tile_line` says in one line how the store is now, and `one_key` feeds a
 lesson's picture of replicas. `member_change`, `blocked_move` and `eviction` word a change of members for several of
 these.
 """

@@ -10,13 +10,12 @@ from typing import ClassVar
 
 from msgspec import Struct
 
-from algorithms.machine import Received, Record, Save
+from algorithms.machine import Record, Save
 from algorithms.placement.ring import Member
 from algorithms.ring import rules
 from algorithms.ring.commands import Delete, Read, Write
 from algorithms.ring.messages import (
     ChangeRequest,
-    KeysFetched,
     ReadRequest,
     RepairRequest,
     RingResponse,
@@ -57,7 +56,6 @@ RING = Chapter(
 
 MAX_WRITES = 300
 MAX_KEYS = 200
-MAX_SOURCES = 10_000
 
 
 class Written(Struct, frozen=True):
@@ -66,16 +64,12 @@ class Written(Struct, frozen=True):
     at: int
     node: str
     key: str
-    source: str = ""
-    """The node from which it has fetched the key; empty for any other write."""
 
 
 class Rebalance(Struct):
     """The latest change of members, also if it has got a new goal on its way."""
 
     before: tuple[Member, ...]
-    sources: dict[tuple[str, str], str]
-    """By key and node: the node from which it has first fetched that key meanwhile."""
     ended: int | None = None
 
 
@@ -103,13 +97,7 @@ class RingLog(ServiceNotes):
         if not save.cell.startswith(KEY_CELL):
             return
         key = save.cell.removeprefix(KEY_CELL)
-        source = ""
-        if type(turn.event) is Received and type(turn.event.message) is KeysFetched:
-            source = turn.event.source
-        self.writes.append(Written(turn.at, turn.node, key, source))
-        latest = self.rebalance
-        if source and latest is not None and latest.ended is None and len(latest.sources) < MAX_SOURCES:
-            latest.sources.setdefault((key, turn.node), source)
+        self.writes.append(Written(turn.at, turn.node, key))
 
     def asks(self, command: Record) -> None:
         """The user reads or changes a key."""
@@ -127,7 +115,7 @@ class RingLog(ServiceNotes):
         self._newest = name
         latest = self.rebalance
         if ring.coming and (latest is None or latest.ended is not None or latest.before != ring.members):
-            self.rebalance = Rebalance(ring.members, {})
+            self.rebalance = Rebalance(ring.members)
         elif not ring.coming and latest is not None and latest.ended is None:
             latest.ended = turn.at
         return Sort.MOVE if ring.coming else Sort.EPOCH

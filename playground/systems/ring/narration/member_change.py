@@ -69,11 +69,15 @@ class Beats(NamedTuple):
             who = self.movement.words() + (" of that time" if total > keys_now else "")
         return f"{who} {go} {goal['' if self.settings.placement == 'modulo' else verb]}."
 
+    def percentages(self) -> tuple[str, str]:
+        """The share of the copies that moves, and the share that would move with hash mod n."""
+        movement = self.movement
+        return _percent(movement.moved, movement.copies), _percent(movement.by_modulo, movement.copies)
+
     def headlines(self, is_done: bool, with_rival: bool) -> tuple[str, ...]:
         """The share of the copies that moves, and perhaps that of hash mod n. The longest wording is first."""
-        movement = self.movement
         verb = "moved" if is_done else "move"
-        own, rival = (_percent(count, movement.copies) for count in (movement.moved, movement.by_modulo))
+        own, rival = self.percentages()
         if not with_rival:
             return f"{own} of the copies {verb}.", f"{own} {verb}"
         return (

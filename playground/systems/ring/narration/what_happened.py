@@ -51,7 +51,7 @@ from playground.systems.ring.lookup import alive
 from playground.systems.ring.movement import Change, copies_of, divisor
 from playground.systems.ring.narration.event_log import MAX_KEYS
 from playground.systems.ring.narration.eviction import Countdown, HeldBack
-from playground.systems.ring.narration.since_fault import Placement, Traces, placement_of, ring_response
+from playground.systems.ring.narration.tile_line import ring_line
 from playground.systems.ring.state import RingState
 
 _MOST_LISTED = 5
@@ -75,7 +75,6 @@ class RingNarrator(Narrator):
         """The newest ring that has been reported."""
         if state.ring.coming:  # The narrator starts during a change, and must know that to report its end.
             self.timeline.memory = state.change()
-        self._traces = Traces(self._ring)
 
         # Membership
         self._is_replanned = False
@@ -118,13 +117,9 @@ class RingNarrator(Narrator):
                 return Status(Health.DEGRADED, "deleted data is back", f"A deleted value of {visible(key)} is back.")
         return status
 
-    def note_standing(self, state: RingState) -> Placement:
-        """Record where the keys are placed before a fault, for `response` to compare with."""
-        return placement_of(state)
-
-    def response(self, state: RingState, before: Placement | None) -> Response:
-        """Sum up what the servers have done about the latest faults."""
-        return ring_response(state, self.status(state), before, self._traces)
+    def response(self, state: RingState, before: object) -> Response:
+        """Say how the store is now."""
+        return ring_line(state, self.status(state))
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
         """Return the episode that a message in flight belongs to, so that time slows down for it; empty for routine.
@@ -149,7 +144,6 @@ class RingNarrator(Narrator):
 
     def narrate(self, state: RingState, turn: Turn | None) -> None:
         """Say what has changed since the last call. `turn` is None for a routine call."""
-        self._traces.note(state, turn)
         self._report_new_ring(state, turn)
         self._report_disputed_members(state)
 

@@ -16,7 +16,7 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.versions import NOTHING, Versions, is_deleted, join, live_values
 from nodes.node import Node
-from tui.systems.ring.frame import BELONGS_ON, DELETED_ON, LIVES_ON, Copy, KeyFace, Replica
+from tui.systems.ring.values import BELONGS_ON, DELETED_ON, LIVES_ON, Copy, KeyFace, Replica
 from tui.systems.ring.words import sibling_words
 
 HINT_CELL = PREFIX

@@ -8,9 +8,9 @@ from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.frame.scene import Scene
-from tui.systems.ring.frame import DELETED_ON, LIVES_ON, Copy, KeyFace, Replica
-from tui.systems.ring.keys import key_face
+from tui.systems.ring.key_on_disks import key_face
 from tui.systems.ring.spread import Spread
+from tui.systems.ring.values import DELETED_ON, LIVES_ON, Copy, KeyFace, Replica
 
 SIGNS = {Copy.WHOLE: "✓", Copy.DOWN: "✕", Copy.IDLE: "✕", Copy.BEHIND: "…", Copy.NOTHING: "…", Copy.STRAY: "→"}
 WORDS = {each: each.value for each in Copy} | {Copy.WHOLE: "", Copy.DOWN: "is down"}

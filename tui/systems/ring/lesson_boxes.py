@@ -10,6 +10,7 @@ from playground.systems.ring.movement import divisor
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
+from tui.systems.ring.bars import Bars, draw_bar
 from tui.systems.ring.spread import Spread, circle_of
 
 BOX = 19
@@ -57,21 +58,21 @@ def _box(box: Canvas, spread: Spread, node: str, has_numbers: bool) -> None:
         box.text(2, room, f"and {len(keys) - len(shown)} more")
 
 
-def draw_key_counts(canvas: Canvas, spread: Spread) -> None:
-    """Draw a bar for each node's keys, and say how many it owned before the latest change of members."""
-    pitch = max(1, min(3, (canvas.height + 1) // len(spread.stored)))
-    top = max(0, (canvas.height + 1 - pitch * len(spread.stored)) // 2)
-    full = max(1, len(spread.keys), *map(len, spread.stored.values()))
-    for number, (node, keys) in enumerate(spread.stored.items()):
+def draw_key_counts(canvas: Canvas, spread: Spread, bars: Bars) -> None:
+    """Draw each node's bar below its tokens and keys in words, with the keys that it had before the latest change."""
+    count = len(bars.holdings)
+    pitch = max(1, min(3, (canvas.height + 1) // count))
+    top = max(0, (canvas.height + 1 - pitch * count) // 2)
+    longest = max(bars.longest, len(spread.keys))  # All pages of a lesson then have one scale.
+    for number, holding in enumerate(bars.holdings):
+        node = holding.node
         rows = canvas.part(0, top + number * pitch, canvas.width, pitch)
         state = spread.idle.get(node) or counted(circle_of(spread.new).owners.count(node), "token")
         x = rows.chip(0, 0, node)
-        x = rows.text(x + 1, 0, f"{state}, {counted(len(keys), 'key')}", rows.colors.text)
-        before = spread.owned_before(node)
-        if spread.moves and not spread.is_sample and before != len(keys):
-            rows.fitted(x, 0, f" (was {before})", rows.colors.gold)
-        if pitch > 1:
-            rows.bar(0, 1, rows.width - 1, len(keys) / full, rows.color_of(node))
+        x = rows.text(x + 1, 0, f"{state}, {counted(holding.held, 'key')}", rows.colors.text)
+        if holding.before not in (None, holding.held):
+            rows.fitted(x, 0, f" (was {holding.before})", rows.colors.gold)
+        draw_bar(rows.part(0, 1, rows.width - 1, 1), holding, longest)
 
 
 def _place_of(spread: Spread, node: str) -> str:

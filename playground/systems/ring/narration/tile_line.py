@@ -1,0 +1,195 @@
+"""The line of the ring's tile: the worst thing that is true of the store now. The words also serve for hash mod n."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+from algorithms.machine import counted
+from playground.status.response import Response, Stage, done, stuck, working
+from playground.status.values import Health, Status
+from playground.status.words import listed, they
+from playground.systems.ring.lookup import live_keys
+from playground.systems.ring.movement import copies_of
+from playground.systems.ring.state import MOST_COPIES, RingState
+
+
+class Census(NamedTuple):
+    """The live keys of a store, by the number of their copies that can be used."""
+
+    keys: int
+    unreachable: int
+    """The keys that no client can get from any node."""
+    short: Counter[int]
+    """The other keys that have too few copies, by how many they have on the side that has most."""
+
+
+def ring_line(state: RingState, status: Status) -> Response:
+    """The worst comes first: keys out of reach, failing writes, a move that is held up, too few copies, and a move."""
+    if not state.present:
+        return stuck(status.headline)
+    census = _census(state)
+    if census is None and state.has_offline_keys:
+        return stuck("some keys have no copy in reach", "keys are out of reach")
+    if census is not None and census.unreachable:
+        return _unreachable(census)
+    if trouble := _failing_writes(state) or _held_up(state):
+        return trouble
+    if census is not None and census.short:
+        return _short_of_copies(state, census)
+    if state.ring.coming:
+        return _moving(state)
+    return _at_rest(state, status, census)
+
+
+def _census(state: RingState) -> Census | None:
+    """None if the store is too large to count its keys at each look."""
+    stores = state.stores
+    if sum(len(store.keys) for store in stores.values()) > MOST_COPIES:
+        return None
+    keys = live_keys([stores[name] for name in state.ring.everyone], state.settings).keys()
+    unreached = _unreached(state)
+    if not (state.missing or state.keys_short_of_copies or unreached):
+        return Census(len(keys), 0, Counter())  # A write that is under way is no trouble.
+
+    def copies_on(nodes: Iterable[str]) -> Counter[str]:
+        counts = Counter[str]()
+        for name in nodes:
+            counts.update(keys & stores[name].copies)
+        return counts
+
+    best = Counter[str]()
+    for side in state.sides:
+        if not unreached.issuperset(side):
+            best |= copies_on(side)
+    wanted = _copies_wanted(state)
+    short = Counter(count for count in best.values() if count < wanted)
+    return Census(len(keys), len(keys) - len(best), short)
+
+
+def _unreached(state: RingState) -> set[str]:
+    """The running members to which no client can talk; none if no client runs."""
+    servers = state.servers
+    clients = [client for client in servers.clients if servers.runs(client)]
+    unreached = {name for side in state.sides for name in side} if clients else set()
+    for client in clients:
+        unreached.difference_update(servers.reached(client, unreached))
+    return unreached
+
+
+def _copies_wanted(state: RingState) -> int:
+    return int(min(state.settings.n, len(state.ring.members)))
+
+
+def _keys_have(count: int) -> str:
+    return f"{counted(count, 'key')} {'has' if count == 1 else 'have'}"
+
+
+def _unreachable(census: Census) -> Response:
+    count = census.unreachable
+    verb = "has" if count == 1 else "have"
+    return stuck(
+        f"{count:,} of {counted(census.keys, 'key')} {verb} no copy in reach",
+        f"{_keys_have(count)} no copy in reach",
+        f"{counted(count, 'key')} out of reach",
+        f"{counted(count, 'key')} offline",
+    )
+
+
+def _failing_writes(state: RingState) -> Response | None:
+    full = state.servers.full(state.ring.everyone)
+    if state.shortage is None:
+        return _full_disks(full) if full else None
+    needed = state.settings.w
+    able = max(len(set(side).difference(full)) for side in state.sides)
+    if able < needed:
+        return stuck(
+            f"no writes: {counted(able, 'node')} can store one, {needed} are needed",
+            f"no writes: {able} of {needed} needed nodes",
+            "too few for a write",
+        )
+    return stuck(
+        f"some keys lack the {counted(needed, 'replica')} that a write needs",
+        "some keys have no write quorum",
+        "some writes must fail",
+    )
+
+
+def _full_disks(nodes: Sequence[str]) -> Response:
+    if len(nodes) == 1:
+        return stuck(f"the disk of {listed(nodes)} is full", "1 disk is full")
+    return stuck(f"the disks of {listed(nodes, 3)} are full", f"{len(nodes)} disks are full")
+
+
+def _held_up(state: RingState) -> Response | None:
+    """A move can be held up although every copy has arrived, since a missing node may have newer writes."""
+    blocked = state.blocked_move
+    if blocked is None:
+        return None
+    awaited = listed(blocked.awaited, 3)
+    return stuck(
+        f"the move of keys waits for {state.servers.awaited(blocked.awaited)}",
+        f"the move waits for {awaited}",
+        f"move waits for {awaited}",
+        "the move has to wait",
+    )
+
+
+def _short_of_copies(state: RingState, census: Census) -> Response:
+    """It says how many copies are left, since a count of missing ones reads as lost data."""
+    fewest = min(census.short)
+    most = max(census.short)
+    left = f"{fewest}" if fewest == most else f"{fewest}-{most}"
+    noun = "copy" if most == 1 else "copies"
+    count = census.short.total()
+    fact = f"{_keys_have(count)} {left} of {_copies_wanted(state)} copies"
+    if state.is_split:
+        longest = f"{fact} on one side"
+    elif state.missing:
+        longest = f"{fact}: {state.servers.absence(state.missing)}"
+    else:
+        longest = fact
+    wordings = longest, fact, f"{counted(count, 'key')}: {left} {noun}", "keys lack some copies"
+    if state.ring.coming or (not state.missing and (state.settings.anti_entropy or state.owed)):
+        return working(*wordings)
+    return done(*wordings) if state.missing else stuck(*wordings)
+
+
+def _moving(state: RingState) -> Response:
+    arrived, total = state.copies
+    if not total:
+        return working("the members change")
+    count = f"{arrived:,} of {total:,}"
+    return working(f"{count} copies moved", f"{count} moved", "copies are moving")
+
+
+def _at_rest(state: RingState, status: Status, census: Census | None) -> Response:
+    """No key is known to lack a copy, and none moves."""
+    if state.missing:
+        return done(state.servers.absence(state.missing), status.headline)
+    if state.servers.cuts(state.present):
+        return done(f"{state.servers.broken_link(state.present)}, but the store goes on", status.headline)
+    if state.owed:
+        targets = state.targets(state.owed)
+        return working(
+            f"{they(targets, 'gets', 'get', 3)} the missed writes",
+            f"{they(targets, 'catches', 'catch', 3)} up",
+            "the nodes catch up",
+        )
+    if status.health is not Health.OK:
+        return working(status.headline) if status.episode else stuck(status.headline)
+    if status.episode:
+        return working("the members change")
+    return Response(Stage.DONE, _all_well(state, census), status.offer)
+
+
+def _all_well(state: RingState, census: Census | None) -> tuple[str, ...]:
+    if census is None:
+        return (f"all {len(state.present)} nodes are up",)
+    if not census.keys:
+        return ("no keys are stored",)
+    copies = copies_of(_copies_wanted(state))
+    if census.keys == 1:
+        return (f"1 key has {copies}",)
+    return f"all {census.keys:,} keys have {copies}", f"{copies} of each key"

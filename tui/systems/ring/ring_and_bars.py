@@ -1,0 +1,151 @@
+"""The ring and its bars, which are the core of the picture at every size. Larger tiles put more beside them."""
+
+from __future__ import annotations
+
+from tui.drawing.canvas import Canvas
+from tui.frame.scene import Scene
+from tui.systems.ring.bars import WIDEST, bars_of, draw_bars
+from tui.systems.ring.buckets import draw_buckets
+from tui.systems.ring.circle import NAMES, RingPicture, Shape, shape_of
+from tui.systems.ring.live_writes import draw_flashes, draw_one_write
+from tui.systems.ring.middle import draw_middle, wordings_of
+from tui.systems.ring.move import move_of
+from tui.systems.ring.spread import Spread
+from tui.systems.ring.stale_read import stale_read_of, stale_wordings
+from tui.systems.ring.token_names import are_crowded
+from tui.systems.ring.values import KeyFace
+from tui.tiles.band import Oval
+
+LOWEST_RING = 5
+GOOD_RING = 10
+"""Rows of a ring that can be recognised, and of one with room for words in its middle."""
+
+LOWEST_BUCKETS = 7
+
+STRETCH = 1.25
+"""How much wider than high a ring may get to hold the bars."""
+
+
+class RingAndBars:
+    """Draws them for one frame, together or one by one. `key` is the one whose walk is shown, if any."""
+
+    def __init__(self, scene: Scene, spread: Spread, key: KeyFace | None) -> None:
+        self._scene = scene
+        self._spread = spread
+        self._key = key
+        self.move = scene.cached("move", spread, lambda: move_of(scene, spread))
+        self.bars = scene.cached("holdings", spread, lambda: bars_of(scene, spread, self.move))
+
+    def draw(self, canvas: Canvas, is_detailed: bool = False) -> None:
+        """Draw both, in the arrangement that leaves the ring the most room."""
+        width = canvas.width
+        height = canvas.height
+        count = len(self.bars.holdings)
+        # The first screen has five nodes. A row is kept for a sixth, so that the ring stays in place when that joins.
+        rows = max(count, 6) if count >= 5 else count
+        if is_detailed:
+            rows += 1
+        if self._spread.settings.placement == "modulo":
+            if height - rows >= LOWEST_BUCKETS:
+                self._draw_stacked(canvas, rows, is_detailed)
+            else:
+                self._draw_cramped(canvas, beside=0)
+            return
+        above = min(height - rows, width // 2)
+        beside = 0
+        if height >= count:
+            beside = min(height, (width - self.bars.least_width - 2 * NAMES - 2) // 2)
+        if above >= max(GOOD_RING, beside):
+            self._draw_stacked(canvas, rows, is_detailed)
+        elif beside >= min(GOOD_RING, height):
+            self._draw_side_by_side(canvas, beside, is_detailed)
+        elif not self._draw_nested(canvas):
+            self._draw_cramped(canvas, beside)
+
+    def _draw_stacked(self, canvas: Canvas, rows: int, is_detailed: bool) -> None:
+        spare = max(0, canvas.height - rows - canvas.width // 2)
+        top = spare // 2
+        ring = canvas.height - rows - spare
+        if not spare and ring > 14:
+            ring -= 1
+            spare = 1
+        self.draw_ring(canvas.part(0, top, canvas.width, ring))
+        left = max(0, canvas.width - WIDEST) // 2
+        self.draw_bars(canvas.part(left, top + ring + min(1, spare), WIDEST, rows), is_detailed)
+
+    def _draw_side_by_side(self, canvas: Canvas, ring_rows: int, is_detailed: bool) -> None:
+        left = shape_of(self._scene, self._spread, canvas.width - self.bars.least_width - 2, ring_rows).columns
+        self.draw_ring(canvas.part(0, 0, left, canvas.height))
+        rows = min(canvas.height, len(self.bars.holdings) + (1 if is_detailed else 0))
+        self.draw_bars(canvas.part(left + 2, (canvas.height - rows) // 2, canvas.width, rows), is_detailed)
+
+    def _draw_nested(self, canvas: Canvas) -> bool:
+        """Put the bars inside the ring. Returns whether they fit there, which they never do beside a key's walk."""
+        count = len(self.bars.holdings)
+        oval = Oval.within(canvas.width, canvas.height, stretch=STRETCH)
+        width = oval.room(max(count, 6)) - 1
+        width -= (canvas.width - width) % 2
+        if self._key is not None or self._spread.is_named or width < self.bars.least_width + 2:
+            return False
+        RingPicture(self._scene, self._spread, self.move, None, Shape(oval, 0, is_bare=True)).draw(canvas)
+        top = (canvas.height - count + 1) // 2
+        if oval.room(count + 2) >= len("copies held") + 2:
+            canvas.centred(canvas.width // 2, top - 1, "copies held")
+        self.draw_bars(canvas.part((canvas.width - width) // 2, top, width, count))
+        return True
+
+    def _draw_cramped(self, canvas: Canvas, beside: int) -> None:
+        """The bars stand in several columns below a small ring, or in one beside it. Without room, the ring goes."""
+        count = len(self.bars.holdings)
+        across = max(1, (canvas.width + 1) // (self.bars.least_width + 1))
+        rows = -(-count // across)
+        if across > 2 and canvas.height - -(-count // 2) >= GOOD_RING:
+            rows = -(-count // 2)
+        above = canvas.height - rows
+        is_ring = self._spread.settings.placement == "ring"
+        if beside > above and beside >= LOWEST_RING:
+            self._draw_side_by_side(canvas, beside, is_detailed=False)
+        elif above >= LOWEST_RING:
+            self.draw_ring(canvas.part(0, 0, canvas.width, above))
+            self.draw_bars(canvas.part(0, above, canvas.width, rows))
+        elif is_ring:
+            self.draw_bars(canvas)
+        else:
+            self.draw_ring(canvas)
+
+    def draw_bars(self, canvas: Canvas, is_detailed: bool = False) -> None:
+        """Draw the bars alone. They are painted again only when a number has changed."""
+
+        def paint() -> Canvas:
+            own = Canvas.blank(canvas.width, canvas.height, canvas.look, canvas.machines, canvas.ground)
+            draw_bars(own, self.bars, is_detailed)
+            return own
+
+        look = (canvas.width, canvas.height, canvas.look, tuple(canvas.machines.values()), is_detailed)
+        canvas.paste(self._scene.cached("bars", (self.bars, look), paint))
+
+    def draw_ring(self, canvas: Canvas) -> None:
+        """Draw the ring alone with the words in its middle, or the buckets of hash mod n."""
+        scene = self._scene
+        spread = self._spread
+        if spread.settings.placement == "modulo":
+            draw_buckets(canvas, scene, spread, self.move, self._key)
+            return
+        if canvas.height < 4 or canvas.width < 8:
+            return
+        shape = shape_of(scene, spread, canvas.width, canvas.height)
+        oval = shape.oval
+        labels = RingPicture(scene, spread, self.move, self._key, shape).draw(canvas)
+        if not scene.shows("table"):
+            return
+        read = stale_read_of(scene, spread)
+        if read is not None and draw_middle(canvas, oval, labels, stale_wordings(read), canvas.colors.gold):
+            return
+        is_crowded = spread.is_striped or are_crowded(oval, len(spread.new.bounds))
+        draw_middle(canvas, oval, labels, wordings_of(scene, spread, self.move, self._key, is_crowded))
+        if self.move.is_shown:
+            return
+        if not scene.is_calm:
+            draw_flashes(canvas, scene, spread, oval)
+        elif self._key is None:
+            draw_one_write(canvas, scene, spread, oval)
