@@ -112,6 +112,8 @@ class State(Explaining):
     """Whether a follower whose partitions have changed fetches anew, without waiting for the fetch under way."""
     awaits_rejoining = False
     """Whether the high watermark also waits for a follower that is expected back in the ISR, as Kafka's does."""
+    placement_seed: str | None = None
+    """For `Draft.placement_seed`."""
 
     def __init__(
         self,

@@ -17,6 +17,8 @@ class Member(Record, frozen=True, cache_hash=True):
     name: str
     weight: float = 1.0
     zone: str = ""
+    tokens: tuple[int, ...] = ()
+    """Its positions on a ring, if they were allocated. Otherwise they are hashed from its name."""
 
 
 def checked_members(members: Iterable[Member]) -> tuple[Member, ...]:

@@ -73,7 +73,7 @@ class HashRing:
             raise ValueError(f"a node has at least 1 virtual node, not {self.virtual_nodes}")
         if self.load_bound is not None and not 1 < self.load_bound < inf:
             raise ValueError(f"the load bound is {self.load_bound:g}; it must be above 1, for example 1.25")
-        bounds, owners = continuum([(each.name, self._positions_of(each)) for each in members])
+        bounds, owners = continuum([(each.name, self.positions_of(each)) for each in members])
         self._keep("members", tuple(members))
         self._keep("nodes", tuple(member.name for member in members))
         self._keep("position", hash_named(self.hash).of)
@@ -83,7 +83,10 @@ class HashRing:
         self._keep("_lists", {})
         self._keep("_homes", {})
 
-    def _positions_of(self, member: Member) -> tuple[int, ...]:
+    def positions_of(self, member: Member) -> tuple[int, ...]:
+        """The tokens that the member has in this ring."""
+        if member.tokens:
+            return member.tokens
         count = self.tokens_of(member)
         given = dict(self.initial_tokens).get(member.name, ())[:count]
         return (*given, *islice(hash_named(self.hash).tokens(member.name, count), len(given), None))

@@ -5,7 +5,7 @@ SWIM's probes stand in for its gossip. The end of a connection never makes a pee
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from algorithms.connections import Disconnected, close
 from algorithms.listing import ListKeys
@@ -49,7 +49,7 @@ from algorithms.ring.messages import (
 )
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
-from algorithms.ring.table import Ring, first_ring, placement
+from algorithms.ring.table import Ring, first_ring, placement, with_member
 from algorithms.ring.versions import NOTHING
 from algorithms.units import MS, SECOND
 
@@ -66,16 +66,26 @@ FROM_CLIENTS = frozenset((ReadRequest, WriteRequest, ChangeRequest, RepairReques
 PROBES = frozenset((Ping, PingRequest, Ack))
 
 
+class RemovalRules(NamedTuple):
+    """Which of Cassandra's rules for removing a node apply. Earlier editions of `production` lack them."""
+
+    keeps_replicas: bool = False
+    """A decommission must leave as many nodes as a key has replicas."""
+    skips_dead_receivers: bool = False
+    """The removal of a dead node waits for no other node that is down."""
+
+
 class CassandraState(State):
     """A server's state with Cassandra's policies."""
 
-    __slots__ = ("dead_since", "outbound", "phase", "wall_clock")
+    __slots__ = ("dead_since", "outbound", "phase", "removal", "wall_clock")
 
     def __init__(self, name: str, ring: Ring, settings: RingSettings) -> None:
         super().__init__(name, ring, settings)
         self.outbound = Outbound(self)
         self.dead_since: dict[str, int] = {}
         self.phase: Phase = "serving"
+        self.removal = RemovalRules()
         self.wall_clock = 0
 
     @property
@@ -103,7 +113,7 @@ class CassandraState(State):
     def missing_source(self, newcomer: Member) -> str | None:
         """Each range must come from the very replica that gives it up (`RangeStreamer`, with strict consistency)."""
         before = placement(self.ring.goal, self.settings)
-        after = placement(tuple(sorted((*self.ring.goal, newcomer), key=lambda each: each.name)), self.settings)
+        after = placement(with_member(self.ring.goal, newcomer, self.settings), self.settings)
         for number, bound in enumerate(after.bounds):
             staying = after.preference_list_at(number, self.settings.n)
             for owner in before.preference_list_at(before.range_of(bound), self.settings.n):
@@ -111,8 +121,25 @@ class CassandraState(State):
                     return owner
         return None
 
+    def why_it_must_stay(self, node: str) -> str:
+        """Only `StorageService.decommission` counts the nodes. A dead one goes by `removeNode`, which does not."""
+        node_count = len(self.ring.goal)
+        is_decommission = node in self.ring.names and not self._is_silent(node)
+        if not (self.removal.keeps_replicas and is_decommission and node_count <= self.settings.n):
+            return ""
+        return (
+            f"not enough live nodes to maintain the replication factor (RF = {self.settings.n}, N = {node_count}); "
+            "add a node first, or use --force"
+        )
+
+    def skipped_in_removal(self, node: str) -> tuple[str, ...]:
+        """`StorageService.removeNode` looks once who is down. It still waits for a node that fails later."""
+        if not (self.removal.skips_dead_receivers and node in self.ring.names and self._is_silent(node)):
+            return ()
+        return tuple(name for name in self.ring.names if name != node and self._is_silent(name))
+
     def _is_silent(self, node: str) -> bool:
-        """A newcomer takes every node for dead that does not answer it, long before the members do."""
+        """Whether the node is down for a newcomer or an operator, who notice that long before the members do."""
         return not self.membership.is_alive(node) or (node, URGENT.name) in self.outbound.broken
 
 
@@ -122,8 +149,16 @@ class CassandraMachine(RingMachine, WallClock):
     hands_over = True
     state: CassandraState
 
-    def __init__(self, name: str, nodes: tuple[str, ...], settings: RingSettings, table: Ring | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        nodes: tuple[str, ...],
+        settings: RingSettings,
+        table: Ring | None = None,
+        removal: RemovalRules | None = None,
+    ) -> None:
         self.state = CassandraState(name, table or first_ring(nodes, settings), settings)
+        self.state.removal = removal or RemovalRules()
         self._unanswered: dict[str, None] = {}
         """The peers that have not answered since a restart."""
         self._terminations: list[int] = []

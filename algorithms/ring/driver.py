@@ -11,13 +11,13 @@ from abc import abstractmethod
 from functools import lru_cache
 
 from algorithms.machine import Failed, SetTimer, Unknown
-from algorithms.placement.ring import HashRing
+from algorithms.placement.ring import HashRing, Member
 from algorithms.ring import rules
 from algorithms.ring.client import Request, RingClient, words
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.messages import UNAVAILABLE, ReadRequest, WriteRequest
 from algorithms.ring.settings import RingSettings
-from algorithms.ring.table import Owners, first_ring, placement
+from algorithms.ring.table import Owners, first_ring, names_of, placement, with_member, zone_of
 from algorithms.units import MS
 
 TIMER_TICK = 100 * MS
@@ -26,8 +26,13 @@ TIMER_TICK = 100 * MS
 
 
 @lru_cache(maxsize=8)
-def _token_map(servers: tuple[str, ...], store: RingSettings) -> HashRing:
-    return placement(first_ring(servers, store).members, store)
+def _token_map(known: tuple[Member, ...], servers: tuple[str, ...], store: RingSettings) -> HashRing:
+    """The ring of these servers. Those that are not `known` get their tokens by the rule that the servers follow."""
+    members = tuple(member for member in known if member.name in servers)
+    for name in servers:
+        if name not in names_of(known):
+            members = with_member(members, Member(name, 1.0, zone_of(name, store)), store)
+    return placement(members, store)
 
 
 class DriverPolicies(RingClient):
@@ -40,6 +45,8 @@ class DriverPolicies(RingClient):
         super().__init__(name, servers, settings, self._store.preloaded_keys)
         self._closed: dict[str, None] = {}
         """The nodes without a connection."""
+        self._members = first_ring(servers, self._store).members
+        """Those of its latest map of tokens. Allocated tokens depend on the order in which nodes came and went."""
 
     # ------------------------------------------------------------ connections
 
@@ -105,7 +112,9 @@ class DriverPolicies(RingClient):
 
     def _replicas(self, request: Request) -> Owners:
         assert isinstance(request.message, ReadRequest | WriteRequest), "only reads and writes have a key"
-        return _token_map(self._servers, self._store).homes(request.message.key, self._store.n)
+        ring = _token_map(self._members, self._servers, self._store)
+        self._members = ring.members
+        return ring.homes(request.message.key, self._store.n)
 
     def _in_turn(self, nodes: list[str]) -> list[str]:
         """The driver shuffles the replicas. Machines have no random numbers, so here they take turns."""

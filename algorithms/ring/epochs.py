@@ -24,7 +24,7 @@ from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
 from algorithms.ring.messages import Accepted, ChangeRequest, RangesHeld, RingIs, RingResponse
 from algorithms.ring.proposal import PendingChange
 from algorithms.ring.state import State
-from algorithms.ring.table import Ring, zone_of
+from algorithms.ring.table import Ring, with_member, zone_of
 from algorithms.ring.versions import NOTHING, Dot, add, covers
 
 Change = AddNode | RemoveNode | SetWeight
@@ -95,6 +95,8 @@ def _refusal(state: State, change: Change) -> str:
             return f"{node} is the last node of the ring and cannot be removed"
         case RemoveNode(node) if len(names) - 1 < largest_quorum:
             return f"removing {node} would leave {len(names) - 1} nodes, and a request needs {largest_quorum}"
+        case RemoveNode(node, force=False):
+            return state.why_it_must_stay(node)
         case SetWeight(node, _) if node not in names:
             return f"{node} is not in the ring"
         case AddNode(node, weight) | SetWeight(node, weight) if weight <= 0:
@@ -139,6 +141,8 @@ def _with_change(state: State, change: Change) -> Ring:
     )
     if isinstance(change, RemoveNode) and change.force:
         next_ring = expulsion.without(next_ring, change.node)
+    if next_ring.coming:
+        next_ring = msgspec.structs.replace(next_ring, skipped=_skipped_after(state, change))
 
     # The table records the requests that it fulfils, so that a late duplicate of one is not carried out again.
     changes = ring.changes
@@ -154,14 +158,20 @@ def _members_after(state: State, change: Change) -> tuple[Member, ...]:
     """Return the members after the current move and this change, sorted by name."""
     goal = state.ring.goal
     others = tuple(member for member in goal if member.name != change.node)
-    match change:
-        case AddNode(node, weight):
-            members = (*goal, Member(node, weight, zone_of(node, state.settings)))
-        case RemoveNode():
-            members = others
-        case SetWeight(node, weight):
-            members = (*others, Member(node, weight, zone_of(node, state.settings)))
-    return tuple(sorted(members, key=lambda member: member.name))
+    if isinstance(change, RemoveNode):
+        return others
+
+    # A node that still owns ranges keeps their tokens, so a change that is taken back moves nothing.
+    known = (member.tokens for member in (*state.ring.members, *goal) if member.name == change.node)
+    member = Member(change.node, change.weight, zone_of(change.node, state.settings), next(known, ()))
+    return with_member(others, member, state.settings)
+
+
+def _skipped_after(state: State, change: Change) -> tuple[str, ...]:
+    """Return the members for which the move does not wait. Those of a removal that is still under way stay so."""
+    if not isinstance(change, RemoveNode) or change.force:
+        return state.ring.skipped
+    return tuple(sorted({*state.ring.skipped, *state.skipped_in_removal(change.node)}))
 
 
 def _with_automatic_change(state: State, change: Change) -> Ring:
@@ -311,6 +321,8 @@ def _explain_epoch(state: State, old_ring: Ring, ring: Ring) -> None:
         changed_nodes = _changed_nodes(ring.members, ring.coming)
         rule = rules.EPOCH_OF_CHANGE if change else rules.EPOCH_OF_NEW_SHARES
         state.explain(rule, epoch=ring.epoch, change=change, changed=changed_nodes)
+        if ring.skipped != old_ring.skipped:
+            state.explain(rules.SKIP_DEAD, members=ring.skipped)
     else:
         is_reverted = old_ring.coming and ring.members == old_ring.members
         rule = rules.EPOCH_REVERTED if is_reverted else rules.EPOCH

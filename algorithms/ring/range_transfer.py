@@ -17,7 +17,7 @@ the missing owner alone. The node remembers that owner as *unheard*, does not an
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from itertools import islice
 
 from algorithms.ring import anti_entropy, rules
@@ -78,11 +78,11 @@ class Taking:
 
 
 def gainers(state: State) -> tuple[str, ...]:
-    """Return the nodes that gain ranges in this epoch."""
+    """Return the nodes that gain ranges in this epoch, and must hold them before the move can end."""
     if not state.ring.coming:
         return ()
     units_by_node = gains(state.ring.members, state.ring.coming, state.settings)
-    return tuple(units_by_node)
+    return tuple(node for node in units_by_node if node not in state.ring.skipped)
 
 
 def settlers(state: State) -> tuple[str, ...]:
@@ -195,7 +195,8 @@ def _is_responsive(state: State, moving: Moving, owner: str) -> bool:
 def _is_complete(state: State, moving: Moving, place: int) -> bool:
     """Whether the unit came from the leaving owner or, while that is silent, from N - W + 1 others.
 
-    With W = 1 that would be all owners, the silent one included; then all others are enough.
+    With W = 1 that would be all owners, the silent one included; then all others are enough. So they are if the
+    table skips some of the owners, even if none is left.
     """
     unit = moving.units[place]
     taken_from = moving.taken_from[place]
@@ -207,7 +208,13 @@ def _is_complete(state: State, moving: Moving, place: int) -> bool:
     enough = 1 if state.settings.membership == "gossip" else len(unit.owners) - state.settings.w + 1
     other_owners = len(unit.owners) - 1 if unit.loser else len(unit.owners)
     needed = max(1, min(enough, other_owners))
-    return len(taken_from) >= needed
+    return len(taken_from) >= needed or is_all_that_is_left(unit, taken_from, state.ring.skipped)
+
+
+def is_all_that_is_left(unit: Unit, sources: Collection[str], skipped: Collection[str]) -> bool:
+    """Whether some owners are skipped, and all others but the leaving one are among the `sources`."""
+    others = [owner for owner in unit.owners if owner != unit.loser]
+    return any(owner in skipped for owner in others) and all(owner in sources or owner in skipped for owner in others)
 
 
 def _owns(state: State, span: Span) -> bool:

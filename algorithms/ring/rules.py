@@ -107,6 +107,12 @@ EPOCH_OF_NEW_SHARES = EPOCH.worded(
 EPOCH_REVERTED = EPOCH.worded(
     "@ enter[s] ring epoch {epoch}, which cancels a membership change. The members are still {members}."
 )
+SKIP_DEAD = Rule(
+    "ring.removenode",
+    "Cassandra, nodetool removenode",
+    "@ learn[s] that the removal does not wait for {members}, which did not answer when it began.",
+)
+"""The removal of a dead node copies nothing to or from other nodes that are down."""
 EVICT = Rule(
     "ring.operator",
     "Ceph, mon_osd_down_out_interval",

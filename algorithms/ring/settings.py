@@ -107,3 +107,6 @@ class RingSettings(Record, frozen=True):
     manual_repair: bool = False
     """Without `anti_entropy`, replicas may differ until an operator repairs them, as in Cassandra. A run then does not
     wait for them to become equal, and the checks that they do may fail by design."""
+    allocate_tokens_for: int = 0
+    """Choose each node's tokens so that the load is even with this many replicas (Cassandra's
+    allocate_tokens_for_local_replication_factor). With 0, tokens are random: they are hashed from the node's name."""

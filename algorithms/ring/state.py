@@ -150,6 +150,14 @@ class State(Explaining):
         """A member that is down, and without which the newcomer may not join."""
         return None
 
+    def why_it_must_stay(self, node: str) -> str:
+        """A reason to refuse the ordinary removal of this member; empty if there is none."""
+        return ""
+
+    def skipped_in_removal(self, node: str) -> tuple[str, ...]:
+        """`Ring.skipped` for a removal of this member that begins now."""
+        return ()
+
     # ------------------------------------------------------------ keys
 
     @property

@@ -11,7 +11,10 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 
+from msgspec.structs import replace
+
 from algorithms.machine import Record
+from algorithms.placement.allocation import allocate
 from algorithms.placement.fixed_buckets import TOP, buckets_of
 from algorithms.placement.hashing import hash_named
 from algorithms.placement.ring import HashRing, InitialTokens, Member, ring_of
@@ -39,6 +42,9 @@ class Ring(Record, frozen=True):
     """The nodes that were removed because they were dead, and not on request. They join again by themselves."""
     expelled: tuple[str, ...] = ()
     """The nodes that were removed by force, and have not been added since. Their data no longer counts."""
+    skipped: tuple[str, ...] = ()
+    """The members that were down when the removal of a dead node began. The move waits for none of them, neither to
+    send ranges nor to receive them."""
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -65,7 +71,26 @@ def names_of(members: tuple[Member, ...]) -> Mapping[str, None]:
 @lru_cache(maxsize=16)
 def first_ring(names: tuple[str, ...], settings: RingSettings) -> Ring:
     """Epoch 1: the nodes that the cluster starts with. All nodes share one value."""
-    return Ring(1, tuple(Member(name, 1.0, zone_of(name, settings)) for name in sorted(names)))
+    members: tuple[Member, ...] = ()
+    for name in names:
+        members = with_member(members, Member(name, 1.0, zone_of(name, settings)), settings)
+    return Ring(1, members)
+
+
+@lru_cache(maxsize=64)
+def with_member(others: tuple[Member, ...], member: Member, settings: RingSettings) -> tuple[Member, ...]:
+    """The others and this member, sorted by name. If tokens are allocated, it gets as many as its weight asks for."""
+    if allocates_tokens(settings) and member.name not in dict(initial_tokens(settings.initial_tokens)):
+        ring = placement((*others, member), settings)
+        placed = [replace(other, tokens=ring.positions_of(other)) for other in others]
+        tokens = allocate(member, ring.tokens_of(member), placed, settings.allocate_tokens_for)
+        member = replace(member, tokens=tokens)
+    return tuple(sorted((*others, member), key=lambda each: each.name))
+
+
+def allocates_tokens(settings: RingSettings) -> bool:
+    """Whether tokens are chosen for an even load. Fixed buckets have none."""
+    return settings.allocate_tokens_for > 0 and settings.placement == "ring"
 
 
 def zone_of(name: str, settings: RingSettings) -> str:

@@ -15,10 +15,10 @@ from nodes.world import World
 from playground.session import editions
 from playground.session.plugin.adapter import Adapter
 from playground.session.plugin.registry import system_of
-from playground.session.production import REAL_GRACE, parts_of
+from playground.session.production import REAL_GRACE, parts_of, server_settings
 from playground.session.spec import ServiceSpec, Spec
 from playground.session.workload import working
-from playground.session.zones import settings_in_zones, zoning_with_clients
+from playground.session.zones import zoning_with_clients
 
 
 def build_world(
@@ -92,7 +92,7 @@ def reinstall(world: World, spec: Spec, node: str) -> None:
 
 def _server(spec: Spec, service: ServiceSpec, node: str, seed: int | str) -> Factory:
     kind = system_of(service.kind)
-    settings = settings_in_zones(spec, service)
+    settings = server_settings(spec, service)
     if spec.gateways and kind.adapter:
         settings = _in_edition(settings, kind.load_adapter(), spec.protocol_edition)
     return kind.machines.in_cluster(
@@ -140,7 +140,7 @@ def _client(spec: Spec, service: ServiceSpec, client: str, seed: int | str) -> F
 
 def _preset(spec: Spec, world: World) -> None:
     for service in spec.services:
-        settings = settings_in_zones(spec, service)
+        settings = server_settings(spec, service)
         for node, save in system_of(service.kind).machines.preload(spec.members(service.name), settings):
             world.node(node).disk.durable.do(service.name, save)
     for preset in spec.presets:

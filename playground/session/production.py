@@ -13,12 +13,14 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from algorithms.machine import Record
 from algorithms.units import SECOND
 from playground.session import editions
 from playground.session.plugin.production import Production, values_of
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ServiceSpec, Spec, service_of
 from playground.session.workload import WorkloadSpec
+from playground.session.zones import settings_in_zones
 
 HEAD_START = 15 * SECOND
 """By then servers with the real defaults have their leaders and consumers their partitions, even after a split vote."""
@@ -86,6 +88,15 @@ def derived_settings(service: ServiceSpec, asked: Mapping[str, Any], edition: ob
     part = system_of(service.kind).production
     rules = _rules_of(edition)
     return part.derived(service, asked) if part and part.derived and rules.has_tcp and _applies(part, rules) else ()
+
+
+def server_settings(spec: Spec, service: ServiceSpec) -> Record:
+    """The settings that a service's servers run with: in the cluster's zones, and in its edition of production."""
+    settings = settings_in_zones(spec, service)
+    part = system_of(service.kind).production
+    if part and part.in_edition and (spec.production or spec.has_tcp):
+        settings = part.in_edition(settings, spec.rules)
+    return settings
 
 
 def head_start_for(spec: Spec) -> int:

@@ -201,6 +201,7 @@ def decide(state: State) -> None:
         return
     draft = Draft(state.image, state.raft.log.last_index + 1, state.settings, state.nodes)
     draft.is_starting = not _has_waited(state)
+    draft.placement_seed = state.placement_seed
     for broker in _silent(state):
         brokers.fence(draft, broker)
     if _is_time_to_rebalance(state):

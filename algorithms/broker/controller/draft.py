@@ -24,6 +24,8 @@ class Draft:
         self.nodes = nodes
         self.is_starting = False
         """Whether the controller has booted so recently that a fenced broker is probably about to be unfenced."""
+        self.placement_seed: str | None = None
+        """Decides the order in which racks take their turns. With None, the brokers take turns instead."""
         self.records: list[MetadataRecord] = []
         self.notes: list[Note] = []
 

@@ -12,7 +12,7 @@ import msgspec
 from algorithms.broker import rules
 from algorithms.broker.controller.draft import Draft
 from algorithms.broker.controller.elections import forget_eligible
-from algorithms.broker.controller.placement import place
+from algorithms.broker.controller.placement import placements
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AdministrationResponse,
@@ -106,12 +106,10 @@ def _what_is_wrong(config: TopicConfig) -> str:
 
 
 def _add_partitions(draft: Draft, topic: str, upto: int, factor: int) -> None:
-    """Add partitions until there are `upto`. Each begins at the next broker, counted over all partitions of the
-    cluster."""
-    start = len(draft.image.partitions)
-    first = len(draft.image.of_topic(topic))
-    for number in range(first, upto):
-        _add_partition(draft, TopicPartition(topic, number), place(draft, start + number - first, factor))
+    """Add partitions until there are `upto`."""
+    numbers = range(len(draft.image.of_topic(topic)), upto)
+    for number, replicas in zip(numbers, placements(draft, factor), strict=False):
+        _add_partition(draft, TopicPartition(topic, number), replicas)
 
 
 def _add_partition(draft: Draft, partition: TopicPartition, replicas: tuple[str, ...]) -> None:

@@ -27,8 +27,16 @@ class TcpBroker(BrokerMachine):
     state_type = TcpState
     state: TcpState
 
-    def __init__(self, name: str, nodes: tuple[str, ...], settings: BrokerSettings, phases: Phases) -> None:
+    def __init__(
+        self,
+        name: str,
+        nodes: tuple[str, ...],
+        settings: BrokerSettings,
+        phases: Phases,
+        placement_seed: str | None = None,
+    ) -> None:
         super().__init__(name, nodes, settings)
+        self.state.placement_seed = placement_seed
         self._phases = phases
 
     def handle(self, event: Event, now: int) -> list[Effect]:

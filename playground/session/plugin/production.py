@@ -70,6 +70,8 @@ class Production(msgspec.Struct, frozen=True, kw_only=True):
     """For a system that runs only when `services` names it: whether an edition gives it this part."""
     time_to_expire: Callable[[ServiceSpec], int] | None = None
     """By then the session of a silent client has ended (us). A longer one extends the `longest_reaction`."""
+    in_edition: Callable[[Any, ProductionRules], Any] | None = None
+    """From the servers' settings: those that they run with in an edition, which may be older than a setting."""
 
 
 def values_of(defaults: Mapping[str, Default]) -> dict[str, Any]:

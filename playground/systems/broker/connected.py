@@ -26,7 +26,8 @@ def with_connections(factory: Factory, spec: Spec, seed: str) -> Factory:
     name, nodes, settings = factory.args
     is_broker = factory.func is BrokerMachine
     if is_broker and spec.has_tcp:
-        return partial(TcpBroker, name, nodes, settings, _phases(spec, seed, name))
+        placement_seed = seed if spec.rules.stripes_replicas else None
+        return partial(TcpBroker, name, nodes, settings, _phases(spec, seed, name), placement_seed)
     if is_broker:
         return partial(BrokerWithoutTcp, name, nodes, settings)
     if spec.has_tcp:

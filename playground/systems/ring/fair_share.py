@@ -33,7 +33,7 @@ def weight_for(world: World, service: str, node: str) -> float:
 
 def _least_weight(members: tuple[Member, ...], name: str, settings: RingSettings) -> float:
     placed = dict(initial_tokens(settings.initial_tokens))
-    if not placed or name in placed or settings.placement != "ring":
+    if not placed or name in placed or settings.placement != "ring" or settings.allocate_tokens_for:
         return 1.0
     usual = settings.virtual_nodes
     for tokens in range(usual, HEAVIEST * usual, max(1, usual // 2)):

@@ -6,10 +6,13 @@ driver's `reference.conf`.
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from algorithms.machine import counted
 from algorithms.ring.connections import channel_of
 from algorithms.ring.settings import RingSettings
 from algorithms.units import MS, SECOND
+from playground.session.editions import ProductionRules
 from playground.session.plugin.production import Default, Production
 from playground.session.plugin.timings import RealTimings
 from playground.systems.ring.assumptions import ASSUMPTIONS
@@ -24,6 +27,11 @@ def design(settings: RingSettings, nodes: tuple[str, ...]) -> str:
     return f"{counted(settings.n, 'replica')}, R={settings.r}, W={settings.w}"
 
 
+def in_edition(settings: RingSettings, rules: ProductionRules) -> RingSettings:
+    """Earlier editions have random tokens, whatever the setting says."""
+    return settings if rules.allocates_tokens else replace(settings, allocate_tokens_for=0)
+
+
 PRODUCTION = Production(
     product="Cassandra 5.0",
     longest_reaction=35 * SECOND,
@@ -33,6 +41,7 @@ PRODUCTION = Production(
         "r": Default(2, "read_consistency", "QUORUM; the driver's default is LOCAL_ONE"),
         "w": Default(2, "write_consistency", "QUORUM; the driver's default is LOCAL_ONE"),
         "virtual_nodes": Default(16, "num_tokens"),
+        "allocate_tokens_for": Default(3, "allocate_tokens_for_local_replication_factor", "0 gives random tokens"),
         "hash": Default("murmur3", "partitioner"),
         "rack_repeats": Default(True, "replication.class=NetworkTopologyStrategy", "zones are racks of one datacenter"),
         "conflicts": Default("last_write_wins"),
@@ -69,6 +78,7 @@ PRODUCTION = Production(
     },
     channel_of=channel_of,
     design=design,
+    in_edition=in_edition,
     spelling=SPELLING,
     assumptions=ASSUMPTIONS,
     measured_start=5300 * MS,

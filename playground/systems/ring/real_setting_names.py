@@ -84,6 +84,7 @@ NOTATIONS = {
     "replication": Notation(read=_replication),
     "replication.class": _classes("org.apache.cassandra.locator", RACK_AWARE),
     "partitioner": _classes("org.apache.cassandra.dht", {"Murmur3Partitioner": "murmur3", "RandomPartitioner": "md5"}),
+    "allocate_tokens_for_local_replication_factor": Notation({"null": 0, "none": 0}),
     "read_repair": Notation({"BLOCKING": True, "NONE": False}, only_words=True),
     "speculative_retry": Notation(
         {
@@ -127,7 +128,7 @@ UNMODELLED = """
     cluster_name seed_provider seeds listen_* broadcast_* rpc_* *storage_port *native_transport* internode_* inter_dc_*
     *_directory *_directories concurrent_* memtable* commitlog_* compaction* *_cache_* cdc* *sstable* trickle_fsync*
     *_failure_policy disk_access_mode disk_optimization_* auto_bootstrap auto_snapshot* snapshot_before_compaction
-    incremental_backups allocate_tokens_* default_keyspace_rf dynamic_snitch* cross_node_timeout streaming_* repair_*
+    incremental_backups default_keyspace_rf dynamic_snitch* cross_node_timeout streaming_* repair_*
     hinted_handoff_throttle* hinted_handoff_disabled_* max_hints_* hints_compression hint_window_* batchlog_*
     range_request_* counter_* truncate_* cas_* paxos_variant slow_query_* *_warn_threshold* *_fail*_threshold*
     authenticator authorizer role_manager roles_* permissions_* credentials_* *_encryption_options column_index_*
@@ -163,6 +164,7 @@ SPELLING = Spelling(
         ),
         "commitlog_sync*": "a replica syncs each write before it answers",
         "*read_repair_chance": "Cassandra 4.0 removed it, and has read_repair=BLOCKING or NONE",
+        "allocate_tokens_for_keyspace": "it has allocate_tokens_for_local_replication_factor",
         "initial_token": 'it takes percentages of the ring, as in ring.initial_tokens=["n1=0 50"]',
     },
     relative=("r", "w", "speculative_retry"),

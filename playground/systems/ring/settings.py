@@ -21,6 +21,7 @@ RANGES: Ranges = {
     "virtual_nodes": Range(1, 1_000),
     **dict.fromkeys(("hint_lifetime", "tombstone_grace", "remove_dead_after"), TIME_OR_NONE),
     **dict.fromkeys(("replica_timeout", "read_timeout", "speculative_retry"), TIME_OR_NONE),
+    "allocate_tokens_for": Range(0, NODES.most),
     "buckets": Range(1, 10_000),
     "transfer_chunk": SOME,
     "preloaded_keys": Range(0, 10_000),

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, get_args
 from msgspec.structs import replace
 
 from algorithms.connections import Disconnected
-from algorithms.machine import Save
+from algorithms.machine import Record, Save
 from algorithms.ring.client import RingClient
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import FILES
@@ -42,6 +42,7 @@ from playground.session.plugin.system import (
     System,
     Welcome,
 )
+from playground.session.production import server_settings
 from playground.status.stoppage import Work
 from playground.systems.ring import checks
 from playground.systems.ring.checks.acknowledged import count_lost
@@ -79,10 +80,19 @@ def situate(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Fa
     """Clients know the preloaded values, so that a first write replaces one and does not become its sibling."""
     assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
     if isinstance(factory, partial) and factory.func is Driver:
-        return partial(factory, store=service.settings)
+        return partial(factory, store=_known_to_driver(service, spec))
     if service.settings.preloaded_keys and isinstance(factory, partial) and factory.func is RingClient:
         return partial(factory, preloaded_keys=service.settings.preloaded_keys)
     return factory
+
+
+def _known_to_driver(service: ServiceSpec, spec: Spec) -> Record:
+    """The settings from which the driver works out the replicas. Before tokens were allocated, it ignored `zones`."""
+    settings = server_settings(spec, service)
+    assert isinstance(settings, RingSettings), f"A ring is set by RingSettings, not by {settings}."
+    if spec.rules.allocates_tokens or settings.allocate_tokens_for:
+        return settings
+    return replace(service.settings, allocate_tokens_for=0)
 
 
 def in_cluster(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
@@ -91,10 +101,11 @@ def in_cluster(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) ->
     if not spec.has_tcp or not isinstance(factory, partial):
         return factory
     # The first screen does not need these.
-    from algorithms.ring.cassandra import CassandraMachine
+    from algorithms.ring.cassandra import CassandraMachine, RemovalRules
     from algorithms.ring.pool import PooledDriver
 
-    on_tcp: dict[Any, Any] = {RingMachine: CassandraMachine, Driver: PooledDriver}
+    removal = RemovalRules(spec.rules.keeps_replicas, spec.rules.skips_dead_receivers)
+    on_tcp: dict[Any, Any] = {RingMachine: partial(CassandraMachine, removal=removal), Driver: PooledDriver}
     return partial(on_tcp.get(factory.func, factory.func), *factory.args, **factory.keywords)
 
 

@@ -130,6 +130,7 @@ class Epochs(Part):
         ring = state.ring
         name = state.name
         reported = self._reported.pop(before.epoch, set())
+        reported.update(before.skipped)
         if ring.members != _remaining(before, ring):
             late = [each for each in gains(before.members, ring.members, state.settings) if each not in reported]
             if late or ring.members != before.coming:

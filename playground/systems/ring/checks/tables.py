@@ -26,6 +26,8 @@ class Tables:
         self.newest: Ring | None = None
         self.was_small = False
         """Whether the ring has ever had fewer members than a key has replicas."""
+        self.has_skipped = False
+        """Whether a move has ever gone on without a member that was down."""
         self._hash_ring: HashRing | None = None
         self._first: dict[int, tuple[str, int, Ring]] = {}
         """By epoch: the first table seen, its node, and the time."""
@@ -39,6 +41,7 @@ class Tables:
             return False
         self._believed[node] = ring
         self.was_small |= len(ring.members) < self.settings.n
+        self.has_skipped |= bool(ring.skipped)
         first = self._first.setdefault(ring.epoch, (node, at, ring))
         if first[2] != ring and not _same(first[2], ring):
             self._differ(first, node, ring, at)

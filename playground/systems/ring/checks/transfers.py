@@ -133,8 +133,11 @@ class Transfers(Part):
             unasked = [each for each in unit.owners if (each, unit.span) not in taker.fetched]
             if unit.loser and unit.loser not in unasked:
                 continue
+            staying = [each for each in unasked if each != unit.loser]
+            are_skipped = bool(staying) and all(each in state.ring.skipped for each in staying)
+            are_too_many = len(unasked) >= min(max(2, state.settings.w), len(unit.owners)) and not are_skipped
             is_awaited = any((each.owner, each.span) == (unit.loser, unit.span) for each in moving.unheard)
-            if len(unasked) >= min(max(2, state.settings.w), len(unit.owners)) or (unit.loser and not is_awaited):
+            if are_too_many or (unit.loser and not is_awaited):
                 self.broken(state.name, f"takes over a range without the writes of {names(unasked)}", SOURCE)
 
     def stops_waiting(self, state: State) -> None:

@@ -21,6 +21,8 @@ LOSS = ("acknowledged-writes", "fresh-reads", "no-resurrection")
 CLOCK_FAULTS = ("skew", "drift")
 LOST_UPDATE = "lost update"
 WRONG_CLOCK = "wrong clock"
+SKIPPED_NODE = "skipped node"
+MISSED_HINT = "missed hint"
 
 
 def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterator[Weakness]:
@@ -31,6 +33,11 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
     if any(map(_removes_by_force, commands)):
         checks = (*LOSS, "durable-copies", "strict-reads", "monotonic-reads")
         yield Weakness(checks, "a forced removal does not copy the node's keys first")
+    if settings.suspects_are_alive and any(map(_removes, commands)):  # Only a ring that imitates Cassandra skips.
+        explanation = "the removal of a dead node copies nothing to or from another node that is down"
+        checks = (*LOSS, "strict-reads", "monotonic-reads", "replicas-converge", "replicas-placed")
+        remedy = 'restart that node first, or write "repair" once it is back'
+        yield Weakness(checks, explanation, name=SKIPPED_NODE, real_remedy=remedy)
     if settings.sloppy_quorum:
         explanation = "a sloppy quorum's read can miss an acknowledged write"
         is_accepted = getattr(workload, "accepts_stale_reads", False)  # A flat workload lacks it.
@@ -47,7 +54,7 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         explanation = "a replica that misses a write and its hint stays behind until a read or an operator repairs it"
         checks = ("replicas-converge", "replicas-placed")
         remedy = 'once it is back, the line "repair" does what `nodetool repair` does'
-        yield Weakness(checks, explanation, "anti_entropy=true", real_remedy=remedy)
+        yield Weakness(checks, explanation, "anti_entropy=true", name=MISSED_HINT, real_remedy=remedy)
     if erases_disks(commands):
         yield Weakness((*LOSS, "durable-copies"), "a quorum's copies are gone if disks lose synced data")
     if settings.membership == "gossip":
@@ -62,6 +69,10 @@ def as_shown(weakness: Weakness, checkers: Sequence[Checker]) -> Weakness | None
     evidence = next(checker.evidence for checker in checkers if isinstance(checker, RingChecker))
     if weakness.name in (LOST_UPDATE, WRONG_CLOCK) and has_vanished_writes(evidence):
         weakness = weakness._replace(checks=tuple(name for name in weakness.checks if name != ACKNOWLEDGED_WRITES))
+    if weakness.name == SKIPPED_NODE and not evidence.tables.has_skipped:
+        return None
+    if weakness.name == MISSED_HINT and evidence.tables.has_skipped:
+        return None  # The skipped node lacks whole ranges, and the same repair mends both.
     if weakness.name == LOST_UPDATE and not evidence.has_lost_updates:
         return None
     if weakness.name != WRONG_CLOCK:
@@ -70,6 +81,10 @@ def as_shown(weakness: Weakness, checkers: Sequence[Checker]) -> Weakness | None
         return None
     mechanism = "clients stamp the writes, so an earlier write wins over a later one"
     return weakness._replace(explanation=f"{clocks_in_words(evidence.wrong_clocks)} and {mechanism}")
+
+
+def _removes(command: Command) -> bool:
+    return isinstance(command, Ask) and isinstance(command.request, RemoveNode)
 
 
 def _removes_by_force(command: Command) -> bool:

@@ -14,7 +14,7 @@ from algorithms import kv
 from algorithms.placement.ring import Member
 from algorithms.ring import tombstones
 from algorithms.ring.settings import RingSettings
-from algorithms.ring.table import zone_of
+from algorithms.ring.table import with_member, zone_of
 from algorithms.units import SECOND
 from playground.runs.chaos.injector import ECHO, Lines
 from playground.runs.chaos.stage import GLANCE, PATIENCE, ROUND_TRIP, Race, Stage
@@ -113,7 +113,7 @@ def _join_without_the_former_owner(ring: RingStage) -> Lines:
     if not (yield from ring.grow_to(settings.n)) or not ring.outsiders():
         return
     new = picker.any(ring.outsiders())
-    goal = sorted((*ring.table().members, Member(new, 1.0, zone_of(new, settings))), key=lambda each: each.name)
+    goal = with_member(ring.table().members, Member(new, 1.0, zone_of(new, settings)), settings)
     if not (key := ring.new_key(lambda key: new in ring.first(settings.n, key, goal))):
         return
     staying = ring.first(settings.n, key, goal)

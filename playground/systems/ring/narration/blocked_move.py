@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
+from algorithms.ring.range_transfer import is_all_that_is_left
 from algorithms.ring.ranges import gains
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
@@ -81,8 +82,9 @@ def blocked_move(
 
 
 def unfinished_gainers(ring: Ring, states: Mapping[str, State], settings: RingSettings) -> list[str]:
-    """The nodes that gain ranges in the move, and have not reported that they hold them."""
+    """The nodes that gain ranges in the move and have not reported that they hold them, unless it skips them."""
     held = {name for state in states.values() if state.ring == ring for name in state.transition.held}
+    held.update(ring.skipped)
     return [name for name in gains(ring.members, ring.coming, settings) if name not in held]
 
 
@@ -94,5 +96,7 @@ def _missing_sources(
         for unit, is_held, taken in zip(moving.units, moving.held, moving.taken_from, strict=True):
             sources = [name for name in unit.owners if name in taken or name not in missing]
             needed = max(1, len(unit.owners) - max(settings.w - 1, bool(unit.loser)))
+            if is_all_that_is_left(unit, sources, ring.skipped):
+                continue
             if not is_held and unit.loser not in sources and len(sources) < needed:
-                yield from (name for name in unit.owners if name not in sources)
+                yield from (name for name in unit.owners if name not in sources and name not in ring.skipped)
