@@ -9,8 +9,10 @@ from rich.cells import cell_len
 
 from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas
+from tui.drawing.wrapping import wrap
 from tui.frame.moment import Moment, timer_of
 from tui.frame.scene import Scene
+from tui.tiles.cards.layout import LARGE
 from tui.tiles.member import Member, Tally, as_shown, draw_tally, draw_timer, fitting
 
 QUIET_TINT = 0.09
@@ -70,8 +72,8 @@ def _timers(moment: Moment, spec: ServiceSpec) -> dict[str, float]:
 def rows_of_card(canvas: Canvas, member: Member, height: int) -> list[Row]:
     """The most important rows that fit below the name, from top to bottom."""
     rows = _all_rows(canvas, member)
-    kept = sorted(rows, key=lambda row: row.rank)[: height - 1]
-    return [row for row in rows if row in kept]
+    by_rank = sorted(range(len(rows)), key=lambda place: rows[place].rank)
+    return [rows[place] for place in sorted(by_rank[: height - 1])]
 
 
 def _all_rows(canvas: Canvas, member: Member) -> list[Row]:
@@ -88,7 +90,7 @@ def _all_rows(canvas: Canvas, member: Member) -> list[Row]:
         rows.append(Row(2, member.caption, color, member.loud))
     if is_paused and member.caption != "paused":
         rows.append(Row(1, "paused", colors.vermilion))
-    rows += [Row(4, note, colors.text) for note in member.notes]
+    rows += [Row(4, line, colors.text) for note in member.notes for line in wrap(note, canvas.width)]
     if member.remark:
         is_refusal = member.has_answered and member.tone == "bad"  # No fault, and red would look like one.
         tone = colors.gold if is_refusal else member.remark_color(canvas)
@@ -98,14 +100,17 @@ def _all_rows(canvas: Canvas, member: Member) -> list[Row]:
     return rows
 
 
-def draw_card(box: Canvas, member: Member, badge: str) -> int:
-    """Draw the card from the top of its box, and return the rows that it fills."""
+def draw_card(box: Canvas, member: Member, badge: str | None) -> int:
+    """Draw the card from the top of its box, and return the rows that it fills. `badge` is None if no card has one."""
     rows = rows_of_card(box, member, box.height)
     card = tinted(box, member)
     for y in range(1 + len(rows)):
         card.text(0, y, " " * card.width)
-    _draw_heading(card, member, badge)
-    margin = int(card.width >= 16)
+    if badge is None:
+        draw_name(card.part((card.width - len(member.name) - 2) // 2, 0, card.width, 1), member)
+    else:
+        _draw_heading(card, member, badge)
+    margin = int(card.width >= LARGE)
     for y, row in enumerate(rows, 1):
         if row.is_timer:
             draw_timer(card, margin, y, card.width - 2 * margin, member)

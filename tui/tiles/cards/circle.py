@@ -9,7 +9,7 @@ from tui.drawing.canvas import Canvas
 from tui.frame.scene import Scene
 from tui.tiles.broken_links import BrokenLinks
 from tui.tiles.cards.card import badges_of, cards_of, draw_card
-from tui.tiles.cards.layout import USUAL_WIDTH, WIDEST, Box, Layout, lay_out
+from tui.tiles.cards.layout import Box, Layout, lay_out
 from tui.tiles.graph import TALLEST, WITH_CLIENTS, Graph, Painter, clients_shown, spokes_of
 from tui.tiles.member import Member, as_shown, draw_chip, fitting, mark_acting, wall_column
 from tui.tiles.parting import CLIENT_ROWS
@@ -43,13 +43,14 @@ def draw_circle(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     traffic.add_trails(canvas, dots)
     dots.draw(canvas)
     links.draw_lines(canvas)
+    top = CLIENT_ROWS if any(name in layout.boxes for name in scene.topology.shared) else 0  # These reach both sides.
     for x in layout.walls:
-        wall_column(canvas, x, 0, canvas.height)
+        wall_column(canvas, x, top, canvas.height - top)
 
     badges, key = badges_of(servers, layout.boxes[servers[0].name].width)
     for member in servers:
         box = layout.boxes[member.name]
-        rows = draw_card(canvas.part(*box), member, badges.get(member.name, ""))
+        rows = draw_card(canvas.part(*box), member, badges.get(member.name, "") if badges else None)
         taken.update(_cells(box._replace(height=rows)))
         if member.acts:
             _point_at(canvas, box, taken)
@@ -67,8 +68,7 @@ CARDS = Painter(fits, draw_circle)
 
 def _layout(canvas: Canvas, scene: Scene, clients: Sequence[Member]) -> Layout:
     names = tuple(each.name for each in clients)
-    widest = USUAL_WIDTH if scene.shows("table") else WIDEST  # Without the table, the cards list the stores.
-    layout = lay_out(canvas.width, canvas.height, scene.topology, names, widest, scene.moment.aim.is_staged)
+    layout = lay_out(canvas.width, canvas.height, scene.topology, names, scene.moment.aim.is_staged)
     assert layout is not None, "The caller has asked whether the cards fit."
     return layout
 

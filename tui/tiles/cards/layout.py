@@ -19,9 +19,9 @@ from tui.tiles.parting import CLIENT_ROWS, Floor
 
 NARROWEST = 11
 """The columns of ` n1  term 2`."""
-USUAL_WIDTH = 18
-WIDEST = 26
-"""For cards that list what their server has stored."""
+LARGE = 16
+"""A card with so many columns has margins, and may have a row of boxes for its votes."""
+WIDTHS = (18, LARGE, 13, NARROWEST)
 
 TALLEST = 5
 AIRY = 4
@@ -78,36 +78,34 @@ class Shape(NamedTuple):
 
 
 @lru_cache(maxsize=256)
-def lay_out(
-    width: int, height: int, topology: Topology, clients: Names = (), widest: int = USUAL_WIDTH, may_swap: bool = False
-) -> Layout | None:
+def lay_out(width: int, height: int, topology: Topology, clients: Names = (), may_swap: bool = False) -> Layout | None:
     """The roomiest arrangement; None if the cards do not fit. Clients are left out only if no shape has room for them.
 
     The largest side of a partition is on the left, unless the picture `may_swap` the sides to move fewer cards.
     """
     for shown in dict.fromkeys((clients, ())):
-        for shape in _shapes(width, widest):
+        for shape in _shapes(width):
             for layout in _arrangements(Box(0, 0, width, height), topology, shown, shape, may_swap):
                 if layout is not None and _is_clear(layout, width, height):
                     return layout
     return None
 
 
-def _shapes(width: int, widest: int) -> Iterator[Shape]:
+def _shapes(width: int) -> Iterator[Shape]:
     """A card takes about a third of the width, so that the middle stays free for messages."""
-    most = max(NARROWEST, min(widest, width // 3 + 1))
-    widths = [each for each in dict.fromkeys((most, USUAL_WIDTH, 16, 13, NARROWEST)) if each <= most]
+    most = max(NARROWEST, min(WIDTHS[0], width // 3 + 1))
+    widths = [each for each in dict.fromkeys((most, *WIDTHS)) if each <= most]
     for height in range(TALLEST, 1, -1):
         for is_stacked in (False, True) if height < AIRY else (False,):
             for each in widths:
-                if height < TALLEST or each >= 16:  # The fifth row is only worth its room in a large picture.
+                if height < TALLEST or each >= LARGE:
                     yield Shape(each, height, is_stacked)
 
 
 def _arrangements(
     room: Box, topology: Topology, clients: Names, shape: Shape, may_swap: bool
 ) -> Iterator[Layout | None]:
-    if len(topology.sides) == 2 and shape.height >= AIRY and shape.width >= 16:
+    if len(topology.sides) == 2 and shape.height >= AIRY and shape.width >= LARGE:
         yield _cut_through(room, topology, clients, shape, may_swap)
     for wall in WALLS if topology.is_split else WALLS[:1]:
         yield _side_by_side(room, topology.sides, clients, shape, wall)
@@ -125,7 +123,7 @@ def _is_clear(layout: Layout, width: int, height: int) -> bool:
 
 
 def _cut_through(room: Box, topology: Topology, clients: Names, shape: Shape, may_swap: bool) -> Layout | None:
-    """The circle without a partition, of which as few machines as possible move to their side of the wall."""
+    """The circle as it is without a partition, if a wall can pass through it once at most one card has moved."""
     whole = _side_by_side(room, (Side(topology.servers),), clients, shape)
     if whole is None:
         return None
@@ -136,6 +134,8 @@ def _cut_through(room: Box, topology: Topology, clients: Names, shape: Shape, ma
     if found is None:
         return None
     points, wall = found
+    if sum(points[name] != homes[name] for name in topology.servers) > 1:
+        return None
     boxes = {}
     for name, (x, y) in points.items():
         home = whole.boxes[name]
@@ -185,7 +185,7 @@ def _rows_for_clients(room: Box, sides: tuple[Side, ...], clients: Names, shape:
     has_corners = len(sides) == 1 and len(sides[0].servers) > 2 and room.width >= shape.width + 2 * NARROWEST_CLIENT + 2
     if has_corners and len(clients) <= 2:
         return int(room.height > 15)
-    return CLIENT_ROWS + (room.height > 15)
+    return CLIENT_ROWS + (room.height >= 15)
 
 
 def _clients_in_a_row(row: Box, clients: Names, shape: Shape) -> dict[str, Box]:
@@ -195,7 +195,7 @@ def _clients_in_a_row(row: Box, clients: Names, shape: Shape) -> dict[str, Box]:
         return {}
     if len(clients) <= 2:
         corner = (row.width - shape.width) // 2 - 1
-        width = max(NARROWEST_CLIENT, min(shape.width, corner))
+        width = max(NARROWEST_CLIENT, min(shape.width + 2, corner))
         starts = [row.x, row.x + row.width - width][: len(clients)]
     else:
         step = (row.width + 1) // len(clients)
@@ -220,7 +220,7 @@ def _circle(room: Box, names: Names, shape: Shape) -> Layout | None:
     if rows is None:
         return None
     # A flat circle would hide its lines behind the cards, so a wide room is not filled.
-    span = min(room.width - shape.width, max(2 * shape.width + 2 * LANE, 3 * room.height))
+    span = min(room.width - shape.width, 3 * max(shape.width, room.height))
     centre = room.x + (room.width - shape.width) / 2
     sines = [math.sin(2 * math.pi * place / count) for place in range(count)]
     nearest = span / 2 if shape.is_stacked else min(span, shape.width + LANE) / 2
