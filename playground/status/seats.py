@@ -20,6 +20,8 @@ class Seat:
         self.since = at
         self.last = ""
         """The present leader, or else the one before."""
+        self.former = ""
+        """The server from which the present leader took over; empty if it is the first, or has followed itself."""
         self.changes = 0
         """How often another server took over."""
         self.longest_gap = 0
@@ -37,7 +39,9 @@ class Seat:
         self._longest = self.longest_vacancy(at)
         if leader and self.last and not self.leader:
             self.longest_gap = max(self.longest_gap, at - self.since)
+        self.former = ""
         if leader and self.last not in ("", leader):
+            self.former = self.last
             self.changes += 1
         self.leader = leader
         self.last = leader or self.last

@@ -1,8 +1,12 @@
 """The brokers on the screen.
 
-`partitions` and `readers` read the machines, and `hand_overs` finds what the faults have changed. A calm `tile` has
-the `lanes`. Any other shares its room among the `table` of partitions with its wires to the consumers, and the
-`replica_logs` of one partition.
+Start with `display`, which is all that the rest of the screen knows, then read `tile`, which shares out the room.
 
-Start with `display`, which is all that the rest of the screen knows, then read `tile`.
+| to                  | modules                                                                                     |
+| ------------------- | ------------------------------------------------------------------------------------------- |
+| read the machines   | `partitions`, `readers`, and `hand_overs` for who has just taken over                       |
+| draw at every size  | the `table` with a `row` for each partition, and the `replica_signs` in it                  |
+| add to large tiles  | the `notes` on groups and transactions, and the `replica_logs` of one partition             |
+| spell out records   | `lesson_topic` and `lesson_partition`, for lessons that hide the brokers or the table       |
+| label messages      | `messages` has their signs, and `words` their texts                                         |
 """

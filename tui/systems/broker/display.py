@@ -46,9 +46,9 @@ def short_names(state: BrokerState) -> dict[str, str]:
 
 DISPLAY = Display(
     name="broker",
-    help="Producers write to a topic, which is split into logs, its partitions. Each has a leader, followers that copy "
-    "it, and a consumer that reads it. A safe write (acks=all) waits for all copies that are in sync. A name before a "
-    "pointer is the leader or reader that the partition had before your faults. "
+    help="Producers write to a topic, which is split into logs, its partitions. Each row is one: its leader, the "
+    "followers that copy it, and the consumer that reads it. A safe write (acks=all) waits for all followers that "
+    "count as in sync. A row that is stuck says why. A name before a pointer has just been replaced. "
     "Up and down, or a click, show a partition's copies. Consumers read them up to the high watermark.",
     picture=draw_tile,
     messages=MESSAGES,

@@ -1,42 +1,37 @@
-"""The partitions that have another leader, or another reader, than they had before the latest episode."""
+"""Which partitions have just got another leader, or another reader."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import NamedTuple
-
 from algorithms.broker.topics import TopicPartition
-from playground.systems.broker.narration.since_fault import Duties, duties_of
-from playground.systems.broker.state.service import BrokerState
+from playground.systems.broker.narration.event_log import BrokerLog
+from tui.frame.scene import Scene
+from tui.systems.broker.partitions import Partition
 from tui.systems.broker.readers import Group
 
+NEWS = 1_000_000
+"""A hand-over is marked for so much virtual time (us)."""
 
-class HandOver(NamedTuple):
-    """Whoever had the partition between these two is left out."""
-
-    former: str
-    present: str
-
-
-class HandOvers(NamedTuple):
-    leaders: Mapping[TopicPartition, HandOver]
-    readers: Mapping[TopicPartition, HandOver]
+LEAST_SECONDS = 2.0
+"""It is also marked for so long on a running screen, where a fast pace would leave no time to read it."""
 
 
-def hand_overs_of(state: BrokerState, before: object, group: Group) -> HandOvers:
-    """`before` is the scene's. The tile's outcome compares with it too, so the two name the same machines."""
-    if not isinstance(before, Duties):
-        return HandOvers({}, {})
-    now = duties_of(state)
-    leaders: dict[TopicPartition, HandOver] = {}
-    for key, record in now.records.items():
-        former = before.records.get(key, record).leader
-        if former and record.leader and former != record.leader:
-            leaders[key] = HandOver(former, record.leader)
-    readers: dict[TopicPartition, HandOver] = {}
-    for key, present in now.readers.items():
-        former = before.readers.get(key, present)
-        reader = group.reader_of(key)  # It takes the partition up a moment after the coordinator has given it.
-        if former != present and reader is not None and reader.name == present:
-            readers[key] = HandOver(former, present)
-    return HandOvers(leaders, readers)
+def former_leader(scene: Scene, partition: Partition) -> str:
+    """The broker from which the partition's leader has just taken over; empty if there is none."""
+    seat = scene.timeline.shards.get(partition.key)
+    if seat is None or not seat.leader or seat.leader != partition.record.leader:
+        return ""
+    return seat.former if _is_new(scene, seat.since) else ""
+
+
+def former_reader(scene: Scene, group: Group, partition: TopicPartition, reader: str) -> str:
+    """The member of the group from which `reader` has just got the partition; empty if there is none."""
+    if group.state is None or not isinstance(scene.log, BrokerLog):
+        return ""
+    latest = scene.log.hand_overs.get((group.state.name, partition))
+    if latest is None or latest.present != reader:
+        return ""
+    return latest.former if _is_new(scene, latest.at) else ""
+
+
+def _is_new(scene: Scene, at: int) -> bool:
+    return scene.world.now - at < NEWS or scene.is_news(at, LEAST_SECONDS)

@@ -1,10 +1,8 @@
-"""The rows below the table of partitions: the groups, their members, the open transactions, and what the signs mean."""
+"""The rows below the table of partitions: the groups, their members, and the open transactions."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-
-from rich.style import Style
 
 from algorithms.broker.messages.consumer_group import AWAY, ConsumerMember, partitions_of
 from algorithms.broker.topics import TopicPartition
@@ -14,29 +12,9 @@ from playground.io.escaping import visible
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
-from tui.drawing.theme import ink
 from tui.frame.scene import Scene
-from tui.systems.broker.hand_overs import HandOvers
-from tui.systems.broker.partitions import LEADS, Partition
+from tui.systems.broker.partitions import Partition
 from tui.systems.broker.readers import Group, Reader, clients_of
-from tui.systems.broker.replica_logs import REMOVED, STORED, STRAY
-from tui.systems.broker.table import UNREAD, label_of
-
-KEY = {
-    "■": "below watermark", "□": "not readable", "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
-    "♛": "leader", "~": "out of sync", "+": "arriving", "-": "leaving", "→": "changes hands",
-}  # fmt: skip
-"""The signs that the last row explains, if they are in the picture."""
-WATERMARK = ("■", "□")
-"""The signs among them that speak of the high watermark."""
-BY_MEANING = {
-    LEADS: "partition leader",
-    UNREAD: "unread",
-    STRAY: "newest leader lacks it",
-    REMOVED: "removed",
-    STORED: "stored",
-}
-"""The signs for these have other uses too."""
 
 OPEN = {"Ongoing": "open", "PrepareCommit": "commits", "PrepareAbort": "aborts"}
 """The states in which a transaction holds consumers back."""
@@ -48,27 +26,32 @@ NARROWEST = 30
 """A narrower picture has no room for the targets, and leaves its rows to the partitions."""
 
 
-def waiting_of(group: Group, partitions: int) -> list[tuple[Sequence[str], str]]:
-    """The consumers that the table has no place for, with the reason."""
-    idle = [each.name for each in group.readers if not each.partitions and len(group.readers) > partitions]
-    why = "joining" if group.is_rebalancing else "idle: no partition left"
+def waiting_of(group: Group) -> list[tuple[Sequence[str], str]]:
+    """The consumers that stand in no partition's row, with the reason."""
+    idle = [each.name for each in group.readers if not each.partitions]
+    why = "joining: no partition yet" if group.is_rebalancing else "idle: no partition left"
     return [(names, words) for names, words in ((idle, why), (group.outsiders, "outside the group")) if names]
 
 
 def draw_notes(
-    canvas: Canvas,
-    scene: Scene,
-    state: BrokerState,
-    partitions: Sequence[Partition],
-    groups: Sequence[Group],
-    hand_overs: HandOvers,
-) -> None:
-    """Fill the rows from the top, with the most important first."""
+    canvas: Canvas, scene: Scene, state: BrokerState, partitions: Sequence[Partition], groups: Sequence[Group]
+) -> int:
+    """Fill the rows from the top, with the most important first. Returns the rows used."""
     flow = Flow(canvas)
-    colors = canvas.colors
-    for waiting, why in waiting_of(groups[0], len(partitions)) if groups else ():
+    for waiting, why in waiting_of(groups[0]) if groups else ():
         names = " ".join(f"{it} (down)" if it in state.world.nodes and not canvas.is_up(it) else it for it in waiting)
-        flow.line().say(f"{names} {why if len(names + why) < canvas.width else why.partition(':')[0]}", colors.gold)
+        words = why if len(names + why) < canvas.width else why.partition(":")[0]
+        flow.line().say(f"{names} {words}", canvas.colors.gold)
+    if not scene.is_calm:
+        _details(flow, scene, state, partitions, groups)
+    return min(canvas.height, canvas.height - flow.rows_left)
+
+
+def _details(
+    flow: Flow, scene: Scene, state: BrokerState, partitions: Sequence[Partition], groups: Sequence[Group]
+) -> None:
+    canvas = flow.canvas
+    colors = canvas.colors
     named = [each for each in groups if each.name]
     for group in named[:1]:
         if scene.shows("statistics"):
@@ -90,41 +73,6 @@ def draw_notes(
         flow.line().facts([(f"transaction {visible(each.transactional_id)}:", words)])
     for group in named[1:] if scene.shows("statistics") else ():
         _group(flow.line(), group, sum(group.reader_of(each) is None for each in group.positions))
-    if scene.shows("notes"):
-        _hand_overs(flow, partitions, hand_overs)
-    _key(flow, scene)
-
-
-def _hand_overs(flow: Flow, partitions: Sequence[Partition], hand_overs: HandOvers) -> None:
-    """`new leader  p2 n3 ▸ n4`, and the same for readers."""
-    has_topics = len({each.key.topic for each in partitions}) > 1
-    labels = {each.key: label_of(each, has_topics, is_roomy=True) for each in partitions}
-    pointer = flow.canvas.look.glyphs.pointer
-    for role, own in (("leader", hand_overs.leaders), ("reader", hand_overs.readers)):
-        if own:
-            flow.line(2).say(f"new {role}:", flow.canvas.colors.sky)
-            flow.facts((labels[key], f"{each.former} {pointer} {each.present}") for key, each in own.items())
-
-
-def _key(flow: Flow, scene: Scene) -> None:
-    """What the signs in the picture mean, as far as one row has room."""
-    canvas = flow.canvas
-    drawn = dict(sign for meaning, sign in canvas.marks.legend.items() if meaning not in BY_MEANING)
-    flow.line()
-    for meaning, words in BY_MEANING.items():
-        if meaning in canvas.marks.legend:
-            flow.key(*_neutral(canvas, *canvas.marks.legend[meaning]), words)
-    for sign, words in KEY.items():
-        if sign in drawn and (sign not in WATERMARK or scene.shows("commit")):
-            flow.key(*_neutral(canvas, sign, drawn[sign]), words)
-
-
-def _neutral(canvas: Canvas, sign: str, style: Style) -> tuple[str, Style]:
-    """The sample of a sign. With a node's name or colour, it would read as a fact about that node."""
-    if sign in canvas.machines:
-        return "name", ink(canvas.colors.ink, canvas.colors.dim, underline=canvas.look.monochrome)
-    is_a_nodes = style.color is not None and style.color.name in canvas.colors.nodes
-    return sign, ink(canvas.colors.text, canvas.ground) if is_a_nodes else style
 
 
 def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False, has_gaps: bool = False) -> None:

@@ -1,22 +1,29 @@
-"""The partitions of a broker cluster as its picture shows them: the newest metadata, with the offsets of the logs."""
+"""Reads the partitions from the brokers: the newest metadata, the logs' offsets, and why a partition is stuck."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection
 from typing import NamedTuple
 
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import INTERNAL, TopicPartition
+from playground.io.escaping import visible
+from playground.status.causes import Cause, Reason
 from playground.status.state import WHOLE
+from playground.systems.broker.state.causes import why_down
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
-from tui.drawing.glyphs import Role
-from tui.drawing.theme import ink
+from tui.drawing.paper import clip
 from tui.systems.broker.words import place
-from tui.tiles.member import WALL
 
-LEADS = "a name on its colour: the replica that leads its partition"
+NO_LEADER = ("no leader",)
+
+UNANSWERED = ("writes get no answer", "writes wait")
+"""For a partition that is down although its brokers lack nothing, as behind a slow link."""
+
+LONGEST_TOPIC = 12
+"""Characters of a topic's name in a partition's label."""
 
 
 class Partition(NamedTuple):
@@ -29,11 +36,11 @@ class Partition(NamedTuple):
     trouble: tuple[str, ...]
     """Why writers cannot rely on it, in ever fewer words; empty if they can."""
     is_led: bool
-    """Whether the broker that the metadata name acts as the leader. Only then does it wear the crown."""
+    """Whether the broker that the metadata name acts as the leader."""
     is_down: bool
-    """Whether the service's state counts it among those that take no writes."""
-    out_of_reach: tuple[str, ...]
-    """The followers that run, and that its running leader cannot talk to."""
+    """Whether the meter counts it as down, as the tile's line and the table of costs do."""
+    away: tuple[str, ...]
+    """The followers that do not run, or that a working leader cannot talk to."""
 
     @property
     def key(self) -> TopicPartition:
@@ -46,9 +53,20 @@ class Partition(NamedTuple):
         return place(self.record.partition)
 
     @property
+    def followers(self) -> list[str]:
+        """Those that a reassignment adds come last."""
+        others = (name for name in self.record.replicas if name != self.record.leader)
+        return sorted(others, key=lambda name: name in self.record.adding)
+
+    @property
     def replicas(self) -> list[str]:
         """The leader comes first."""
         return sorted(self.record.replicas, key=lambda name: name != self.record.leader)
+
+    def label(self, with_topic: bool, longest: int = LONGEST_TOPIC) -> str:
+        """`p0`, or `orders/0` with at most `longest` characters of the topic's name."""
+        number = self.key.partition
+        return f"{clip(visible(self.key.topic), longest)}/{number}" if with_topic else f"p{number}"
 
     def color(self, canvas: Canvas) -> str:
         """The colour of its name and of its `trouble`."""
@@ -57,99 +75,66 @@ class Partition(NamedTuple):
         return canvas.colors.gold if self.trouble else canvas.colors.text
 
 
-def partitions_of(state: BrokerState, with_internal: bool) -> list[Partition]:
-    """In the order of their creation, those of internal topics last."""
+def partitions_of(state: BrokerState, with_internal: bool, down: Collection[str] = ()) -> list[Partition]:
+    """In the order of their creation, those of internal topics last. `down` is the scene's."""
     records = [each for key, each in state.image.partitions.items() if with_internal or key.topic not in INTERNAL]
     records.sort(key=lambda each: each.partition.topic in INTERNAL)
-    down = state.down_shards(is_read=False)
     return [_partition(state, each, is_down=WHOLE in down or place(each.partition) in down) for each in records]
 
 
 def _partition(state: BrokerState, record: PartitionRecord, is_down: bool) -> Partition:
     key = record.partition
     leader = record.leader
+    servers = state.servers
     copies = {name: each.replicas[key] for name, each in state.states.items() if key in each.replicas}
     log = copies.get(leader) or max(copies.values(), key=lambda each: each.log.end_offset, default=None)
-    needs = state.needed(record)
-    trouble: tuple[str, ...] = ()
-    is_led = state.acts_as_leader(record)
-    if zombie := state.zombies.get(key):
-        trouble = (f"{zombie} leads on, but is fenced", f"{zombie} leads on", "fenced")
-    elif not is_led:  # A new leader hears of it a moment after the controller's decision.
-        is_new = state.servers.runs(leader) and leader not in (*state.restarting, *state.gone)
-        trouble = (f"{leader} takes over", "new leader", "new") if is_new else ("no leader", "stuck")
-    elif not state.servers.runs(leader):
-        why = "disk full" if state.servers.is_out_of_space(leader) else "paused"
-        trouble = (f"leader {state.servers.trouble(leader)}", why, "stuck")
-    elif awaited := " ".join(state.awaited(record)):
-        trouble = (f"new records wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
-    elif (count := len(record.in_sync_replicas)) < needs:
-        trouble = ("too few replicas in sync", f"only {count} in sync", f"{count} in sync", f"{count} synced", "stuck")
-    running = filter(state.servers.runs, record.replicas) if state.servers.runs(leader) else ()
+    if servers.runs(leader) and leader not in state.gone:
+        present = servers.reached(leader, record.replicas)
+    else:
+        present = list(filter(servers.runs, record.replicas))
+    trouble = _trouble(state, record)
+    if is_down and not trouble:
+        trouble = UNANSWERED
     return Partition(
         record=record,
         log=log,
-        needs=needs,
+        needs=state.needed(record),
         trouble=trouble,
-        is_led=is_led,
+        is_led=state.acts_as_leader(record),
         is_down=is_down,
-        out_of_reach=tuple(name for name in running if not state.servers.talk(leader, name)),
+        away=tuple(name for name in record.replicas if name != leader and name not in present),
     )
 
 
-def draw_replica(canvas: Canvas, x: int, y: int, partition: Partition, name: str) -> int:
-    """A sign and the broker's name. The leader stands on its colour."""
-    colors = canvas.colors
-    record = partition.record
-    move = "+" if name in record.adding else "-" if name in record.removing else ""
-    if move:
-        canvas.explain(move, colors.bright, f"a replica that a reassignment {'adds' if move == '+' else 'takes away'}")
-    if name == record.leader and partition.is_led:
-        crown = canvas.look.glyphs.roles[Role.LEADER]
-        canvas.explain(crown, colors.text, "the leader of a partition")
-        return canvas.chip(x, y, name, crown + move, "")
-    if (name in record.in_sync_replicas or not canvas.is_up(name)) and canvas.ailment(x, y, name):
-        return canvas.name(x + 1, y, name)
-    if move:
-        x = canvas.text(x, y, move, colors.bright)
-    elif name not in record.in_sync_replicas:
-        x = canvas.sign(x, y, "~", colors.vermilion, "a replica that does not count as in sync")
-        return canvas.put(x, y, canvas.whole(x, name), ink(colors.grey, canvas.ground, italic=True))
-    else:
-        x += 1
-    return canvas.name(x, y, name)
+def _trouble(state: BrokerState, record: PartitionRecord) -> tuple[str, ...]:
+    if zombie := state.zombies.get(record.partition):
+        return f"{zombie} leads on, but is fenced", f"{zombie} leads on"
+    if _is_stuck(state, record):
+        return _reason(state, record, why_down(state, record))
+    if not state.acts_as_leader(record):  # A new leader hears of it a moment after the controller's decision.
+        return (f"{record.leader} takes over",)
+    return ()
 
 
-def draw_plainly(canvas: Canvas, x: int, y: int, partition: Partition, name: str) -> int:
-    """The broker's name alone: on its colour if it leads, and grey unless it is in sync."""
-    if name == partition.record.leader and partition.is_led:
-        style = ink(canvas.colors.ink, canvas.color_of(name), bold=True, underline=canvas.look.monochrome)
-        canvas.explain(name, style, LEADS)
-    elif name in partition.record.in_sync_replicas or not canvas.is_up(name):
-        return canvas.name(x, y, name)
-    else:
-        style = ink(canvas.colors.grey, canvas.ground, italic=True)
-        canvas.explain(name, style, "a replica that does not count as in sync")
-    canvas.target(x, y, len(name), "node", name)
-    return canvas.put(x, y, canvas.whole(x, name), style)
+def _is_stuck(state: BrokerState, record: PartitionRecord) -> bool:
+    """Whether no write with acks=all can commit. The state keeps that only for the users' topics."""
+    if record.partition.topic not in INTERNAL:
+        return record.partition in state.stuck
+    return bool(state.awaited(record)) or len(record.in_sync_replicas) < state.needed(record) or not record.leader
 
 
-def draw_leader(canvas: Canvas, x: int, y: int, partition: Partition, sides: Sequence[Sequence[str]]) -> None:
-    """The leader alone, before a wall if the replicas are on several `sides`."""
-    x = draw_plainly(canvas, x, y, partition, partition.record.leader) if partition.is_led else x
-    if sum(any(name in side for name in partition.replicas) for side in sides) > 1:
-        canvas.sign(x, y, "╳", canvas.colors.vermilion, WALL)
-
-
-def draw_copies(canvas: Canvas, partitions: Sequence[Partition], sides: Sequence[Sequence[str]]) -> None:
-    """Each partition's replicas in every second row, on their `sides` of a wall that is straight if there is room."""
-    table = [[[name for name in each.record.replicas if name in side] for side in sides] for each in partitions]
-    widths = [max(len(" ".join(names)) for names in column) for column in zip(*table, strict=True)]
-    is_straight = sum(widths) + 3 * (len(sides) - 1) <= canvas.width
-    for y, partition, row in zip(range(0, canvas.height, 2), partitions, table, strict=False):
-        x = 0
-        for number, (names, width) in enumerate(zip(row, widths, strict=True)):
-            start = x = canvas.sign(x, y, "╳", canvas.colors.vermilion, WALL) + is_straight if number else x
-            for name in names:
-                x = draw_plainly(canvas, x, y, partition, name) + 1
-            x = start + width + 1 if is_straight else max(start, x - 1)
+def _reason(state: BrokerState, record: PartitionRecord, cause: Cause) -> tuple[str, ...]:
+    """A cause in the few words that a row has room for."""
+    missing = {each.node: each.state for each in cause.missing}
+    leader = record.leader
+    if leader not in state.states or leader in state.restarting:
+        return NO_LEADER
+    if cause.reason in (Reason.NO_CONTROLLER, Reason.CONTROLLER_UNHEARD):
+        return ("no controller",)
+    if leader in missing:
+        return f"leader is {missing[leader]}", f"leader {missing[leader]}", f"waits for {leader}"
+    if cause.reason is Reason.TOO_FEW_IN_SYNC and len(record.in_sync_replicas) < cause.needed:
+        return "too few in sync", f"only {len(record.in_sync_replicas)} in sync", "too few"
+    # With too few replicas left, the dead ones still count as in sync until the controller fences them.
+    awaited = [name for name in missing if name in record.in_sync_replicas] or state.awaited(record)
+    return f"waits for {' '.join(awaited)}", f"needs {' '.join(awaited)}", "waits"

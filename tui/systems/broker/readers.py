@@ -15,14 +15,10 @@ from algorithms.broker.messages.consumer_group import ConsumerMember, partitions
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.view import BrokerClientView
 from playground.io.escaping import visible
-from playground.systems.broker.narration.event_log import BrokerLog
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
-
-NEW = 2.0
-"""Seconds for which a new wire is lit."""
 
 LONGEST_CLIENT_ID = 12
 """Characters of a real client's id that the screen shows."""
@@ -34,7 +30,6 @@ class Reader(NamedTuple):
     name: str
     partitions: tuple[TopicPartition, ...]
     is_joining: bool = False
-    is_new: bool = False
     plan: ConsumerMember | None = None
     """What the coordinator of the consumer protocol has given it, and has in store for it."""
 
@@ -96,7 +91,7 @@ def _group(
     """While a group has no coordinator, its members and offsets are those that are `stored` in its log."""
     known = state.groups.get(name)
     consumers = {client: view for client, view in views.items() if view.group == name}
-    readers = {client: _reader(scene, view) for client, view in consumers.items()}
+    readers = {client: _reader(view) for client, view in consumers.items()}
     former: tuple[Reader, ...] = ()
     committed = {}
     outsiders = []
@@ -115,11 +110,8 @@ def _group(
     return Group(visible(name), known, in_order, tuple(outsiders), positions, committed, lags, former)
 
 
-def _reader(scene: Scene, view: BrokerClientView) -> Reader:
-    partitions = tuple(each.partition for each in view.consumed)
-    gained = scene.log.gained if isinstance(scene.log, BrokerLog) else {}
-    is_new = any(scene.time.age(gained.get((view.name, each), -1)) < NEW for each in partitions)
-    return Reader(view.name, partitions, is_joining(view), is_new)
+def _reader(view: BrokerClientView) -> Reader:
+    return Reader(view.name, tuple(each.partition for each in view.consumed), is_joining(view))
 
 
 def is_joining(view: BrokerClientView) -> bool:

@@ -12,8 +12,9 @@ from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
-from tui.systems.broker.partitions import Partition, draw_replica
+from tui.systems.broker.partitions import Partition
 from tui.systems.broker.readers import Group
+from tui.systems.broker.replica_signs import draw_replica
 from tui.tiles.member import Member, as_shown
 
 NOTE = 19

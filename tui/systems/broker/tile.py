@@ -1,8 +1,9 @@
-"""The broker's picture: calm lanes, or else the table of partitions, one partition's logs and the graph of brokers."""
+"""The broker's picture: the table of partitions, to which a large tile adds the brokers' graph, notes and logs."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
@@ -10,15 +11,14 @@ from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Flight, Scene
-from tui.systems.broker.copies import draw_partition
-from tui.systems.broker.hand_overs import hand_overs_of
-from tui.systems.broker.lanes import draw_lanes
+from tui.systems.broker.key import draw_key
+from tui.systems.broker.lesson_partition import draw_partition
+from tui.systems.broker.lesson_topic import TopicPicture, topic_fits
 from tui.systems.broker.notes import draw_notes, rows_of_members, waiting_of
 from tui.systems.broker.partitions import Partition, partitions_of
 from tui.systems.broker.readers import NOBODY, Group, clients_of, groups_of, is_joining
 from tui.systems.broker.replica_logs import draw_logs, rows_of_logs
-from tui.systems.broker.table import draw_table
-from tui.systems.broker.topic import TopicPicture, topic_fits
+from tui.systems.broker.table import Table
 from tui.systems.broker.words import brief_words
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits, rows_of_strip
 from tui.tiles.member import Member
@@ -30,6 +30,10 @@ PANEL = 66
 FEW = 2
 """With at most so many partitions, what happens is seen in their logs, so even a small tile shows those."""
 
+USUAL_PARTITIONS = 6
+"""The table keeps a row for so many partitions, even if the notes then lack room."""
+BELOW_TABLE = 3
+"""Rows for the usual notes and the key."""
 SHORT_TABLE = 4
 """The least rows to which the table shrinks for the sake of a partition's logs."""
 LOGS = 7
@@ -42,12 +46,12 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         return
     wants_details = scene.followed is not None or scene.chosen or scene.everything
     if scene.is_calm and not wants_details and len(scene.timeline.shards) > FEW:
-        scene.steady(canvas, "lanes", lambda own: _lanes(own, scene))
+        scene.steady(canvas, "panel", lambda own: _panel(own, scene, is_detailed=False))
         return
     width, height = canvas.width, canvas.height
     count, graph = scene.lately(canvas, lambda: _take(canvas, scene))
     left = min(64, width - PANEL - 3, width * 2 // 5 - 3)
-    above = min(height - count - LOGS - 2, height // 2 + 2)
+    above = min(height - count - LOGS - 2, height // 3 + 2)
     if scene.moment.aim.is_staged and not count and fits(scene, width, height):
         draw_graph(canvas, scene, graph)
         return
@@ -69,7 +73,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         panel = canvas.part(0, rows_of_strip(scene), width, height)
     else:
         panel = canvas
-    scene.steady(panel, "panel", lambda own: _panel(own, scene, width >= DETAILED, is_alone=panel is canvas))
+    scene.steady(panel, "panel", lambda own: _panel(own, scene, is_detailed=width >= DETAILED))
 
 
 def _draw_for_lesson(canvas: Canvas, scene: Scene) -> bool:
@@ -77,7 +81,7 @@ def _draw_for_lesson(canvas: Canvas, scene: Scene) -> bool:
     if scene.shows("brokers") and scene.shows("table"):
         return False
     state = _state(scene)
-    partitions = partitions_of(state, with_internal=False)
+    partitions = partitions_of(state, with_internal=False, down=scene.down)
     if scene.shows("brokers"):
         return len(partitions) == 1 and scene.followed is None and draw_partition(canvas, scene, state, partitions[0])
     if not topic_fits(canvas, partitions, with_records=scene.shows("logs")):
@@ -138,56 +142,69 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
     return member._replace(remark="campaigns", tone="waiting") if broker.raft.role == "candidate" else member
 
 
-def _lanes(canvas: Canvas, scene: Scene) -> None:
-    state = _state(scene)
-    partitions = partitions_of(state, with_internal=False)
-    canvas.marks.items += [each.name for each in partitions]
-    group = next(iter(groups_of(scene, state)), NOBODY)
-    if partitions:
-        draw_lanes(canvas, scene, partitions, group, hand_overs_of(state, scene.before, group))
-
-
-def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> None:
-    """From the top: one partition's logs, the table, and the notes."""
+def _panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
+    """From the top: the table, the notes, one partition's logs, and the key to the signs."""
     state = _state(scene)
     width = canvas.width
     height = canvas.height
-    partitions = partitions_of(state, scene.everything)
+    partitions = partitions_of(state, scene.everything, scene.down)
     if not partitions:
         Flow(canvas.part(0, height // 2, width, height)).say("No topic is known.")
         return
     canvas.marks.items += [each.name for each in partitions]
     groups = groups_of(scene, state)
     shown = _in_full(scene, partitions, is_detailed or len(partitions) <= FEW)
-    group = groups[0] if groups else NOBODY
-    hand_overs = hand_overs_of(state, scene.before, group)
-    members = rows_of_members(group, width)
-    table = min(len(partitions), 6) + 1
-    notes = 1 + len(waiting_of(group, len(partitions))) + members
-    if members:  # Further groups get a row each, as far as the whole table leaves room.
-        notes += max(0, min(len(groups) - 1, height - table - notes))
-    shows_members = members and not scene.chosen  # They matter more than logs that nobody has asked for.
-    needed = notes if shows_members or not is_detailed else int(len(group.readers) > len(partitions))
+    room = _share_out(canvas, scene, len(partitions), groups, shown, is_detailed)
     y = 0
-    if scene.followed is not None and scene.followed.topic and shown is not None:
-        table = 0
+    if room.table:
+        listed = partitions
+        if not scene.shows("status"):
+            listed = [each._replace(trouble=(), is_down=False) for each in partitions]
+        chosen = shown.name if shown and room.logs else scene.chosen
+        table = Table(scene, state, listed, groups[0] if groups else NOBODY)
+        y = table.draw(canvas.part(0, 0, width, room.table), chosen)
+    y += draw_notes(canvas.part(0, y, width, height - y - room.logs), scene, state, partitions, groups) if y else 0
+    if shown is not None and room.logs:
+        if y and height - y > room.logs + 1:
+            y += 1
+        below = canvas.part(0, y, width, max(room.logs, height - y - 1))
+        y += _logs(below, scene, state, partitions, shown, groups)
+    draw_key(canvas.part(0, y, width, height), scene)
+
+
+class _Room(NamedTuple):
+    """The most rows that the table may take, and those that are kept for the logs. With 0, a part is left out."""
+
+    table: int
+    logs: int
+
+
+def _share_out(
+    canvas: Canvas, scene: Scene, count: int, groups: Sequence[Group], shown: Partition | None, is_detailed: bool
+) -> _Room:
+    """Share the rows among the table of `count` partitions, the notes, and the logs of the partition `shown`."""
+    height = canvas.height
+    logs = rows_of_logs(shown) if shown is not None else 0
+    if scene.followed is not None and scene.followed.topic and 0 < logs <= height:
+        return _Room(table=0, logs=logs)
+    group = groups[0] if groups else NOBODY
+    table = min(count, USUAL_PARTITIONS) + 1
+    notes = len(waiting_of(group))
+    members = 0 if scene.is_calm else rows_of_members(group, canvas.width)
+    if members:  # Each group gets a row too, as far as the table leaves room.
+        notes += members
+        notes += max(0, min(len(groups), height - table - notes))
+    if logs and scene.chosen:
         notes = 0
-        needed = 0
-    elif is_detailed and shown is not None and not shows_members:
-        # The tile has the whole table already, and only a zoom has the logs.
-        table = max(min(table, SHORT_TABLE), min(table, height - needed - rows_of_logs(shown)))
-    if shown is not None and height - table - needed >= rows_of_logs(shown):
-        room = canvas.part(0, 0, width, max(rows_of_logs(shown), height - table - notes))
-        y = _logs(room, scene, state, partitions, shown, groups)
-    rest = height - y
-    if not (is_detailed or members or waiting_of(group, len(partitions))) and group.state is not None:
-        needed = 0  # The group's row says least: the table shows its consumers and their lag.
-    rows = max(min(rest - needed, table), min(rest, 3), rest - notes - (1 if is_detailed else 2))
-    chosen = shown.name if shown and y else scene.chosen
-    listed = partitions if scene.shows("status") else [each._replace(trouble=(), is_down=False) for each in partitions]
-    y += draw_table(canvas.part(0, y, width, rows), scene, listed, group, chosen)
-    has_gap = height - y > notes + 1 + is_alone + sum(map(bool, hand_overs))
-    draw_notes(canvas.part(0, y + has_gap, width, height), scene, state, partitions, groups, hand_overs)
+    if logs and (scene.chosen or (is_detailed and not members)):
+        table = min(table, SHORT_TABLE)  # A small tile has the whole table already, and only a zoom has the logs.
+    if table + notes + logs > height:
+        logs = 0
+    # More rows are kept free than the notes and logs usually need, so that the table's spacing outlasts their changes.
+    spacious = height - max(notes + logs + 1, BELOW_TABLE + (LOGS + 1 if logs else 0))
+    whole = min(count + 1, height - logs - max(notes, 0 if scene.is_calm else 1))
+    least = min(height - logs, max(3, min(table, height - logs - notes)))
+    return _Room(table=max(spacious, whole, least), logs=logs)
 
 
 def _logs(
@@ -199,11 +216,11 @@ def _logs(
     y = 0
     spare = canvas.height - least
     partitions = [each for each in partitions if each.key.topic == shown.key.topic]  # The heading names one topic.
-    if canvas.width >= DETAILED and spare > 3 and scene.shows("commit") and scene.shows("notes"):
+    if canvas.width >= DETAILED and spare > 1 and scene.shows("commit") and scene.shows("notes"):
         _about(canvas, shown, partitions)
-        y = 2 if spare > 5 else 1
-    rows = least + (spare - y > 1)
-    count = max(1, (canvas.height - y - min(6, len(partitions))) // (rows + 1)) if scene.followed is None else 1
+        y = 2 if spare > 4 else 1
+    rows = least + (spare > y)
+    count = max(1, (canvas.height - y) // (rows + 1)) if scene.followed is None else 1
     first = partitions.index(shown) // count * count
     for partition in partitions[first : first + count]:
         draw_logs(canvas.part(0, y, canvas.width, rows), scene, state, partition, groups)

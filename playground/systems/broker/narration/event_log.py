@@ -1,17 +1,18 @@
-"""The sorts of a broker cluster's events, which readers have just gained a partition, and where records flow."""
+"""The sorts of a broker cluster's events, which readers have taken over a partition, and where records flow."""
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import Any, ClassVar, NamedTuple
 
 from algorithms.broker import rules
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
+    ConsumerGroupHeartbeatRequest,
     ConsumerGroupHeartbeatResponse,
     ExternalSyncGroupResponse,
     FetchResponse,
     ProduceRequest,
-    ProduceResponse,
+    SyncGroupRequest,
     SyncGroupResponse,
 )
 from algorithms.broker.messages.consumer_group import partitions_of
@@ -44,6 +45,14 @@ BROKER = Chapter(
     },
     of_clients=RULES[RULES.index(rules.REQUEST_FAILED) :],
 )  # fmt: skip
+
+
+class HandOver(NamedTuple):
+    """A partition's latest change of reader within one group. `former` is empty for its first reader."""
+
+    former: str
+    present: str
+    at: int
 
 
 class BrokerLog(ServiceNotes):
@@ -79,36 +88,38 @@ class BrokerLog(ServiceNotes):
     def __init__(self) -> None:
         super().__init__()
         self.on_send = {
+            SyncGroupRequest: self.seeks_assignment,
+            ConsumerGroupHeartbeatRequest: self.seeks_assignment,
             SyncGroupResponse: self.assigned,
             ExternalSyncGroupResponse: self.assigned,
             ConsumerGroupHeartbeatResponse: self._reconciled,
             ProduceRequest: self._produces,
-            ProduceResponse: self._acknowledged,
             FetchResponse: self._fetched,
         }
         self.producers: dict[str, None] = {}
         """The clients that have sent records."""
-        self.written: dict[tuple[str, TopicPartition], int] = {}
         self.read: dict[tuple[str, TopicPartition], int] = {}
-        """By machine and partition: when a broker last acknowledged its records, and last sent it some."""
-        self.gained: dict[tuple[str, TopicPartition], int] = {}
-        """When each client received a partition that it did not have before."""
-        self._assigned: dict[str, tuple[TopicPartition, ...]] = {}
+        """By machine and partition: when a broker last sent it records."""
+        self.hand_overs: dict[tuple[str, TopicPartition], HandOver] = {}
+        """By group and partition."""
+        self._groups: dict[str, str] = {}
+        """The group of each client. An assignment does not name it."""
 
     def _produces(self, turn: Turn, broker: str, request: ProduceRequest) -> None:
         self.producers[turn.node] = None
-
-    def _acknowledged(self, turn: Turn, client: str, response: ProduceResponse) -> None:
-        for result in response.partitions:
-            if result.error is Error.NONE:
-                self.written[client, result.partition] = turn.at
-                _bound(self.written)
 
     def _fetched(self, turn: Turn, reader: str, response: FetchResponse) -> None:
         for fetched in response.partitions:
             if fetched.batches:
                 self.read[reader, fetched.partition] = turn.at
                 _bound(self.read)
+
+    def seeks_assignment(
+        self, turn: Turn, broker: str, request: SyncGroupRequest | ConsumerGroupHeartbeatRequest
+    ) -> None:
+        """Take a member's request for its assignment."""
+        self._groups[turn.node] = request.group
+        _bound(self._groups)
 
     def assigned(self, turn: Turn, client: str, response: SyncGroupResponse) -> None:
         """Take an assignment that a member receives."""
@@ -120,14 +131,13 @@ class BrokerLog(ServiceNotes):
             self._take(turn, client, partitions_of(response.assignment))
 
     def _take(self, turn: Turn, client: str, partitions: tuple[TopicPartition, ...]) -> None:
-        before = self._assigned.get(client, ())
-        self._assigned[client] = partitions
+        group = self._groups.get(client, "")
         for partition in partitions:
-            if partition not in before:
-                self.gained.pop((client, partition), None)
-                self.gained[client, partition] = turn.at
-        _bound(self._assigned)
-        _bound(self.gained)
+            latest = self.hand_overs.get((group, partition))
+            former = latest.present if latest else ""
+            if former != client:
+                self.hand_overs[group, partition] = HandOver(former, client, turn.at)
+                _bound(self.hand_overs)
 
 
 def _bound(memory: dict[Any, Any]) -> None:

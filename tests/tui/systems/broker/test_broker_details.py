@@ -1,24 +1,37 @@
-"""Which partitions are new to a consumer."""
+"""Which reader has taken a partition over from which."""
 
 from __future__ import annotations
 
 from algorithms.broker.errors import Error
-from algorithms.broker.messages import SyncGroupResponse
-from algorithms.broker.topics import OFFSETS_TOPIC, TopicPartition
+from algorithms.broker.messages import SyncGroupRequest, SyncGroupResponse
+from algorithms.broker.topics import TopicPartition
 from algorithms.machine import TimerFired
 from nodes.observation import Turn
-from playground.systems.broker.narration.event_log import BrokerLog
+from playground.systems.broker.narration.event_log import BrokerLog, HandOver
 
-ORDERS, OFFSETS = TopicPartition("orders", 0), TopicPartition(OFFSETS_TOPIC, 0)
-
-
-def turn(at: int) -> Turn:
-    return Turn(at, "n1", "broker", TimerFired("any"), ())
+ORDERS = TopicPartition("orders", 0)
 
 
-def test_what_a_member_already_had_is_not_gained_again() -> None:
+def assign(log: BrokerLog, at: int, client: str, group: str, error: Error = Error.NONE) -> None:
+    log.seeks_assignment(
+        Turn(at, client, "broker", TimerFired("any"), ()), "n1", SyncGroupRequest("", 1, group, 1, "", "")
+    )
+    log.assigned(
+        Turn(at, "n1", "broker", TimerFired("any"), ()), client, SyncGroupResponse("", 1, error, partitions=(ORDERS,))
+    )
+
+
+def test_a_partition_changes_hands_only_when_another_member_of_its_group_gets_it() -> None:
     log = BrokerLog()
-    log.assigned(turn(1_000_000), "c1", SyncGroupResponse("c1.1", 1, partitions=(ORDERS,)))
-    log.assigned(turn(2_000_000), "c1", SyncGroupResponse("c1.1", 2, partitions=(ORDERS, OFFSETS)))
-    log.assigned(turn(3_000_000), "c1", SyncGroupResponse("c1.1", 3, Error.REBALANCE_IN_PROGRESS))
-    assert log.gained == {("c1", ORDERS): 1_000_000, ("c1", OFFSETS): 2_000_000}
+    assign(log, 1, "c1", "billing")
+    assign(log, 2, "c1", "billing")
+    assign(log, 3, "c2", "billing", Error.REBALANCE_IN_PROGRESS)
+    assign(log, 4, "c3", "audit")
+    assert log.hand_overs == {("billing", ORDERS): HandOver("", "c1", 1), ("audit", ORDERS): HandOver("", "c3", 4)}
+
+
+def test_a_member_that_was_expelled_takes_its_partition_back_from_its_successor() -> None:
+    log = BrokerLog()
+    for at, client in enumerate(("c1", "c2", "c1")):
+        assign(log, at, client, "billing")
+    assert log.hand_overs["billing", ORDERS] == HandOver("c2", "c1", 2)

@@ -2,7 +2,7 @@
 
 from types import SimpleNamespace
 
-from tui.systems.broker.topic import topic_fits
+from tui.systems.broker.lesson_topic import topic_fits
 
 
 def test_several_topics_fit_only_if_the_caller_leaves_out_their_records():

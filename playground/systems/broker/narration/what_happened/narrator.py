@@ -25,7 +25,7 @@ from playground.status.response import Response
 from playground.status.story import Narrator, cites
 from playground.status.values import Health, LineKind
 from playground.status.words import lasting, listed, they
-from playground.systems.broker.narration.since_fault import Duties, broker_response, duties_of
+from playground.systems.broker.narration.response import broker_response
 from playground.systems.broker.narration.what_happened.groups import CUES, GroupNarrator
 from playground.systems.broker.state.service import BrokerState
 
@@ -72,11 +72,8 @@ class BrokerNarrator(Narrator):
             return "" if payload.is_routine else "rebalance"
         return super().episode_of(packet, payload)
 
-    def note_standing(self, state: BrokerState) -> Duties:
-        return duties_of(state)
-
-    def response(self, state: BrokerState, before: Duties | None) -> Response:
-        return broker_response(state, self.status(state), before)
+    def response(self, state: BrokerState, before: object) -> Response:
+        return broker_response(state, self.status(state))
 
     def is_ready(self, state: BrokerState) -> bool:
         return self._groups.is_ready(state)

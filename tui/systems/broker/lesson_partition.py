@@ -15,8 +15,8 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.theme import ink
 from tui.frame.scene import Scene
+from tui.systems.broker.lesson_topic import in_words, record_words
 from tui.systems.broker.partitions import Partition
-from tui.systems.broker.topic import in_words, record_words
 from tui.tiles.graph import Graph, Spoke
 from tui.tiles.member import Member
 from tui.tiles.replicas import draw_with_graph

@@ -11,7 +11,6 @@ from rich.style import Style
 from algorithms.broker.groups.group import REBALANCING
 from algorithms.broker.records import RecordBatch
 from playground.io.escaping import visible
-from playground.systems.broker.narration.event_log import BrokerLog
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
@@ -19,6 +18,7 @@ from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
+from tui.systems.broker.hand_overs import former_reader
 from tui.systems.broker.partitions import Partition
 from tui.systems.broker.readers import NOBODY, Group, clients_of, groups_of
 from tui.systems.broker.replica_logs import Copy
@@ -41,8 +41,6 @@ BELOW = 3
 """Rows below the partitions, for the consumers without one and for the coordinator."""
 STANDINGS = {"": "open", "ABORT": "aborted", "COMMIT": ""}
 """What is said of a transaction's records, by its marker."""
-NEWS = 1_000_000
-"""For so long after a hand-over, a partition's former reader is named; microseconds."""
 
 
 class _Entry(NamedTuple):
@@ -201,7 +199,7 @@ class TopicPicture:
             wire = "╌" * len(wire)
             color = colors.vermilion
             remark = "paused" if lane.is_up(readers[0]) else "down"
-        elif former := self._former_reader(partition, readers[0]):
+        elif former := former_reader(self._scene, self._group, partition.key, readers[0]):
             remark = f"was {former}'s"
             color = colors.gold
         else:
@@ -211,18 +209,6 @@ class TopicPicture:
         for name in readers:
             x = draw_dim_chip(lane, x, 0, name) + 1
         lane.text(x, 0, first_fit((remark,), lane.width - x), color)
-
-    def _former_reader(self, partition: Partition, reader: str) -> str:
-        """The consumer from which `reader` has just got the partition; empty if there is none.
-
-        The tile's hand-overs compare with the start of an episode, and a lesson may be one long episode.
-        """
-        log = self._scene.log
-        gained = log.gained if isinstance(log, BrokerLog) and not self._others else {}
-        owners = [name for name, key in gained if key == partition.key]
-        if len(owners) < 2 or owners[-1] != reader:
-            return ""
-        return owners[-2] if self._scene.world.now - gained[reader, partition.key] < NEWS else ""
 
     def _draw_unassigned(self) -> None:
         """The consumers that no lane leads to."""

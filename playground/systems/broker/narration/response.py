@@ -1,0 +1,165 @@
+"""The line below the broker's picture: what is broken now, counted in partitions, and whether that is being mended."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from algorithms.broker.metadata import PartitionRecord
+from algorithms.machine import counted
+from playground.status.response import Response, Stage, done, response_of, stuck, working
+from playground.status.values import Health, Status
+from playground.status.words import listed
+from playground.systems.broker.state.groups import GroupState
+from playground.systems.broker.state.service import BrokerState
+
+
+def broker_response(state: BrokerState, status: Status) -> Response:
+    """The worst fact comes first: writes that cannot succeed, then the controller, the consumers and the replicas."""
+    if not any(map(state.servers.runs, state.states)) or not state.partitions or state.diverged or state.zombies:
+        return _headline(status)
+    if state.causes[False]:
+        return _writes_stopped(state, status)
+    return (
+        _without_controller(state)
+        or _consumers_stopped(state, status)
+        or _reassignment(state, status)
+        or _consumers_hindered(state)
+        or _replicas_missing(state, status)
+        or _working(state, status)
+    )
+
+
+def _headline(status: Status) -> Response:
+    """For the rare states that no count of partitions describes."""
+    return Response(response_of(status).stage, (status.headline,))
+
+
+def _share(state: BrokerState, count: int, one: str, several: str) -> tuple[str, str]:
+    """`2 of 6 partitions wait`, and the same without the noun. `one` and `several` are the forms of the predicate."""
+    total = len(state.partitions)
+    predicate = one if count == 1 else several
+    if total == 1:
+        return f"the partition {predicate}", f"it {predicate}"
+    if count == total:
+        return f"all {total} partitions {predicate}", f"all {total} {predicate}"
+    return f"{count} of {total} partitions {predicate}", f"{count} of {total} {predicate}"
+
+
+def _writes_stopped(state: BrokerState, status: Status) -> Response:
+    """A cause is given only if it holds of every partition that is counted."""
+    leaderless = state.leaderless()
+    needs_all = state.timeline.spec.client.acks == "all"
+    stopped = [each for each in state.partitions if each.partition in state.stuck] if needs_all else leaderless
+    count = len(stopped)
+    are_stuck = _share(state, count, "is stuck", "are stuck")
+    if not state.can_fail_over:
+        return stuck(*(f"{words}: no controller" for words in are_stuck), *are_stuck)
+    is_mending = status.episode or any(_gets_leader_back(state, record) for record in leaderless)
+    respond = working if is_mending else stuck
+    if all(record in leaderless and not record.leader for record in stopped):
+        return respond(*_share(state, count, "has no leader", "have no leader"), *are_stuck)
+    if all(record in state.too_few() for record in stopped):
+        return respond(*_share(state, count, "has too few in sync", "have too few in sync"), *are_stuck)
+    if all(record.leader and record in state.blocked() for record in stopped):
+        return respond(*_waiting(state, stopped))
+    return respond(*are_stuck)
+
+
+def _waiting(state: BrokerState, records: Sequence[PartitionRecord]) -> tuple[str, ...]:
+    """`4 of 6 partitions wait for n3`, from long to short."""
+    names = listed(_in_order(state, (name for record in records for name in _awaited(state, record))), 3)
+    with_names = _share(state, len(records), f"waits for {names}", f"wait for {names}")
+    return (*with_names, *_share(state, len(records), "waits", "wait"))
+
+
+def _awaited(state: BrokerState, record: PartitionRecord) -> list[str]:
+    """A leader that is gone reaches nobody, but it is the one that the others wait for."""
+    is_lost = record.leader in state.gone or record in state.leaderless()
+    return [record.leader] if is_lost else state.awaited(record)
+
+
+def _gets_leader_back(state: BrokerState, record: PartitionRecord) -> bool:
+    """Whether a broker that may lead the partition has returned, and only has to register with the controller."""
+    heirs = (*record.in_sync_replicas, *record.eligible_leader_replicas)
+    return not record.leader and any(name not in state.gone for name in heirs)
+
+
+def _without_controller(state: BrokerState) -> Response | None:
+    if state.can_fail_over:
+        return None
+    return stuck("writes go on, but no controller can replace a broker", "no controller works")
+
+
+def _consumers_stopped(state: BrokerState, status: Status) -> Response | None:
+    """Writes succeed, but some partitions are not read."""
+    for group in state.groups.values():
+        if group.cannot_rebalance and _can_fill_up(state, group):
+            return working("the group waits to rebalance", "the group waits")
+        if group.cannot_rebalance:
+            return stuck("the group cannot rebalance", "the group is stuck")
+        if group.absent:
+            return working(f"the group waits for {listed(group.absent, 3)}", "a consumer is missing")
+        if not group.members and group.lag:
+            return stuck("the group has no consumer", "no consumer reads")
+    if status.episode == "rebalance":
+        return working("the group is rebalancing", "the group rebalances")
+    return None
+
+
+def _can_fill_up(state: BrokerState, group: GroupState) -> bool:
+    """Whether the group's own log will take writes again once the replicas in its leader's reach have caught up."""
+    record = state.image.partitions[group.home.partition]
+    reached = state.servers.reached(record.leader, record.replicas)
+    return sum(name not in state.gone for name in reached) >= state.needed(record)
+
+
+def _reassignment(state: BrokerState, status: Status) -> Response | None:
+    moving = state.moving()
+    if not moving:
+        return None
+    takers = [name for record in moving for name in record.adding]
+    if status.episode == "reassignment" and takers:
+        copying = f"copying {counted(len(takers), 'replica')}"
+        return working(f"{copying} to {listed(_in_order(state, takers), 3)}", copying)
+    if response_of(status).stage is Stage.WORKING:
+        return working(*_share(state, len(moving), "is moving", "are moving"))
+    return stuck(*_share(state, len(moving), "cannot move", "cannot move"))
+
+
+def _consumers_hindered(state: BrokerState) -> Response | None:
+    if not state.hindered_consumers():
+        return None
+    # Unless links are cut, a consumer that asks the wrong broker soon learns of the right one.
+    cuts = (link for link in state.world.network.links() if link.blocked)
+    is_cut = any(link.source in state.servers or link.target in state.servers for link in cuts)
+    respond = stuck if is_cut else working
+    return respond("a consumer cannot fetch from a leader", "a consumer cannot fetch", "consumers lag")
+
+
+def _replicas_missing(state: BrokerState, status: Status) -> Response | None:
+    # Without acks=all the leader acknowledges by itself, so these partitions take writes. Their readers wait.
+    if blocked := state.blocked():
+        return working(*_waiting(state, blocked))
+    thin = state.under_replicated()
+    if not thin:
+        return None
+    is_catching_up = status.episode and any(name not in state.gone for name in state.out_of_sync(thin))
+    respond = working if is_catching_up else done
+    wordings = _share(state, len(thin), "lacks a replica", "lack a replica")
+    return respond(*wordings, f"{len(thin)} under-replicated")
+
+
+def _working(state: BrokerState, status: Status) -> Response:
+    if state.behind:
+        lag = counted(state.groups[state.behind[0]].lag, "record")
+        return done(f"the group is {lag} behind", "consumers lag")
+    is_harmless = status.episode or state.gone or state.absent_controllers
+    if status.health is not Health.OK and not is_harmless:
+        return _headline(status)
+    return done(*_share(state, len(state.partitions), "works", "work"))
+
+
+def _in_order(state: BrokerState, names: Iterable[str]) -> list[str]:
+    """Each machine once, and n9 before n10."""
+    wanted = set(names)
+    return [name for name in state.world.names if name in wanted]
