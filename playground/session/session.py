@@ -50,10 +50,10 @@ from playground.session.language import (
 )
 from playground.session.language.grammar import parser
 from playground.session.language.names import IT
-from playground.session.language.requests import nodes_of, request_of
+from playground.session.language.requests import nodes_of, request_of, verb_of
 from playground.session.language.sockets import SocketData, SocketEvent, as_request, data_line
 from playground.session.language.validity import bare_names, is_left_to_cluster
-from playground.session.language.values import Group, Named, SetLoad
+from playground.session.language.values import Group, Named, SetLoad, Several
 from playground.session.load import set_load
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.planted_bugs.mutation import planted_now
@@ -274,6 +274,8 @@ class Session:
         """Resolve, record and perform a command."""
         self._finish_instant()
         resolved = self._resolve(command)
+        if isinstance(resolved, Ask) and isinstance(resolved.request, Several):
+            raise BadInput(f'a session takes one request at a time; give "{verb_of(resolved.request)}" for each')
         if isinstance(resolved, Ask):
             resolved = self._with_file_data(resolved)
 

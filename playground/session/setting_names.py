@@ -26,6 +26,13 @@ OF_THE_CLUSTER = (*TAKEN, *Spec.__struct_fields__)
 """A key that begins with one of these belongs to no service."""
 SCOPES = ("producer", "consumer", "topic")
 """The words that frameworks put before a setting's name."""
+NICKNAMES = {
+    "assignor": "partition_assignment_strategy",
+    "strategy": "partition_assignment_strategy",
+    "vnodes": "num_tokens",
+    "tokens": "num_tokens",
+}
+"""What people call some settings, each with its real name in plain form."""
 SIMILAR = 0.85
 """How alike two names are if one is a typing mistake. Different real settings share most of their letters."""
 
@@ -187,7 +194,12 @@ def _similar_name(name: str, spec: Spec) -> str:
     """The name that this one ends with, as `producer.acks` does, or that it misspells; empty if there is none."""
     if name in ("brokers", "servers"):
         return "nodes"
+    shorthands = [each for service in spec.services for each in system_of(service.kind).machines.shorthands]
+    if f"{name}s" in shorthands:
+        return f"{name}s"
     real = {plain(each): each for service in spec.services for each in reversed(real_names_of(service.kind))}
+    if NICKNAMES.get(name) in real:
+        return real[NICKNAMES[name]]
     unscoped = re.sub(rf".*({'|'.join(SCOPES)})_(properties_)?", "", plain(name))
     close = [unscoped] if unscoped in real else get_close_matches(plain(name), real, n=1, cutoff=SIMILAR)
     return real[close[0]] if close else ""

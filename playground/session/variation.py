@@ -27,6 +27,7 @@ from playground.session.real_names import key_of as key_of
 from playground.session.real_timings import timing_settings
 from playground.session.recording import changed, services_with, value_of
 from playground.session.setting_names import meanings_of, why_no_setting, why_unmodelled
+from playground.session.shorthands import is_shorthand, refuse_foreign_shorthand, without_shorthands
 from playground.session.spec import ServiceSpec, Spec
 from playground.session.spec_tables import read_names
 from playground.session.workload import WorkloadSpec
@@ -86,6 +87,10 @@ def _mistakes(spec: Spec, settings: Sequence[str], places: Mapping[str, str]) ->
 
 
 def _varied(spec: Spec, settings: Sequence[str], where: str) -> Spec:
+    for setting in _suspects(settings):
+        if is_shorthand(spec, key_of(setting)):
+            _refuse_several_values(spec, setting, where)
+    settings = without_shorthands(spec, settings, where)
     try:
         settings = in_our_spelling(spec, settings)
     except BadInput as error:
@@ -108,6 +113,7 @@ def _varied(spec: Spec, settings: Sequence[str], where: str) -> Spec:
             spec = changed(spec, [setting for setting in settings if key_of(setting) == "services"])
         outlined = outline(spec, asked)
         for setting in _suspects(settings):
+            refuse_foreign_shorthand(key_of(setting), where)
             _refuse_if_misplaced(spec, setting, where)
             if reason := why_no_setting(key_of(setting), outlined):
                 raise BadInput(f"{where}: {reason}") from None
@@ -183,6 +189,8 @@ def is_setting(spec: Spec, name: str, value: str) -> bool:
 
     if key_of(name) == USE:
         return value_of(value) in CLUSTERS
+    if is_shorthand(spec, name):  # Older scripts may write a key of this name.
+        return False
     if not meanings_of(name, spec):
         with suppress(BadInput):
             return bool(_varied(spec, [f"{name}={value}"], ""))
@@ -194,6 +202,8 @@ def is_setting(spec: Spec, name: str, value: str) -> bool:
 def is_other_name_of_setting(spec: Spec, name: str) -> bool:
     """Whether this is a setting's short name, or its name in the real system."""
     name = ProductNames(spec, {}).key(name)
+    if is_shorthand(spec, name):
+        return True
     return bool(meanings_of(name, spec) or (spec.production and why_unmodelled(name, spec)))
 
 

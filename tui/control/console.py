@@ -151,7 +151,7 @@ class ConsoleControl:
         run = self._playback.run
         situation = self._situation()
         with run.one_action():
-            answer = carry_out(situation, text, run.do)
+            answer = carry_out(situation, text, run.do, run.run_to)
         self._voice.say("")  # It was about the cluster as it was before.
         return f"{run.now / 1e6:.3f} s  {answer}{self.afterword()}"
 

@@ -129,7 +129,7 @@ class Playback:
         machines = [name for name in run.session.world.names if name not in spare]
         situation = Situation(run.session, service, machines, run.watched)
         with run.one_action():
-            return answer_to(situation, command, lambda line: run.do(line, where))
+            return answer_to(situation, command, lambda line: run.do(line, where), run.run_to)
 
     def report(self) -> None:
         """Tell which requests have ended and which breakpoint was hit. Raises the exception that ended the run."""

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from nodes.draws import typical
-from playground.runs.narration.captions.answers import answer_words
+from playground.runs.narration.captions.answers import step_answer
 from playground.runs.narration.captions.progress import captions_so_far
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.default_cluster import SCREEN
@@ -206,9 +206,9 @@ def _answer(session: Session, requests: Sequence[int | None], times: Sequence[in
         return NO_ANSWER
     ask = session.answers.requests[request_id]
     outcome = session.world.outcomes.get(request_id, session.answers.outcome(request_id))
-    words, tone = answer_words(ask, outcome, session.system(ask.service or ""))
+    words, tone = step_answer(ask, outcome, session.system(ask.service or ""))
     last = _overtaker(session, requests, times, step, session.world.answered_at.get(request_id, 0))
-    return f"{words.removesuffix('.')} (after step {last})" if last else words, tone
+    return f"{words.removesuffix('.')} (after step {last})" if last and words else words, tone
 
 
 def _overtaker(session: Session, requests: Sequence[int | None], times: Sequence[int], step: int, end: int) -> int:

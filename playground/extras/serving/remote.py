@@ -12,11 +12,13 @@ from typing import Any, TypeVar
 
 from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.extras.serving.server import Server, real_now
+from playground.runs.commands.several import one_by_one
 from playground.runs.conditions.asked_by_tests import TextQuestion
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.reports.json_report import as_json
 from playground.session.language.names import IT
+from playground.session.language.requests import is_several
 from playground.session.language.values import Group
 from playground.session.plugin.running import Done
 from playground.session.session import Session
@@ -120,7 +122,10 @@ class Remote:
 
     def do(self, command: str, where: str) -> Done:
         """Carry out a command, in which `it` means the nodes of the one before. Raises BadInput."""
-        done = self.session.do(command, where, self._names)
+        parsed = self.session.among_nodes(command, self._names)
+        singles = one_by_one(self.session, parsed) if parsed and is_several(parsed) else (command,)
+        for single in singles:
+            done = self.session.do(single, where, self._names)
         if done.nodes:
             self._names[IT] = done.nodes
         return done

@@ -14,7 +14,7 @@ from functools import reduce
 from playground.io.errors import BadInput
 from playground.io.problems import Problem, problem_of
 from playground.runs.advice.for_the_console import LONGEST, as_hinted, intent_of, parts_of, tidied
-from playground.runs.advice.intents import KEY
+from playground.runs.advice.intents import KEY, ON_REBALANCING, Intent
 from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning, setting_in, topic, ways_to_stop
 from playground.runs.advice.situation import Situation
 from playground.runs.conditions.impossible import asks_nothing
@@ -45,7 +45,8 @@ _WITHOUT_ARGUMENTS = [name for name, question in FIGURES.items() if question.lea
 BARE_WORDS = {
     r"\b(?:an? |one |the )?(?:new )?(?:leader|election)(?: exists| elected)?(?![\w(])": "leader(raft)",
     r"\bno leader\(": "not leader(",
-    r"\b(?:healthy|stable|recovery|rebalance)(?![\w(])": "health() == ok",
+    r"\b(?:healthy|stable|recovery|rebalanced?)(?![\w(])": "health() == ok",
+    r"\bbalanced(?![\w(])": "imbalance(ring) < 120%",
     r"\blongest[ _-]outage\b": "outage",
     r"\bconsumer[ _-]lag\b": "unread-for",
     r"\b(unread|peak|lost|stale|full|total|never|read)[ _](for|lag|writes|reads|outage|read|twice)\b": r"\1-\2",
@@ -90,6 +91,9 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     situation = Situation(Session(spec, 1), names.services[0], (*spec.nodes, *spec.clients), names.services)
     if (ways := ways_to_stop(tidied(situation, line))) and all(map(works, ways)):
         return f'{problem}; write "{ways[0]}" for a graceful stop, or "{ways[1]}" for a crash'
+    if (intent := intent_of(situation, line)) and intent in ON_REBALANCING:
+        offers = ", ".join(f'"{each}"' for each in dict.fromkeys(filter(works, _offers(situation, line, intent))))
+        return f"{refusal.place}{intent.why}" + (f"; lines that work: {offers}" if offers else "")
     meanings = (each for each in _meanings(situation, line, refusal, names) if keeps_meaning(line, each, names.nodes))
     if meant := next(filter(works, meanings), None):
         return f"{problem}; did you mean: {meant}"
@@ -112,12 +116,17 @@ def _meanings(situation: Situation, line: str, problem: Problem, names: Names) -
         for pattern, part in CLIENT_WORDS.items():
             if part in parts:
                 yield re.sub(rf"(?<= )(?:an? |one )?{pattern}(?= |$)", parts[part], line)
-    intent = intent_of(situation, line)
-    for _, offer in intent.offers if intent else ():
+    if intent := intent_of(situation, line):
+        yield from _offers(situation, line, intent)
+    yield from from_the_table(line, names.nodes)
+
+
+def _offers(situation: Situation, line: str, intent: Intent) -> Iterator[str]:
+    """The intent's lines as a script has them. Each must still be tried."""
+    for _, offer in intent.offers:
         for parts in parts_of(situation, line):
             with suppress(KeyError):
                 yield offer.format_map(parts).replace(f"{KEY}grow", "add node").replace("go +", "wait ")
-    yield from from_the_table(line, names.nodes)
 
 
 def _with_subject(spec: Spec, name: str) -> str:

@@ -13,10 +13,11 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief
 from playground.io.problems import Problem, problem_of
 from playground.runs.advice.help_command import nowhere, synonym_of, usable_forms, usage
-from playground.runs.advice.intents import INTENTS, KEY, Intent
+from playground.runs.advice.intents import INTENTS, KEY, ON_REBALANCING, Intent
 from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning, setting_in, ways_to_stop
 from playground.runs.advice.situation import Advice, Situation, capital, sentence
 from playground.runs.commands.implied_targets import read
+from playground.runs.conditions.unknown_names import declared_names
 from playground.session.language import Ask, concerned, parse, write, write_who
 from playground.session.language.faults import undoing
 from playground.session.language.names import typo_of
@@ -30,6 +31,7 @@ LONGEST = 200
 MOST_MENDED = 3
 MOST_OFFERS = 2
 MOST_LISTED = 20
+USUAL_REPLICAS = 3
 NOT_SO = "Nothing was done."
 HELP = "`help` shows what you can type."
 
@@ -68,13 +70,19 @@ def _advice(situation: Situation, typed: str, told: Problem) -> Advice:
         return Advice(f"A setting applies to the whole run. Start the playground with --set {as_argument(setting)}")
     if (ways := ways_to_stop(tidied(situation, typed))) and all(map(situation.accepts, ways)):
         return Advice(f"{NOT_SO}\nTo stop it gracefully: `{ways[0]}`\nTo crash it: `{ways[1]}`", ways)
-    if advice := _one_at_a_time(situation, typed):
+    if advice := _one_at_a_time(situation, typed) or _on_rebalancing(situation, typed, problem):
         return advice
     advice = _after_mending(situation, typed, problem)
     if any(keeps_meaning(typed, line, situation.machines) for line in advice.lines):
         return advice
     meant = next(filter(situation.accepts, from_the_table(tidied(situation, typed), situation.machines)), "")
     return _meant(situation, meant) if meant else advice
+
+
+def _on_rebalancing(situation: Situation, typed: str, problem: Problem) -> Advice | None:
+    if intent_of(situation, typed) not in ON_REBALANCING:
+        return None
+    return _by_intent(situation, typed, problem)
 
 
 def _after_mending(situation: Situation, typed: str, problem: Problem) -> Advice:
@@ -277,8 +285,10 @@ def intent_of(situation: Situation, line: str) -> Intent | None:
 
     nodes = any_of(list(situation.session.world.names))
     services = any_of(situation.services)
+    topics = any_of(list(declared_names(situation.session.spec, "TOPIC") or ()))
     for intent in INTENTS:
-        if re.search(intent.pattern.replace("NODE", nodes).replace("SERVICE", services), line.lower()):
+        pattern = intent.pattern.replace("NODE", nodes).replace("SERVICE", services).replace("TOPIC", topics)
+        if re.search(pattern, line.lower()):
             return intent
     return None
 
@@ -291,7 +301,7 @@ def _by_intent(situation: Situation, line: str, problem: Problem) -> Advice | No
     offers = dict.fromkeys(each for offer in intent.offers for each in _offer(situation, offer, choices, obstacles))
     if not offers and not obstacles and intent.offers:
         return None
-    why = f"{intent.why.format_map(choices[0])}." if intent.why else _why(situation, choices[0]["verb"], problem)
+    why = sentence(intent.why.format_map(choices[0])) if intent.why else _why(situation, choices[0]["verb"], problem)
     if not intent.why and isinstance(read(situation.session, line), Ask):  # Its words are right.
         why = sentence(str(problem))
         obstacles = [each for each in obstacles if each not in why]
@@ -422,8 +432,26 @@ def parts_of(situation: Situation, line: str) -> list[dict[str, str]]:
     parts |= {"down": " ".join(down)} if (down := nodes or [n for n in situation.servers if n not in running]) else {}
     clients = [name for name in situation.machines if name not in situation.servers]
     parts |= {"client": max(clients, key=lambda name: situation.accepts(f"{parts['verb']} {name}"))} if clients else {}
+    parts |= _of_partitions(situation, line, nodes)
     services = [name for name in situation.services if name in words] or situation.services
     return [parts | _of_service(situation, name, line) for name in services]
+
+
+def _of_partitions(situation: Situation, line: str, nodes: list[str]) -> dict[str, str]:
+    """These come from the settings, since a script is checked before its cluster has any topic."""
+    topics = declared_names(situation.session.spec, "TOPIC")
+    if not topics:
+        return {}
+    named = re.search(r"[\w.-]+/\d+", line)
+    numbered = re.search(r"\(p?(\d+)\)", line)
+    number = numbered[1] if numbered else "0"
+    replicas = list(dict.fromkeys((*nodes, *situation.servers)))
+    return {
+        "topic": topics[0],
+        "partition": named[0] if named else f"{topics[0]}/{number}",
+        "replicas": " ".join(replicas[: max(USUAL_REPLICAS, len(nodes))]),
+        "role": "follower" if "follower" in line else "leader",
+    }
 
 
 def _of_service(situation: Situation, service: str, line: str) -> dict[str, str]:

@@ -11,6 +11,8 @@ is found counts. In the texts, these stand for parts of the line:
     {verb} {last}      its first and its last word
     {client} {consumer} {record}   one that the cluster has; a `produce` with what the line has of it
     {keyed} {group}    a `produce` with the line's only word as its key; a consumer group
+    {topic} {partition}   the first topic; the partition that it names, or else that topic's first
+    {replicas} {role}  three servers, first those that it names; `follower` if it has that word, or else `leader`
 
 An offer that lacks a part, or that would not work now, is left out. So this table may name any system's commands.
 """
@@ -42,7 +44,40 @@ _PARTITION = (("cut a random minority off", "partition minority"), ("cut one nod
 _STOPS = r"^(kill|crash|stop|restart|start|pause|resume|isolate|shut ?down)"
 _MACHINE = r"(node|machine|server|broker|replica|host|member|peer|instance)s?"
 
+ON_REBALANCING = (
+    Intent(r"^(remove|delete|reduce|decrease) (\d+ partitions?|(\w+ )?partitions \d+)\b", (),
+           "Kafka cannot take partitions away from a topic; the setting partitions=N gives it fewer from the start"),
+    Intent(r"^add( an?| another| more| some)? partitions?$",
+           (("add three to the topic", "add 3 partitions {topic}"), ("cut the network", "partition minority")),
+           "a topic gets more partitions by their number"),
+    Intent(r"^add \d+ (more )?topics?$", (("create one now", "topic create payments"),),
+           "the setting topics=N begins a run with several topics, which all consumers read"),
+    Intent(r"^add (\w+ )*producers?$", (("triple their requests", "load 3"),),
+           "the producers are fixed, but their load can change"),
+    Intent(r"^(scale|resize)\b.*\b(consumers?|group)\b",
+           (("grow the group", "add 3 consumers"), ("shrink it", "remove consumer")),
+           "a group grows and shrinks by a number of consumers"),
+    Intent(r"^(scale|resize)\b.*(\d|\bdown\b|\bin$)|^remove( an?)? (node|server|broker)s?$",
+           (("shrink it by the last node", "remove 1 node"), ("grow it", "add 2 nodes")),
+           "a cluster grows and shrinks by a number of nodes, or by a node's name"),
+    Intent(r"^(re)?(balance|distribute) (?!.*\b(consumers?|group)\b)|^reassign partitions",
+           (("move data to a new node", "add node"), ("move one partition", "reassign {topic}/0 n1 n2 n3")),
+           "the data moves when nodes come or go, or when a partition is reassigned"),
+    Intent(r"^move (partition )?\S+/\d+", (("move it", "reassign {partition} {replicas}"),),
+           "a partition is moved by naming all its replicas, the preferred leader first"),
+    Intent(r"^(drain|evacuate)\b.*\bNODE$",
+           (("move its data away", "remove node {one}"), ("stop it in good order", "shut down {one}")),
+           "a node can hand over its data, or only what it leads"),
+    Intent(r"^(replace|swap)\b.*\bNODE\b", (("take it out", "remove node {one}"), ("add a new one", "add node")),
+           "a node is replaced in two steps"),
+    Intent(r"^\S+ (leader|follower)\((?!SERVICE\))(p?\d+|TOPIC)\)$",
+           (("{verb} the {role} of {partition}", "{verb} {role}({partition})"),),
+           "a partition is called by its topic and number"),
+)  # fmt: skip
+"""Guesses whose words resemble those of quite other commands. Their `why` is told in scripts too, before any other."""
+
 INTENTS = (
+    *ON_REBALANCING,
     # Time
     Intent(r"^(go )?(back(wards?)?|rewind)( by| for)? \d", (("go back {time}", "go -{time}"),)),
     Intent(r"^(undo$|undo (it|that|last)|back|go back|rewind|revert)\b",
@@ -145,4 +180,4 @@ INTENTS = (
     Intent(r"^(incr|increment|update|insert|modify)\b", (("write a key", "put x 1"),)),
     Intent(r"^(subscribe|poll|fetch|consume$)", (("add a consumer", "add consumer"), ("read a key", "get x"))),
 )  # fmt: skip
-"""In a pattern, NODE is the name of any machine, and SERVICE that of any service."""
+"""In a pattern, NODE is the name of any machine, SERVICE that of any service, and TOPIC that of a topic."""

@@ -17,6 +17,7 @@ from playground.session.language.spellings import UNITS, VERBS
 from playground.session.language.table import STEPS, language
 from playground.session.load import busy_clients
 from playground.session.setting_names import meanings_of
+from playground.session.shorthands import is_shorthand
 from playground.session.spec import Spec
 
 _NUMBER = r"(?<![\w.,])\d+(?:\.\d+)?"
@@ -66,7 +67,9 @@ def ways_to_stop(typed: str) -> tuple[str, ...]:
 def setting_in(typed: str, spec: Spec) -> str:
     """The setting, as `--set` takes it, in a line that was copied from a configuration; otherwise empty."""
     found = re.fullmatch(r"(?:set )?([\w.-]{3,})(?:\s*[=:]\s*|\s+)(\S+)", typed)
-    if not found or not meanings_of(found[1], spec) or (found[1].isalpha() and "=" not in typed):
+    if not found or (found[1].isalpha() and "=" not in typed):
+        return ""
+    if not (meanings_of(found[1], spec) or is_shorthand(spec, found[1])):
         return ""
     return f"{found[1].removeprefix('--')}={found[2]}"
 

@@ -2,6 +2,7 @@
 
     implied_targets        fills in the service and the client that a line leaves to the screen
     add_and_remove_nodes   adds, removes and shuts down a node for all its services at once
+    several                takes `add 3 consumers` apart into single requests
     topology               who can reach whom under the partitions and cuts in force
     standing_faults        which faults are in force, and how one is ended without the others
     halts                  when nodes have stopped without a command

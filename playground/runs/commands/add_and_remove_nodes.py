@@ -7,7 +7,7 @@ not depend on their choice.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 
 from algorithms.machine import Failed
 from playground.io.errors import BadInput
@@ -15,7 +15,7 @@ from playground.runs.commands.implied_targets import in_view
 from playground.runs.commands.topology import arrange, topology_of
 from playground.session.language import Ask, Command, parse, write
 from playground.session.language.names import next_name
-from playground.session.language.requests import nodes_of, request_of, verb_of, whole_shutdown
+from playground.session.language.requests import nodes_of, request_of, single_of, verb_of, whole_shutdown
 from playground.session.language.validity import ADD_NODE, REMOVE_NODE, resizing_service
 from playground.session.language.values import Group, OnNodes, name_of, names_in
 from playground.session.plugin.inspection import Farewell, Welcome
@@ -37,17 +37,23 @@ def carry_out(session: Session, command: str | Command, where: str, names: Mappi
 
 def add_everywhere(session: Session, command: Ask, where: str, names: Mapping[str, Group]) -> Done:
     """Carry out an `add node`, and give the node its side of a partition and its share of every service."""
+    creation, *further = commands_to_add(session, command, names)
+    first = session.spec.services[0].name
+    done = session.do(in_view(session, creation, first), where, names)
+    for line in further:
+        session.do(in_view(session, line, first), where)
+    return done
+
+
+def commands_to_add(session: Session, command: Ask, names: Container[str] = ()) -> list[str]:
+    """The `add node` itself, and the lines that follow it for a new node. `names` are those of `let`."""
     session.run_until(session.world.now)  # The plan must see what earlier commands of this instant have done.
     name = name_of(nodes_of(command.request)[0]) or free_name(session)
-    first = session.spec.services[0].name
     is_new = name not in names and name not in session.world.names
     if resizing_service(session.spec) and name in session.world.names and name not in removed_nodes(session):
         raise BadInput(f"{name} is in the cluster already")
     further = _further_commands(session, name) if is_new else []
-    done = session.do(in_view(session, write(command), first), where, names)
-    for line in further:
-        session.do(in_view(session, line, first), where)
-    return done
+    return [write(command), *further]
 
 
 def _further_commands(session: Session, name: str) -> list[str]:
@@ -56,7 +62,7 @@ def _further_commands(session: Session, name: str) -> list[str]:
 
 
 def adds_node(ask: Ask) -> bool:
-    row = request_of(type(ask.request))
+    row = request_of(type(single_of(ask.request)))
     return row is not None and row.makes_node
 
 

@@ -13,15 +13,22 @@ from typing import NamedTuple
 from algorithms.machine import Failed, Record, Unknown, counted
 from nodes.faults import Fault
 from playground.runs.advice.situation import Situation, capital, sentence
-from playground.runs.commands.add_and_remove_nodes import adds_node, after_removal, removes_node
+from playground.runs.commands.add_and_remove_nodes import (
+    adds_node,
+    after_removal,
+    commands_to_add,
+    removed_nodes,
+    removes_node,
+)
 from playground.runs.commands.implied_targets import in_view, read
 from playground.runs.commands.no_effect import worth_telling
-from playground.runs.commands.shortfalls import Shortfall, Shortfalls, Strikes, kept_by
+from playground.runs.commands.several import at_an_operators_pace
+from playground.runs.commands.shortfalls import NOT_ADDED, Shortfall, Shortfalls, Strikes, kept_by
 from playground.runs.narration.captions.commands import command_clause
 from playground.runs.narration.captions.naming import Naming
 from playground.runs.narration.story.actions import action_lines
 from playground.session.language import Ask, Command, concerned, faults_of, parse, write
-from playground.session.language.requests import nodes_of, verb_of, whole_shutdown
+from playground.session.language.requests import is_several, nodes_of, verb_of, whole_shutdown
 from playground.session.language.validity import is_left_to_cluster
 from playground.session.language.values import (
     Choice,
@@ -38,7 +45,7 @@ from playground.session.language.values import (
 from playground.session.plugin.running import Done
 from playground.session.session import Session
 from playground.session.timelines import title_of
-from playground.status.words import listed, they
+from playground.status.words import lasting, listed, they
 
 UNCHANGED = "Nothing changed"
 ANSWERED = ("no effect", "replaced partition")
@@ -47,6 +54,12 @@ ALL = 12
 """The most names in one list."""
 OF_STORES = ("put", "get", "cas", "append", "delete", "get PATH", "set", "delete PATH")
 """Requests whose words do not tell which system takes them."""
+
+
+Do = Callable[[str], Done]
+"""Gives a line to the cluster."""
+RunTo = Callable[[int], object]
+"""Lets time pass until an instant (us)."""
 
 
 class Answer(NamedTuple):
@@ -60,15 +73,22 @@ class Answer(NamedTuple):
         return self.text.partition("\n")[0]
 
 
-def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str:
+def carry_out(situation: Situation, line: str, do: Do, run_to: RunTo | None = None) -> str:
     """The text of `answer_to`."""
-    return answer_to(situation, line, do).text
+    return answer_to(situation, line, do, run_to).text
 
 
-def answer_to(situation: Situation, line: str, do: Callable[[str], Done]) -> Answer:
-    """Carry out a line, which `do` gives to the cluster. Raises its BadInput."""
+def answer_to(situation: Situation, line: str, do: Do, run_to: RunTo | None = None) -> Answer:
+    """Carry out a line, which `do` gives to the cluster. Raises its BadInput.
+
+    `run_to` lets time pass between the parts of `add 2 nodes` in production. By default, the session does.
+    """
     session = situation.session
     given = read(situation.session, line)
+    if given and is_several(given):
+        return _several(situation, given, do, run_to or session.run_until)
+    if isinstance(given, Ask) and given.service is None and adds_node(given):
+        return Answer("\n".join(_addition(situation, given, do)))
     if given and session.spec.services[1:] and (whole := whole_shutdown(given)):
         line = write(whole)
     aimed = in_view(session, line, situation.service)
@@ -79,8 +99,9 @@ def answer_to(situation: Situation, line: str, do: Callable[[str], Done]) -> Ans
         done = parse(result.text)
         shortfalls.standing.add(done, session.world.names, session.world.now)
     typed = read(session, aimed) or done
-    if isinstance(done, Ask) and is_left_to_cluster(session.spec, done):
-        return Answer("\n".join(_resizing(situation, done, result, before, do)))
+    if isinstance(done, Ask) and is_left_to_cluster(session.spec, done) and not adds_node(done):
+        (node,) = names_in(result.nodes)
+        return Answer("\n".join((f"Removed {node}; its process keeps running.", *_removal(situation, result, do))))
     if isinstance(done, Ask) and removes_node(given) and session.spec.services[1:]:
         return Answer("\n".join((_request(situation, done), *_removal(situation, result, do))))
     if isinstance(done, Ask):
@@ -181,29 +202,63 @@ def _request(situation: Situation, done: Ask) -> str:
     return f"{'Sent to' if is_able else 'Meant for'} {situation.title(service)}: {clause}."
 
 
-def _resizing(
-    situation: Situation, done: Ask, result: Done, before: dict[str, str], do: Callable[[str], Done]
-) -> Iterator[str]:
-    """For an `add node` or a `remove node` that no service takes. The cluster has carried it out itself."""
+def _several(situation: Situation, command: Command, do: Do, run_to: RunTo) -> Answer:
+    """The answers to each single request, with the waits between them."""
+    session = situation.session
+    lines = []
+    given_at = session.world.now
+    for part in at_an_operators_pace(lambda: session, command):
+        if isinstance(part, int):
+            run_to(part)
+            continue
+        if waited := session.world.now - given_at:
+            lines.append(f"That was done after {lasting(waited)}; operators change one member at a time.")
+        given_at = session.world.now
+        lines.append(answer_to(situation, write(part), do).text)
+    return Answer("\n".join(lines))
+
+
+def _addition(situation: Situation, ask: Ask, do: Do) -> Iterator[str]:
+    """Add a node as a script does, with its side of a partition and its share of every service."""
+    session = situation.session
+    first = session.spec.services[0].name
+    creation, *further = commands_to_add(session, ask)
+    result = do(in_view(session, creation, first))
+    asked = [parse(do(in_view(session, line, first)).text) for line in further]
+
     (node,) = names_in(result.nodes)
-    if not adds_node(done):
-        yield f"Removed {node}; its process keeps running."
-        yield from _removal(situation, result, do)
-    elif node in before:
-        yield f"{UNCHANGED}: {node} exists already."
+    done = parse(result.text)
+    if isinstance(done, Ask) and not is_left_to_cluster(session.spec, done):
+        yield _request(situation, done)
     else:
-        key = situation.keys.get("grow")
-        way = f" The key {key} adds a node and gives it a share." if key else ""
-        yield f"{node} is a new node, and runs every service. It gets no data and no vote by this command.{way}"
+        yield f"Started {node}."
+    yield from _sent(situation, asked, f"to give {node} its share")
+    yield from (_remark(situation, each) for each in _outside(situation, node))
 
 
-def _removal(situation: Situation, removed: Done, do: Callable[[str], Done]) -> Iterator[str]:
+def _outside(situation: Situation, node: str) -> Iterator[Shortfall]:
+    """What a new node is not to each service on the screen, such as a voter."""
+    session = situation.session
+    for service in situation.tiles:
+        inspection = session.system(service).inspection
+        text, remedy = inspection.left_outside(session.world, service, [node], removed_nodes(session))
+        if text:
+            yield Shortfall(0, session.world.now, NOT_ADDED, text, "change that", remedy)
+
+
+def _sent(situation: Situation, commands: Sequence[Command], purpose: str) -> Iterator[str]:
+    """How many of the commands are requests to each service."""
+    counts = Counter(each.service or "" for each in commands if isinstance(each, Ask))
+    for service, count in counts.items():
+        yield f"Sent to {situation.title(service)}: {counted(count, 'request')} {purpose}."
+
+
+def _removal(situation: Situation, removed: Done, do: Do) -> Iterator[str]:
     """Take the node from the other services too, and say what it still is to them."""
     session = situation.session
     (node,) = names_in(removed.nodes)
     asked = [parse(do(line).text) for line in after_removal(session, removed)]
-    for service, count in Counter(each.service for each in asked if isinstance(each, Ask)).items():
-        yield f"Sent to {situation.title(service or '')}: {counted(count, 'request')} to move data away from {node}."
+    yield from _sent(situation, asked, f"to move data away from {node}")
     yield from (_remark(situation, each) for each in kept_by(session, node))
 
 
@@ -237,8 +292,7 @@ def _only_there(
     """A change of members concerns one service, although the machine runs all of them."""
     if verb == "add node":
         new = "" if node in before else f"{node} is a new node, and runs every service. "
-        key = situation.keys.get("grow")
-        way = f" The key {key} adds a node to every system that can give it a share." if key else ""
+        way = offer(situation, "add a node to every system that can give it a share", "add node")
         return f"{new}This asks only {title}. No data of {listed(others, ALL)} moves to {node} by this request.{way}"
     way = offer(situation, "ask all of them", f"{verb} {node}") if verb in ("remove node", "shut down") else ""
     return f"This asks only {title}; {listed(others, ALL)} {'get' if others[1:] else 'gets'} no such request.{way}"

@@ -26,6 +26,7 @@ from algorithms.units import SECOND
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down
+from playground.runs.commands.several import at_an_operators_pace
 from playground.runs.commands.standing_faults import Standing, restarting_halted
 from playground.runs.steps.claims import claim
 from playground.runs.steps.line import Line
@@ -33,7 +34,7 @@ from playground.runs.steps.request_outcomes import StepRequest
 from playground.runs.steps.state import GRID, LONGEST_WAIT, ScriptState, Thread
 from playground.session.language import parse
 from playground.session.language.names import IT
-from playground.session.language.requests import request_of
+from playground.session.language.requests import is_several, request_of
 from playground.session.language.resolve import NoLeader, bind, resolve
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Command, Group, Named, OnNodes, OnPoint, Who
@@ -68,6 +69,9 @@ def act(
             _note_progress(script, line, action)
 
         try:
+            if is_several(action.command):
+                yield from _act_several_times(script, action, names, line, source_line)
+                continue
             with restarting_halted(script.session, script.where) if is_random_fault else nullcontext():
                 done, undo = _carry_out(script, action, names, source_line)
         except BadInput as error:
@@ -113,6 +117,23 @@ def act_if_possible(
         if origin is not None:
             text = f"a command was left out at {script.now / SECOND:.1f} s: {error}"
             script.shortfalls.note(origin.number, "left out", text)
+
+
+def _act_several_times(
+    script: ScriptState, action: StepAction, names: dict[str, Group], line: Line | None, source_line: Line | None
+) -> Thread:
+    """Carry out a command such as `add 2 nodes`. Afterwards, `it` means all of its nodes."""
+    concerned: list[Who] = []
+    for command in at_an_operators_pace(lambda: script.session, action.command):
+        if isinstance(command, int):
+            yield command
+            continue
+        done, _ = _carry_out(script, replace(action, command=command), names, source_line)
+        if line is not None:
+            _track_outcome(script, line, action, done)
+        concerned += done.nodes
+    if concerned:
+        names[IT] = tuple(concerned)
 
 
 # ---------------------------------------------------------------- one command

@@ -27,7 +27,7 @@ from playground.session.language.parser_tables import owners
 from playground.session.language.requests import whole_shutdown
 from playground.session.language.steps import HOLDINGS
 from playground.session.language.table import asked_of_services, language, question_for
-from playground.session.language.words import GrammarError, Words
+from playground.session.language.words import GrammarError, Words, role_in_partition
 from playground.session.plugin.catalogue import all_forms, service_called
 from playground.session.plugin.forms import NUMBER
 
@@ -234,6 +234,8 @@ class Builder(Words):
     def call(self, function: Token, *given: conditions.Term | None) -> conditions.Term:
         arguments = tuple(each for each in given if each is not None)
         words = [each.text if isinstance(each, conditions.Word) else "" for each in arguments]
+        if words:
+            function = function.update(value=role_in_partition(function, words[0]))
         meant = question_meant(str(function), words, kinds_in(self._names))
         question = question_for(meant, [word for word in words if word])
         if question is None and meant == function and function not in language().roles:

@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 import msgspec
 
 from algorithms import kv
-from algorithms.machine import Record
-from playground.session.language.values import Ask, Command, Group, Named, OnNodes, PluginRequest
+from algorithms.machine import Record, counted
+from playground.session.language.values import Ask, Command, Group, Named, OnNodes, PluginRequest, Several
 from playground.session.plugin.catalogue import all_forms, cached_per_language, command_packages
 
 
@@ -60,6 +60,8 @@ class Request(NamedTuple):
     """Converts the value of a success for `answer()`."""
     is_intact: Callable[[Any, Record, Any], bool] | None = None
     """(request, outcome, session), for a request that reads a file back: whether its SHA-256 is the stored one."""
+    check_count: Callable[[int, Any, Any], None] | None = None
+    """(count, `ServiceSpec`, `Resolution`): raises BadInput if the request cannot be given so many times now."""
 
 
 _SAID = Request("", lambda request: " ".join((request.verb, *map(_written, request.arguments))), answer=its_value)
@@ -70,11 +72,21 @@ def _written(value: kv.Value) -> str:
     return json.dumps(value, ensure_ascii=not str(value).isprintable())
 
 
+def _write_several(several: Several) -> str:
+    action, noun = verb_of(several.request).split()
+    return f"{action} {counted(several.count, noun)}"
+
+
+_SEVERAL = Request("", _write_several, picks_client=True)
+
+
 @cached_per_language
 def request_of(kind: type[Record]) -> Request | None:
     """The row for this type of request; None if no command makes such a request."""
     if kind is PluginRequest:
         return _SAID
+    if kind is Several:
+        return _SEVERAL
     for package in sorted(command_packages(), key=lambda name: not _is_loaded(name)):
         found: Request | None = _verbs(package).REQUESTS.get(kind)
         if found is not None:
@@ -95,8 +107,26 @@ def verb_of(request: Record) -> str:
     """The words that the request begins with; the name of its type if no command makes such a request."""
     if isinstance(request, PluginRequest):
         return request.verb
-    row = request_of(type(request))
+    row = request_of(type(single_of(request)))
     return row.verb if row is not None else type(request).__name__
+
+
+def single_of(request: Record) -> Record:
+    """The request that `Several` repeats; any other request as it is."""
+    return request.request if isinstance(request, Several) else request
+
+
+def is_several(command: Command | None) -> bool:
+    """Whether the command has a count, as `add 2 nodes` has."""
+    return isinstance(command, Ask) and isinstance(command.request, Several)
+
+
+def repetitions(command: Command) -> tuple[Command, ...]:
+    """`add node` twice for `add 2 nodes`; any other command alone."""
+    if not (isinstance(command, Ask) and isinstance(command.request, Several)):
+        return (command,)
+    single = msgspec.structs.replace(command, request=command.request.request)
+    return (single,) * command.request.count
 
 
 def nodes_of(request: Record) -> Group:

@@ -20,12 +20,13 @@ from nodes.world import World
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.ranges import NODES
+from playground.io.wording import listed
 from playground.session.language.faults import description_of
 from playground.session.language.names import IT, next_name, no_such, no_such_zone
 from playground.session.language.requests import nodes_of, request_of, with_nodes
 from playground.session.language.sockets import is_socket_request
 from playground.session.language.table import language, no_such_node
-from playground.session.language.validity import is_left_to_cluster, messages_of, refusal, resizing_service
+from playground.session.language.validity import is_left_to_cluster, messages_of, names_of, refusal, resizing_service
 from playground.session.language.values import (
     ZONE,
     AnyOf,
@@ -47,6 +48,7 @@ from playground.session.language.values import (
     PlaceSelector,
     PluginRequest,
     SetLoad,
+    Several,
     Some,
     Who,
     names_in,
@@ -287,6 +289,9 @@ class Resolution:
         if not clients:
             raise BadInput("this cluster has no client that could send the request")
         client = self._known("client", command.client or clients[0], clients)
+        if isinstance(command.request, Several):
+            self._check_count(command, command.request)
+            return command
         if is_left_to_cluster(self.spec, command):
             return Ask(self._resolved_resizing(command.request), client, resizing_service(self.spec))
         service = self._asked(command)
@@ -304,6 +309,18 @@ class Resolution:
         if row is not None and row.picks_client and command.client is None:
             return kind.requests.resolve(Ask(request, None, service.name, command.reach), service, self.world)
         return kind.requests.resolve(Ask(request, client, service.name, command.reach), service, self.world)
+
+    def _check_count(self, command: Ask, several: Several) -> None:
+        """Refuse the whole command if a part of it would be refused for lack of nodes or clients."""
+        service = self._asked(command)
+        if reason := names_of(self.spec).refusal(command):
+            raise BadInput(reason)
+        row = request_of(type(several.request))
+        assert row is not None, f"No command says {several.request}."
+        if row.picks_client and command.client:
+            raise BadInput(f'this command chooses its clients itself; leave out "on {command.client}"')
+        if row.check_count is not None:
+            row.check_count(several.count, service, self)
 
     def _resolved_resizing(self, request: Record) -> Record:
         if getattr(request, "weight", 1) != 1:
@@ -418,10 +435,25 @@ class Resolution:
         if who.name in language().places_of_services and not is_role:
             having = (each.name for each in self.spec.services if who.name in system_of(each.kind).inspection.selectors)
             return PlaceSelector(who.name, next(having, ""), 1)
+        if who.name in language().places_of_groups and not is_role:
+            return PlaceSelector(who.name, self._only_group(who.name))
         if who.name not in language().roles:
             return who
         services = (each.name for each in self.spec.services if who.name in system_of(each.kind).inspection.roles)
         return InRole(who.name, next(services, self.spec.services[0].name))
+
+    def _only_group(self, place: str) -> str:
+        """The consumer group that a selector means if it names none, as in `kill coordinator`."""
+        self._must_be_possible(PlaceSelector(place, ""))
+        groups = []
+        for service in self.spec.services:
+            groups += system_of(service.kind).inspection.completions(self.world, service.name, "GROUP")
+        if not groups:
+            raise BadInput(f"there is no consumer group at the moment, and so no {place}")
+        if len(groups) > 1:
+            example = write_who(PlaceSelector(place, groups[0]))
+            raise BadInput(f"the groups {listed(groups)} each have a {place}; name one, as in {example}")
+        return groups[0]
 
     def names(self, who: Who) -> tuple[str, ...]:
         who = self._spelt_out(who)

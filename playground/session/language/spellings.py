@@ -103,6 +103,11 @@ VERBS = {
 }
 """By verb: the other words for it."""
 
+_NUMBER_WORDS = ("one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten")
+_A_NUMBER = "|".join(_NUMBER_WORDS)
+_COUNTED = r"\b(add|remove)\s.*\b(node|broker|server|machine|consumer|partition)s?\b"
+"""A line that adds or removes a number of things."""
+
 _VERB_BEGINS = rf"{_BEGINS}(?:^|(?<=:\s)|(?<=\bthen\s)|(?<=\ds\s)|(?<=\dms\s)|(?<=\dmin\s))"
 """At the start of a line, or after a service, `then` or a time."""
 
@@ -161,6 +166,16 @@ def _range_of_nodes(found: re.Match[str]) -> str | None:
 
 def _without_commas(found: re.Match[str]) -> str:
     return " ".join(found[0].replace(",", " ").split())
+
+
+def _in_digits(found: re.Match[str]) -> str:
+    return str(_NUMBER_WORDS.index(found[0]) + 1)
+
+
+def _each_node(found: re.Match[str]) -> str:
+    """`add node n6 then add node n7` for `add node n6 n7`."""
+    names = re.findall(r"[a-z]+\d+", found[2])
+    return " then ".join(f"{found[1]} node {name}" for name in names)
 
 
 def _role(found: re.Match[str]) -> str:
@@ -239,9 +254,17 @@ _WORDS = (
         for each in words.split("|")
     ),
     Spelling(rf"{_VERB_BEGINS}[A-Z][A-Za-z-]*", lambda found: found[0].lower()),
-    Spelling(rf"{_VERB_BEGINS}(add|remove)(?=\s+\w*\d{_ENDS})", r"\1 node"),
+    Spelling(rf"{_VERB_BEGINS}(add|remove)(?=\s+\w*\d{_ENDS})", r"\1 node", rf"^(?!.*{_COUNTED})"),
+    Spelling(rf"(?<=\badd )(?:{_A_NUMBER}){_ENDS}|(?<=\bremove )(?:{_A_NUMBER}){_ENDS}", _in_digits, _COUNTED),
+    Spelling(r"\b(add|remove)\s+(nodes|consumers)\s+(\d+)\b", r"\1 \3 \2"),
+    Spelling(rf"{_VERB_BEGINS}remove\s+(?:broker|server|machine)(?=\s+\S)", "remove node"),
+    Spelling(r"(?<=\d )(?:more|new)\s+", "", _COUNTED),
+    Spelling(r"\b(add|remove)(\s+\d+\s+)(?:more\s+|new\s+)?(?:broker|server|machine)s?\b", r"\1\2nodes"),
+    Spelling(rf"{_BEGINS}to(?:\s+(?:the\s+)?topic)?\s+(?=\S)", "", r"\badd\s.*\bpartitions?\b"),
+    Spelling(r"\badd\s+partitions\s+(?:to\s+)?([a-z]\S*)\s+(\d+)\b", r"add \2 partitions \1"),
     Spelling(r"^\s*heal\s+(the\s+)?(network|partition|everything)\s*$", "heal"),
     Spelling(r"\b([A-Za-z]+)(\d{1,2})(?:\.\.|-)\1(\d{1,2})\b", _range_of_nodes, _OF_NODES),
+    Spelling(r"\b(leader|follower) of (?:partition )?([\w.-]+/\d+)", r"\1(\2)"),
     Spelling(r"\b(leader|follower|controller)(?:\(\)| of (\w+))", _role),
     Spelling(r"\bon\s+client\s", "on "),
     Spelling(rf"{_VERB_BEGINS}(wipe|corrupt)(?:\s+disk(?:\s+o[nf])?)?\s+(\S+)", r"disk \2 \1"),
@@ -305,7 +328,10 @@ GUESSES = (
     Spelling(rf"{_BEGINS}[+-]?\d+{_ENDS}", r"\g<0>ppm"),
     Spelling(rf"\b(lose|duplicate)\s+({_NUMBER}%)\s+(.+)", r"\1 \3 \2"),
     Spelling(r"^\s*\w+\s*=", r"let \g<0>"),
-    Spelling(rf"{_VERB_BEGINS}add(?:\s+a)?(?:\s+new)?\s+(?:server|machine)(?=\s+\S)", "add node"),
+    Spelling(rf"{_VERB_BEGINS}add(?:\s+a)?(?:\s+new)?\s+(?:broker|server|machine)(?=\s+\S)", "add node"),
+    Spelling(r"\b(add|remove)\s+nodes?\s+([a-z]+\d+(?:(?:,\s*|\s+and\s+|\s+)[a-z]+\d+)+)", _each_node),
+    Spelling(rf"{_VERB_BEGINS}add\s+(?:a\s+)?topic(?=\s+\S)", "topic create"),
+    Spelling(r"\b(leader|follower)\((\w+)-(\d+)\)", r"\1(\2/\3)"),  # As Kafka's tools print a partition.
     Spelling(rf"{_BEGINS}[a-z]{_ENDS}", lambda found: found[0].upper(), _OF_NODES, is_the_mistake=True),
     Spelling(rf"{_VERB_BEGINS}(add|remove)(?=\s)", r"\1 node", r"^(?!.*\b(nod|cons))"),
     Spelling(r"(?<=\w)-(\d+)\b", r"/\1", r"\b(reassign|elect|seek|records)\s"),

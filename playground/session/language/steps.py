@@ -9,7 +9,7 @@ from msgspec import field
 
 from algorithms.machine import Record
 from playground.session.language.conditions import Condition, Term
-from playground.session.language.requests import Request, nodes_of, request_of
+from playground.session.language.requests import Request, nodes_of, repetitions, request_of
 from playground.session.language.values import Ask, Command, Group, InRole, Named, PlaceSelector, Who
 
 
@@ -133,13 +133,14 @@ Step = Acting | Looking
 
 def is_one_command(step: Step) -> bool:
     """Whether the step is no more than a command, so that it needs no script to run."""
-    return isinstance(step, Now) and step.actions == (StepAction(step.actions[0].command),)
+    return isinstance(step, Now) and step.actions == (StepAction(commands_in(step)[0]),)
 
 
 def commands_in(step: Step) -> tuple[Command, ...]:
+    """The commands that the step gives. `add 2 nodes` counts as two."""
     match step:
         case Now(actions) | At(_, actions) | After(_, actions) | Every(_, _, actions) | Changes(_, actions):
-            return tuple(action.command for action in actions)
+            return tuple(command for action in actions for command in repetitions(action.command))
         case _:
             return ()
 

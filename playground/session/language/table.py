@@ -316,6 +316,10 @@ class Language:
             each.verb for each in self.selectors if each.verb in self.places and "(SERVICE)" in each.form
         )
         """Like a role, each of these can stand without its service, as in `kill controller`."""
+        self.places_of_groups = tuple(
+            each.verb for each in self.selectors if each.verb in self.places and "(GROUP)" in each.form
+        )
+        """Each of these can stand alone while there is only one group, as in `kill coordinator`."""
         self.roles = (*_ROLES, *(each for own in systems for each in own.roles))
         self.of_systems = tuple(each for own in systems for each in own.questions)
         """The questions about one system. Each takes the name of a service as a further argument."""

@@ -214,6 +214,16 @@ class PluginRequest(Record, frozen=True, tag="Said"):
     arguments: tuple[kv.Value, ...] = ()
 
 
+class Several(Record, frozen=True):
+    """`add 3 consumers`: a request that is given `count` times, for another node or client each time.
+
+    Scripts and the console take it apart (`runs.commands.several`), so a recording has only single requests.
+    """
+
+    request: Record
+    count: int
+
+
 class Ask(Record, frozen=True, metaclass=AcceptsOldField):
     """`client` sends a request to `service`. None means the first client of the spec, and the first service that
     supports the request.

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import math
+import re
 from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -17,6 +18,7 @@ from lark.tree import Meta
 from playground.io.amounts import read_drift, read_duration, read_share, read_size, read_whole
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
+from playground.io.ranges import Range
 from playground.session.language import values
 from playground.session.language.names import IT, Names, kinds_in, no_such, no_such_zone
 from playground.session.language.namesakes import is_role_of
@@ -42,6 +44,13 @@ def only_flags(flags: Mapping[str, tuple[Token, Any]], verb: str, known: tuple[s
         if name not in known:
             there = ", ".join(f"--{each}" for each in known)
             raise GrammarError(token, f"{verb} has no {token}; its flag{' is' if len(known) == 1 else 's are'} {there}")
+
+
+def role_in_partition(role: str, argument: str) -> str:
+    """`partition-leader` for the `leader` in `leader(orders/0)`. No service has a slash in its name."""
+    place = f"partition-{role}"
+    is_partition = re.fullmatch(r'"?[^/]+/\d+"?', argument)
+    return place if is_partition and place in language().places else str(role)
 
 
 def _amount(read: Any, token: Token) -> Any:
@@ -133,6 +142,15 @@ class Words(Transformer[Token, Any]):
             raise GrammarError(token, f"{brief(token)} is too large for a number; quote it to make it a string")
         return token
 
+    def _count(self, token: Token, allowed: Range, things: str) -> int:
+        """The number in a command such as `add 3 consumers`."""
+        count = int(token)
+        if count not in allowed:
+            raise GrammarError(
+                token, f"the number of {things} must be from {allowed.least} to {allowed.most}, not {count}"
+            )
+        return count
+
     def off(self) -> None:
         return None
 
@@ -145,13 +163,15 @@ class Words(Transformer[Token, Any]):
             if refusals and all(refusals):
                 raise GrammarError(name, refusals[0])
             return values.Named(str(name))
-        if self._names is not None and name in language().places_of_services and name not in self._names.nodes:
+        can_stand_alone = name in (*language().places_of_services, *language().places_of_groups)
+        if self._names is not None and can_stand_alone and name not in self._names.nodes:
             self._must_be_possible(name, values.PlaceSelector(str(name), "", 1))
             return values.Named(str(name))
         return values.Named(self._node(name))
 
     def picked(self, what: Token, whose: Token, number: Token | None) -> values.Who:
         """A role in a service, or the node responsible for a key."""
+        what = what.update(value=role_in_partition(what, whose))
         if what in language().places and not is_role_of(whose, what, kinds_in(self._names)):
             return self._placed(what, whose, number)
         known = (*(language().roles if what in language().roles else roles()), *language().places)

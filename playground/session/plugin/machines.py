@@ -58,6 +58,8 @@ class Machines:
     client_ranges: Ranges = {}
     variables: tuple[Variable, ...] = ()
     """The few settings that are worth trying out on the screen."""
+    shorthands: tuple[str, ...] = ()
+    """Names that `set` takes in place of several settings, such as `consumers`; see `spelt_out`."""
 
     def server(self, name: str, nodes: tuple[str, ...], settings: Any) -> Factory:
         """What makes the server at each boot. `nodes` are the first members; any other node has been added."""
@@ -92,6 +94,15 @@ class Machines:
         """Settings, as `--set` takes them, that must follow if the service gets these nodes and the `asked` settings.
 
         The values in `asked` have not been validated.
+        """
+        return ()
+
+    def spelt_out(
+        self, service: ServiceSpec, work: WorkloadSpec | None, clients: tuple[str, ...], asked: Table
+    ) -> Iterable[str]:
+        """The settings, as `--set` takes them, that the `shorthands` in `asked` stand for. Raises BadInput.
+
+        `asked` also has `clients` if the user has chosen those, so that no others may be added.
         """
         return ()
 

@@ -57,6 +57,7 @@ from playground.systems.broker.narration.what_happened.narrator import BrokerNar
 from playground.systems.broker.production import PRODUCTION
 from playground.systems.broker.safer_settings import caveats, cure
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
+from playground.systems.broker.shorthands import SHORTHANDS, spelt_out
 from playground.systems.broker.state.backlog import GroupBacklog
 from playground.systems.broker.state.deliveries import GroupDeliveries
 from playground.systems.broker.state.holders import BrokerHolders
@@ -96,6 +97,8 @@ class BrokerMachines(Machines):
     client_settings = BrokerClientSettings
     client_ranges = CLIENT_RANGES
     variables = VARIABLES
+    shorthands = SHORTHANDS
+    spelt_out = staticmethod(spelt_out)
     validate = staticmethod(check)
     implied = staticmethod(implied)
 
@@ -195,7 +198,8 @@ class BrokerInspection(Inspection):
             return (*(each.group_id for each in clients if each.group_id), USUAL_GROUP)
         if what == "TOPIC":
             subscribed = (topic for each in clients for topic in each.subscribe)
-            return (*service.settings.initial_topics, *subscribed, (workload or BrokerWorkload()).topic, *INTERNAL)
+            work = workload or BrokerWorkload()
+            return (*service.settings.initial_topics, *subscribed, work.topic, *work.further_topics, *INTERNAL)
         return None
 
 

@@ -6,21 +6,33 @@ refuse, because it may just be in the process of being created.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from algorithms.broker import commands
 from algorithms.broker.discovery import TRANSACTION, partition_of
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import INTERNAL, TopicConfig, TopicPartition
 from algorithms.machine import Record
 from nodes.random_streams import RandomStream
 from nodes.world import World
+from playground.checks.calls import queued_commands
 from playground.io.errors import BadInput
+from playground.session.language.names import no_such
 from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask, PlaceSelector, Reach, Who, name_of
+from playground.session.language.write import write
 from playground.systems.broker import lookup
 from playground.systems.broker.language import consumers
-from playground.systems.broker.language.verbs import AddConsumer, LeaveGroup, Reassign, RemoveConsumer, read_partition
+from playground.systems.broker.language.verbs import (
+    AddConsumer,
+    AddPartitions,
+    LeaveGroup,
+    Reassign,
+    RemoveConsumer,
+    read_partition,
+)
+from playground.systems.broker.settings import PARTITIONS
 from playground.systems.servers.language.verbs import ShutDown
 
 if TYPE_CHECKING:
@@ -31,6 +43,7 @@ VERBS = (
     "topic create",
     "topic alter",
     "topic delete",
+    "add partitions",
     "produce",
     "consume",
     "consume stop",
@@ -76,6 +89,8 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
         case RemoveConsumer():
             client = consumers.leaving_consumer(world, service, ask.client)
             return Ask(commands.StopConsuming(), client, ask.service, ask.reach)
+        case AddPartitions():
+            return Ask(_with_more_partitions(ask.request, name, world), ask.client, ask.service, ask.reach)
         case commands.Consume((), group):
             return Ask(commands.Consume(_topics_of(group, name, world), group), ask.client, ask.service, ask.reach)
         case Reassign(_, replicas, _, 0) if any(name_of(each) not in lookup.brokers(world, name) for each in replicas):
@@ -87,6 +102,36 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
         case commands.AbortHangingTransaction(partition):
             _must_hang(partition, name, world)
     return ask
+
+
+def _with_more_partitions(request: AddPartitions, service: str, world: World) -> commands.AlterTopic:
+    """Kafka takes the new total, so this needs the topic's size, with the requests that are still under way."""
+    sizes = _topic_sizes(service, world)
+    if not sizes:
+        raise BadInput("there are no topics yet")
+    topic = request.topic or next(iter(sizes))
+    if topic not in sizes:
+        raise BadInput(no_such("topic", topic, tuple(sizes), tuple(sizes)))
+    if not request.topic and len(sizes) > 1:
+        example = write(Ask(AddPartitions(request.count, topic)))
+        raise BadInput(f'there are {len(sizes)} topics; name one, as in "{example}"')
+    total = sizes[topic] + request.count
+    if total not in PARTITIONS:
+        raise BadInput(f"{topic} would have {total} partitions, and a topic has {PARTITIONS.most} at most")
+    return commands.AlterTopic(topic, TopicConfig(), total)
+
+
+def _topic_sizes(service: str, world: World) -> dict[str, int]:
+    image = lookup.newest_image(world, service)
+    partitions = image.partitions if image is not None else ()
+    sizes = Counter(each.topic for each in partitions if each.topic not in INTERNAL)
+    asked = [question.command for question in queued_commands(world, service)]
+    for client in lookup.clients(world, service).values():
+        asked += client.administration.commands
+    for command in asked:
+        if isinstance(command, commands.AlterTopic) and command.topic in sizes:
+            sizes[command.topic] = max(sizes[command.topic], command.partitions)
+    return sizes
 
 
 def _must_hang(partition: TopicPartition, service: str, world: World) -> None:

@@ -6,6 +6,7 @@ part of the workload: after `consume` they poll on their own.
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Literal
 
 from msgspec.structs import replace
@@ -59,6 +60,8 @@ class BrokerWorkload(WorkloadSpec, frozen=True):
     """The percentage of the brokers' own random faults that bring a short sequence of faults and requests."""
     stepwise: int = 0
     """The percentage of transactions that stay open for several operations: begin, one for each record, and the end."""
+    further_topics: tuple[str, ...] = ()
+    """Operations go to `topic` and to these in turn."""
 
     def of(self, client: str) -> BrokerWorkload:
         return replace(self, produce=0, transact=1) if client in self.transactors else self
@@ -68,14 +71,17 @@ class BrokerOperations(Operations):
     """Creates the requests. A transaction's number decides whether it is aborted, without a random choice."""
 
     def __init__(self, workload: BrokerWorkload) -> None:
+        self._topics = (workload.topic, *getattr(workload, "further_topics", ()))  # A flat workload lacks them.
         self._topic = workload.topic
+        self._operations = 0
         self._batch = workload.batch
         self._records = max(1, workload.records)
         self._aborted = workload.aborted
         self._poll = workload.poll
         self._acks = workload.acks
         self._round_robin = workload.round_robin
-        self._transactions = self._singles = 0
+        self._transactions = 0
+        self._singles: Counter[str] = Counter()
         self._stepwise = getattr(workload, "stepwise", 0)  # A flat workload lacks it.
         self._left: int | None = None
         """The records that the open stepwise transaction still has to produce; None if there is none."""
@@ -83,6 +89,8 @@ class BrokerOperations(Operations):
         """Whether the beginning or the end of a stepwise transaction is under way."""
 
     def operation(self, f: str, key: str, value: str) -> Record:
+        self._topic = self._topics[self._operations % len(self._topics)]
+        self._operations += 1
         match f:
             case "produce" if self._batch > 1:
                 return ProduceRecords(self._several(key, value, self._batch))
@@ -109,8 +117,10 @@ class BrokerOperations(Operations):
         return PollAlone() if self._poll else None
 
     def _next_partition(self) -> int | None:
-        self._singles += 1
-        return (self._singles - 1) % self._round_robin if self._round_robin else None
+        """Each topic has its own turn, or two topics would each get only every second partition."""
+        earlier = self._singles[self._topic]
+        self._singles[self._topic] += 1
+        return earlier % self._round_robin if self._round_robin else None
 
     def _transaction(self, key: str, value: str) -> Record:
         self._transactions += 1
@@ -155,5 +165,5 @@ class BrokerWorkloads(Workloads):
 
     def validate(self, table: Table, workload: BrokerWorkload, settings: Record, nodes: tuple[str, ...]) -> None:
         super().validate(table, workload, settings, nodes)
-        if not workload.topic:
+        if not all((workload.topic, *workload.further_topics)):
             raise table.wrong("topic", "a workload needs a topic to produce to")

@@ -138,4 +138,5 @@ async def test_the_console_takes_what_people_type_first():
         assert leader != session.leader("raft")
         for line in ("kill leader", "cut n1 n2", "add node"):
             answer(app, line)
-        assert texts(app) == [f"kill {leader}", "cut n1 -- n2", "ring: add node n6 on app1"]
+        assert texts(app)[:3] == [f"kill {leader}", "cut n1 -- n2", "ring: add node n6 on app1"]
+        assert {text.split()[1] for text in texts(app)[3:]} == {"reassign"}

@@ -6,6 +6,7 @@ import re
 from typing import NamedTuple
 
 from algorithms.machine import Failed, Record, Unknown
+from playground.runs.narration.captions.commands import is_operation
 from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask
 from playground.session.plugin.followed import Tone
@@ -43,6 +44,13 @@ def answer_words(ask: Ask, outcome: Record | None, system: System) -> tuple[str,
     """The whole caption of an outcome, and its tone."""
     caption = answer_caption(ask, outcome, system)
     return caption.words, caption.tone
+
+
+def step_answer(ask: Ask, outcome: Record | None, system: System) -> tuple[str, Tone]:
+    """`answer_words` for a list of steps. An operator's request needs none if it succeeds: its effects stand below."""
+    if not is_operation(ask) or isinstance(outcome, Failed | Unknown):
+        return answer_words(ask, outcome, system)
+    return ("under way", "waiting") if outcome is None else ("", "plain")
 
 
 def answer_caption(ask: Ask, outcome: Record | None, system: System) -> AnswerCaption:

@@ -1,4 +1,4 @@
-"""A command as a sentence: a fault as an instruction, a request as what its client does."""
+"""A command as a sentence: a fault or an operator's request as an instruction, any other as what its client does."""
 
 from __future__ import annotations
 
@@ -27,6 +27,7 @@ from playground.session.language.values import (
     OnPoint,
     Partition,
     SetLoad,
+    Several,
     Some,
 )
 from playground.status.words import lasting
@@ -49,6 +50,7 @@ REQUESTS = {
     "file get": 'reads the file "{2}" back',
     "topic create": "creates the topic {2}",
     "topic alter": "changes the topic {2}",
+    "add partitions": "adds {1} {2}{to_topic}",
     "topic delete": "deletes the topic {2}",
     "produce": "sends the record {2} = {3} to {1}",
     "seek": "moves to offset {2} of {1}",
@@ -97,6 +99,24 @@ REQUESTS = {
     "look": "reads the resource {1}",
 }
 """By verb. The numbers stand for the words of the written request, without its flags. Any other request is quoted."""
+OPERATIONS = {
+    "add node": "add {nodes}",
+    "remove node": "remove {nodes}",
+    "members": "make {nodes} the members",
+    "transfer": "hand the leadership over to {nodes}",
+    "shut down": "shut {nodes} down in an orderly way",
+    "weight": "give {nodes} the weight {last}",
+    "repair": "start a repair on {nodes}",
+    "add consumer": "add a consumer",
+    "remove consumer": "remove a consumer",
+    "add partitions": "add {1} {2}{to_topic}",
+    "topic create": "create the topic {2}",
+    "topic alter": "change the topic {2}",
+    "topic delete": "delete the topic {2}",
+    "reassign": "move {1} to {nodes}",
+    "elect": "elect a leader for {1}",
+}
+"""Requests that an operator gives. Which client carries one is of no interest, unless the command names it."""
 FLAGS = {"n": "N={}", "r": "R={}", "w": "W={}", "acks": "acks={}", "partitions": "{} partitions",
          "replicas": "{} replicas", "group": "in the group {}", "offset": "from offset {}", "watch": "with a watch",
          "min-isr": "min. {} in sync", "force": "forced", "throttle": "at up to {}"}  # fmt: skip
@@ -190,10 +210,18 @@ def _on_links(command: OnLinks, naming: Naming) -> str:
     return _described(command, command.arguments, messages=f"{command.message} messages {way}".lstrip())
 
 
+def is_operation(ask: Ask) -> bool:
+    """Whether an operator gives the request, to change the cluster. Such a request returns no value."""
+    return verb_of(ask.request) in OPERATIONS
+
+
 def _request(ask: Ask, naming: Naming) -> str:
     written = write(Ask(ask.request, reach=ask.reach))
     client = naming.name(ask.client) if ask.client else "a client"
-    template = REQUESTS.get(verb_of(ask.request))
+    if isinstance(ask.request, Several):
+        return f"{written}{naming.of_service(ask.service, 'in')}"
+    is_instruction = is_operation(ask) and not ask.client
+    template = (OPERATIONS if is_instruction else REQUESTS).get(verb_of(ask.request))
     nodes = naming.group(nodes_of(ask.request))
     words, flags = _split(written)
     if template is None or ("{nodes}" in template and not nodes and verb_of(ask.request) != "add node"):
@@ -205,15 +233,17 @@ def _request(ask: Ask, naming: Naming) -> str:
     action = template.format(
         *words,
         *("nothing",) * 3,
-        nodes=nodes or "a new server",
+        nodes=nodes or "a node",
         server=nodes or "another server",
         at=f" at {nodes}" if nodes else "",
         last=words[-1],
+        to_topic=f" to {words[-1]}" if words[3:] else "",
         access="sets" if flags else "reads",
         rest=", ".join(words[1:]) or "the group's topics",
     )
     details = ", ".join(filter(None, (*flags, naming.of_service(ask.service, "in").lstrip())))
-    return f"{client} {action}{f' ({details})' if details else ''}"
+    clause = action if is_instruction else f"{client} {action}"
+    return f"{clause} ({details})" if details else clause
 
 
 def _split(written: str) -> tuple[list[str], list[str]]:

@@ -7,9 +7,11 @@ from typing import TYPE_CHECKING
 from algorithms.broker.client import subscription
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Consume, StopConsuming
+from algorithms.machine import counted
 from nodes.world import World
 from playground.checks.calls import queued_commands
 from playground.io.errors import BadInput
+from playground.io.ranges import CLIENTS
 from playground.session.plugin.inspection import Consumer
 from playground.status.timeline import Timeline
 from playground.systems.broker import lookup
@@ -38,13 +40,14 @@ def consumers(world: World, service: ServiceSpec) -> tuple[Consumer, ...]:
 
 
 def _wanted_after_restart(world: World, name: str, service: ServiceSpec) -> Consume | None:
-    if not _settings(service, name).group_id or world.machine(name, service.name) is not None:
+    if not settings_of(service, name).group_id or world.machine(name, service.name) is not None:
         return None
     saved = world.node(name).disk.saved(service.name).cell(subscription.CELL)
     return saved if isinstance(saved, Consume) else None
 
 
-def _settings(service: ServiceSpec, client: str) -> BrokerClientSettings:
+def settings_of(service: ServiceSpec, client: str) -> BrokerClientSettings:
+    """The settings of this client; with an empty name, the usual ones."""
     settings = service.client_settings(client)
     assert isinstance(settings, BrokerClientSettings), f"A broker's client has no {settings}."
     return settings
@@ -70,25 +73,44 @@ def next_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
         raise BadInput(f"{named} is a consumer already{restart}")
     if named is not None:
         return named
+    check_free(world, service, 1)
+    return _free_clients(world, service)[0]
+
+
+def _free_clients(world: World, service: ServiceSpec) -> list[str]:
+    """The running clients that can become consumers, in the order in which they do."""
+    taken = {each.name for each in consumers(world, service)}
+    coming = _about_to_consume(world, service)
     names = Timeline.of(world, service.name).servers.clients
-    own = [name for name in names if _settings(service, name).group_id]
+    own = [name for name in names if settings_of(service, name).group_id]
     further = names[names.index(own[-1]) + 1 :] if own else names
     running = lookup.clients(world, service.name)
-    for name in (*own, *further):
-        if name in running and not coming.get(name, name in taken):
-            return name
-    raise BadInput(f"no client machine is free for another consumer; for more, set clients={len(names) + SPARE}")
+    return [name for name in (*own, *further) if name in running and not coming.get(name, name in taken)]
+
+
+def check_free(world: World, service: ServiceSpec, count: int) -> None:
+    """Raise BadInput unless `count` more clients can become consumers."""
+    free = len(_free_clients(world, service))
+    if free >= count:
+        return
+    fact = "no client machine is free for another consumer"
+    if free:
+        fact = f"there are client machines for only {counted(free, 'more consumer')}, not for {count}"
+    present = len(Timeline.of(world, service.name).servers.clients)
+    advised = present + max(SPARE, count)
+    advice = f"; for more, set clients={advised}" if advised in CLIENTS else ""
+    raise BadInput(fact + advice)
 
 
 def group_for(world: World, service: ServiceSpec, client: str) -> str:
     """The group that a new consumer joins: the one in its settings, or else that of the other consumers."""
     others = (each.group for each in consumers(world, service) if each.group)
-    return _settings(service, client).group_id or next(others, USUAL_GROUP)
+    return settings_of(service, client).group_id or next(others, USUAL_GROUP)
 
 
 def client_settings(service: ServiceSpec) -> list[BrokerClientSettings]:
     """The usual settings of the clients, and those of each client that has its own."""
-    return [_settings(service, name) for name in ("", *(each.client for each in service.special))]
+    return [settings_of(service, name) for name in ("", *(each.client for each in service.special))]
 
 
 def subscribed_topics(service: ServiceSpec, group: str) -> tuple[str, ...]:
@@ -97,15 +119,29 @@ def subscribed_topics(service: ServiceSpec, group: str) -> tuple[str, ...]:
     return next((each.subscribe for each in everyone if each.group_id == group and each.subscribe), ())
 
 
+def _running_consumers(world: World, service: ServiceSpec) -> list[str]:
+    """The consumers that are up, once the clients have taken the commands that wait for them."""
+    known = {each.name for each in consumers(world, service)}
+    coming = _about_to_consume(world, service)
+    return [name for name in lookup.clients(world, service.name) if coming.get(name, name in known)]
+
+
+def check_running(world: World, service: ServiceSpec, count: int) -> None:
+    """Raise BadInput unless `count` consumers can leave."""
+    running = len(_running_consumers(world, service))
+    if not running:
+        raise BadInput("no consumer is running")
+    if running < count:
+        raise BadInput(f"{count} consumers cannot leave: the number that run is {running}")
+
+
 def leaving_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
     """The named consumer, or else the last one that is up. Raises BadInput if it cannot leave."""
     known = {each.name: each for each in consumers(world, service)}
     coming = _about_to_consume(world, service)
     if named is None:
-        running = [name for name in lookup.clients(world, service.name) if coming.get(name, name in known)]
-        if not running:
-            raise BadInput("no consumer is running")
-        return running[-1]
+        check_running(world, service, 1)
+        return _running_consumers(world, service)[-1]
     if coming.get(named):
         return named
     if named not in known:

@@ -161,11 +161,35 @@ FORMS = Forms(
             grammar='"add" "consumer" [NAME] -> add_consumer',
         ),
         Form(
+            "add",
+            "[SERVICE:] add N consumers",
+            "make the next free clients join that group",
+            "add 3 consumers",
+            grammar='"add" INTEGER ("consumer" | "consumers") -> add_consumers',
+        ),
+        Form(
+            "add",
+            "[SERVICE:] add N partitions [TOPIC]",
+            "give the topic, or the only one, N more partitions; also written `add partitions N`",
+            "add 3 partitions",
+            grammar=(
+                '"add" INTEGER ("partition" | "partitions") [topic] -> add_partitions'
+                ' | "add" "partitions" INTEGER [topic] -> add_partitions'
+            ),
+        ),
+        Form(
             "remove",
             "[SERVICE:] remove consumer [CLIENT]",
             "make this consumer, or the last one, leave its group",
             "remove consumer c2",
             grammar='"remove" "consumer" [NAME] -> remove_consumer',
+        ),
+        Form(
+            "remove",
+            "[SERVICE:] remove N consumers",
+            "make the last consumers leave their group",
+            "remove 2 consumers",
+            grammar='"remove" INTEGER ("consumer" | "consumers") -> remove_consumers',
         ),
         Form(
             "reassign",
@@ -204,7 +228,7 @@ FORMS = Forms(
         Form(
             "partition-leader",
             "partition-leader(TOPIC/N)",
-            "the broker that leads the partition",
+            "the broker that leads the partition; also written `leader(TOPIC/N)`",
             "partition-leader(orders/0)",
         ),
         Form(
@@ -219,7 +243,12 @@ FORMS = Forms(
             "the active controller of the brokers, as leader(SERVICE)",
             "controller(broker)",
         ),
-        Form("coordinator", "coordinator(GROUP)", "the broker that coordinates the group", "coordinator(g)"),
+        Form(
+            "coordinator",
+            "coordinator(GROUP)",
+            "the broker that coordinates the group; without (GROUP), the only group",
+            "coordinator(g)",
+        ),
         Form(
             "transaction-coordinator",
             "transaction-coordinator(ID)",
@@ -459,6 +488,8 @@ FORMS = Forms(
         "topic create": (),
         "topic alter": ("TOPIC",),
         "topic delete": ("TOPIC",),
+        "add INTEGER partitions": ("TOPIC",),
+        "add partitions INTEGER": ("TOPIC",),
         "produce": ("TOPIC",),
         "produce _": (),
         "consume": ("TOPIC", "TOPIC/N"),

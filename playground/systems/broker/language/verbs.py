@@ -10,15 +10,16 @@ from lark import Token
 from algorithms import kv
 from algorithms.broker import commands
 from algorithms.broker.topics import TopicConfig, TopicPartition
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from playground.io.amounts import whole_in, write_duration, write_size
 from playground.io.escaping import brief
-from playground.io.ranges import COUNT, NODES, SIZE, TIME_OR_NONE, Range, range_of
+from playground.io.ranges import CLIENTS, COUNT, NODES, SIZE, TIME_OR_NONE, Range, range_of
 from playground.session.language.quoting import quote, write_key, write_place
 from playground.session.language.requests import Request
-from playground.session.language.values import Ask, Group
+from playground.session.language.values import Ask, Group, Several
 from playground.session.language.words import GrammarError, Words, only_flags
 from playground.session.language.write import write_group
+from playground.systems.broker.language import consumers
 from playground.systems.broker.settings import PARTITIONS, RANGES
 
 CONFIG = {
@@ -67,6 +68,13 @@ class RemoveConsumer(Record, frozen=True):
     """Make a consumer leave. It is resolved to `StopConsuming`."""
 
 
+class AddPartitions(Record, frozen=True):
+    """Give a topic `count` more partitions; without a `topic`, the only one. It is resolved to `AlterTopic`."""
+
+    count: int
+    topic: str = ""
+
+
 class Verbs(Words):
     """Builds requests from parse trees. Each method has the name of a grammar rule."""
 
@@ -106,6 +114,9 @@ class Verbs(Words):
     def alter_topic(self, topic: str, flags: Flags) -> Record:
         only_flags(flags, "topic alter", ("partitions", *CONFIG))
         return commands.AlterTopic(topic, _config(flags), _count(flags, "partitions", PARTITIONS))
+
+    def add_partitions(self, count: Token, topic: str | None) -> Record:
+        return AddPartitions(self._count(count, PARTITIONS, "partitions"), topic or "")
 
     # ------------------------------------------------------------ producing and consuming
 
@@ -173,6 +184,12 @@ class Verbs(Words):
 
     def remove_consumer(self, client: Token | None) -> Record:
         return Ask(RemoveConsumer(), self._node(client)) if client else RemoveConsumer()
+
+    def add_consumers(self, count: Token) -> Record:
+        return Several(AddConsumer(), self._count(count, CLIENTS, "consumers"))
+
+    def remove_consumers(self, count: Token) -> Record:
+        return Several(RemoveConsumer(), self._count(count, CLIENTS, "consumers"))
 
     def group_commit(self, group: str) -> Record:
         return commands.CommitOffsets(group)
@@ -289,6 +306,11 @@ def _alter(command: commands.AlterTopic) -> str:
     return f"topic alter {write_key(command.topic)}{partitions}{_configured(command.config)}"
 
 
+def _add_partitions(request: AddPartitions) -> str:
+    topic = f" {write_key(request.topic)}" if request.topic else ""
+    return f"add {counted(request.count, 'partition')}{topic}"
+
+
 def _produce(command: commands.ProduceRecord) -> str:
     where = f" --partition {command.partition}" if command.partition is not None else ""
     how = f" --acks {command.acks}" if command.acks else ""
@@ -338,6 +360,7 @@ REQUESTS: dict[type[Record], Request] = {
     commands.CreateTopic: Request("topic create", _create),
     commands.DeleteTopic: Request("topic delete", lambda command: f"topic delete {write_key(command.topic)}"),
     commands.AlterTopic: Request("topic alter", _alter),
+    AddPartitions: Request("add partitions", _add_partitions),
     commands.ProduceRecord: Request("produce", _produce),
     commands.Consume: Request(
         "consume",
@@ -375,8 +398,18 @@ REQUESTS: dict[type[Record], Request] = {
         "replicas",
         lambda command, nodes: msgspec.structs.replace(command, replicas=nodes.in_order(command.replicas)),
     ),
-    AddConsumer: Request("add consumer", lambda command: "add consumer", picks_client=True),
-    RemoveConsumer: Request("remove consumer", lambda command: "remove consumer", picks_client=True),
+    AddConsumer: Request(
+        "add consumer",
+        lambda command: "add consumer",
+        picks_client=True,
+        check_count=lambda count, service, nodes: consumers.check_free(nodes.world, service, count),
+    ),
+    RemoveConsumer: Request(
+        "remove consumer",
+        lambda command: "remove consumer",
+        picks_client=True,
+        check_count=lambda count, service, nodes: consumers.check_running(nodes.world, service, count),
+    ),
     LeaveGroup: Request(
         "group remove",
         lambda command: f"group {write_key(command.group)} remove",

@@ -33,12 +33,26 @@ FORMS = Forms(
             grammar='"add" "node" [NAME] [WEIGHT_FLAG number] -> add_node',
         ),
         Form(
+            "add",
+            "[SERVICE:] add N nodes",
+            "add nodes with the next free names; in production, each waits for the one before",
+            "add 2 nodes",
+            grammar='"add" INTEGER ("node" | "nodes") -> add_nodes',
+        ),
+        Form(
             "remove",
             "[SERVICE:] remove node NODE [--force]",
             "make this node leave the ring; its process keeps running; "
             "--force does not wait until its keys are copied, and may lose writes",
             "remove node n2",
             grammar='"remove" "node" node [FORCE_FLAG] -> remove_node',
+        ),
+        Form(
+            "remove",
+            "[SERVICE:] remove N nodes",
+            "remove the last nodes, from the last one on; in production, each waits for the one before",
+            "remove 2 nodes",
+            grammar='"remove" INTEGER ("node" | "nodes") -> remove_nodes',
         ),
         Form(
             "weight",

@@ -7,11 +7,12 @@ from typing import TYPE_CHECKING
 from lark import Token
 
 from algorithms.machine import Record
-from playground.io.ranges import Range
+from playground.io.errors import BadInput
+from playground.io.ranges import NODES, Range
 from playground.session.language.quoting import quote, write_key, write_number
 from playground.session.language.requests import Request
 from playground.session.language.resolve import Resolution
-from playground.session.language.values import Choice, Group, Reach, Some, Who
+from playground.session.language.values import Choice, Group, Named, Reach, Several, Some, Who
 from playground.session.language.words import GrammarError, Words
 from playground.session.language.write import write_group, write_who
 from playground.systems.store.language.verbs import Flags, read_reach
@@ -92,6 +93,13 @@ class Verbs(Words):
     def remove_node(self, node: Who, force: Token | None = None) -> Record:
         return RemoveNode(node, force is not None)
 
+    def add_nodes(self, count: Token) -> Record:
+        return Several(AddNode(""), self._count(count, NODES, "nodes"))
+
+    def remove_nodes(self, count: Token) -> Record:
+        """Which nodes are the last ones is only known when the command is carried out."""
+        return Several(RemoveNode(Named("")), self._count(count, NODES, "nodes"))
+
     def set_weight(self, node: Who, weight: Token) -> Record:
         return SetWeight(node, _weight(weight))
 
@@ -131,6 +139,14 @@ def _add_node(request: AddNode, nodes: Resolution) -> AddNode:
     name = request.node or nodes.new_name()
     nodes.must_be_a_server(name)
     return AddNode(name, request.weight)
+
+
+def _check_room(count: int, _: object, nodes: Resolution) -> None:
+    present = len(nodes.servers)
+    if present + count > NODES.most:
+        raise BadInput(
+            f"there are {present} nodes, and a cluster has {NODES.most} at most, so {count} more are too many"
+        )
 
 
 def _write_add_node(request: AddNode) -> str:
@@ -175,6 +191,7 @@ REQUESTS = {
         _add_node,
         is_about_nodes=True,
         makes_node=True,
+        check_count=_check_room,
     ),
     RemoveNode: Request(
         "remove node",

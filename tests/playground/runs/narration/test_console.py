@@ -60,7 +60,12 @@ def recorded(situation):
         ("set x 1", "raft: put x 1 on app1", "Sent to Raft: app1 writes x = 1.", []),
         ("delete x", "ring: delete x on app1", "Raft takes no such request, so it went to the ring.", []),
         ("ring: remove n3", "ring: remove node n3 on app1", "only the ring; Raft, the broker", ["remove node n3"]),
-        ("add n6", "ring: add node n6 on app1", "No data of Raft, the broker, Paxos and the keeper moves", []),
+        (
+            "ring: add n6",
+            "ring: add node n6 on app1",
+            "No data of Raft, the broker, Paxos and the keeper",
+            ["add node"],
+        ),
         ("get /a", "keeper: get /a on app1", "went to the keeper, whose tile is not on the screen", []),
         ("keeper: get /a", "keeper: get /a on app1", "reads /a.\nThe tile of the keeper is not on the screen.", []),
         ("resume n1", "resume n1", "Nothing changed: n1 is running.", []),
@@ -127,7 +132,7 @@ def test_a_result_says_where_it_came_from():
         ("put x", "Something is missing. Write put KEY VALUE", ["put x 1"]),
         ("sleep 5", "let 5s pass", ["go +5s"]),
         ("speed 2", 'no command "speed"', ["help"]),
-        ("add partition", '"partition" does not fit', ["add node n6", "add consumer"]),
+        ("add partition", "by their number", ["add 3 partitions orders", "partition minority"]),
     ],
 )
 def test_a_wrong_line_gets_its_reason_and_a_line_with_the_same_intent(line, words, suggested):

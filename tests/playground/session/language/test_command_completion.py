@@ -101,7 +101,7 @@ def offered_in(session: Session, text: str, start: str = "command") -> list[str]
 
 
 def test_behind_add_node_comes_the_next_free_name(ring: Session) -> None:
-    assert offered_in(ring, "add ") == ["consumer", "node"]
+    assert offered_in(ring, "add ") == ["consumer", "node", "partitions"]
     assert offered_in(ring, "add node ") == ["n6", "on", "--weight 2"]
     ring.do("add node n6")
     assert offered_in(ring, "add node ")[0] == "n7"

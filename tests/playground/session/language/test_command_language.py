@@ -264,7 +264,7 @@ def test_every_verb_of_the_grammar_has_its_help() -> None:
     states |= {word for each in DESCRIPTIONS for word in re.findall("[a-z][a-z-]*", each.usage)} - helped
     selectors = {"random", "majority", "minority", "rest", "all", "any", "but", "zone"}
     second = {"alter", "cancel", "down", "begin", "commit", "abort", "session", "enter", "check", "records"}
-    second |= {"consumer", "offset"}
+    second |= {"consumer", "consumers", "nodes", "partitions", "offset"}
     assert keywords() - points - begins - states - selectors - second == helped
 
 

@@ -34,9 +34,9 @@ CODE = re.compile(r"\w\(|==|->|--|\||[{}]| let ")
         ("skew n2 -150ms", "Set the clock of n2 150 ms back."),
         ('ring: put x "a b" --w 3 on c1', 'c1 writes x = "a b" (W=3, in ring).'),
         ('put "{0}" "--x"', 'A client writes "{0}" = --x.'),
-        ("topic create t --partitions 1", "A client creates the topic t (1 partition)."),
+        ("topic create t --partitions 1", "Create the topic t (1 partition)."),
         ("group g add c4", "c4 reads the group's topics (in the group g)."),
-        ("raft: transfer follower(raft)", "A client asks the leader to hand over to a follower of raft (in raft)."),
+        ("raft: transfer follower(raft)", "Hand the leadership over to a follower of raft (in raft)."),
     ],
 )
 def test_a_command_becomes_a_sentence(command, words):

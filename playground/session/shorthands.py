@@ -1,0 +1,54 @@
+"""Replaces a setting such as `consumers=3` by the settings that it stands for.
+
+Each system names its own (`Machines.shorthands`). Specs and recordings have only the results.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from playground.io.errors import BadInput
+from playground.io.tables import Table
+from playground.session.plugin.catalogue import IMITATIONS
+from playground.session.plugin.registry import system_of
+from playground.session.real_names import key_of, outline
+from playground.session.recording import value_of
+from playground.session.spec import ServiceSpec, Spec
+
+
+def without_shorthands(spec: Spec, settings: Sequence[str], where: str) -> list[str]:
+    """The settings with all shorthands spelt out. Those come first, so that others overrule them. Raises BadInput."""
+    values = {key_of(setting): value_of(setting.partition("=")[2]) for setting in settings}
+    cluster = outline(spec, values)
+    spelt_out: list[str] = []
+    used: list[str] = []
+    for service in cluster.services:
+        keys = [key for key in values if _name_in(service, key) and key not in used]
+        if not keys:
+            continue
+        asked = {_name_in(service, key): values[key] for key in keys}
+        if "clients" in values:
+            asked["clients"] = values["clients"]
+        is_present = any(each.name == service.name for each in spec.services)
+        work = spec.work(service.name) if is_present else None
+        spelt_out += system_of(service.kind).machines.spelt_out(service, work, cluster.clients, Table(asked, where))
+        used += keys
+    return [*spelt_out, *(setting for setting in settings if key_of(setting) not in used)]
+
+
+def is_shorthand(spec: Spec, key: str) -> bool:
+    """Whether a service of the cluster takes this key as a shorthand."""
+    return any(_name_in(service, key) for service in spec.services)
+
+
+def refuse_foreign_shorthand(key: str, where: str) -> None:
+    """Raise BadInput if a key that no service has taken is the shorthand of a system that the cluster lacks."""
+    for kind in IMITATIONS:
+        if key in system_of(kind).machines.shorthands:
+            raise BadInput(f'{where}: "{key}" is a setting of the service "{kind}", which this cluster does not have')
+
+
+def _name_in(service: ServiceSpec, key: str) -> str:
+    """`consumers` for that key, with or without the service before it; empty if it is no shorthand of the service."""
+    name = key.removeprefix(f"{service.name}.")
+    return name if name in system_of(service.kind).machines.shorthands else ""
