@@ -14,7 +14,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Scene
 from tui.systems.broker.partitions import Partition
-from tui.systems.broker.readers import Group, Reader, clients_of
+from tui.systems.broker.readers import NOBODY, Group, Reader, clients_of
 
 OPEN = {"Ongoing": "open", "PrepareCommit": "commits", "PrepareAbort": "aborts"}
 """The states in which a transaction holds consumers back."""
@@ -26,9 +26,9 @@ NARROWEST = 30
 """A narrower picture has no room for the targets, and leaves its rows to the partitions."""
 
 
-def waiting_of(group: Group) -> list[tuple[Sequence[str], str]]:
-    """The consumers that stand in no partition's row, with the reason."""
-    idle = [each.name for each in group.readers if not each.partitions]
+def waiting_of(group: Group, lists_members: bool) -> list[tuple[Sequence[str], str]]:
+    """The consumers that stand in no partition's row, with the reason. A list of members says that by itself."""
+    idle = [each.name for each in group.readers if not each.partitions and not (lists_members and each.plan)]
     why = "joining: no partition yet" if group.is_rebalancing else "idle: no partition left"
     return [(names, words) for names, words in ((idle, why), (group.outsiders, "outside the group")) if names]
 
@@ -38,7 +38,8 @@ def draw_notes(
 ) -> int:
     """Fill the rows from the top, with the most important first. Returns the rows used."""
     flow = Flow(canvas)
-    for waiting, why in waiting_of(groups[0]) if groups else ():
+    group = groups[0] if groups else NOBODY
+    for waiting, why in waiting_of(group, lists_members=rows_of_members(scene, group, canvas.width) > 0):
         names = " ".join(f"{it} (down)" if it in state.world.nodes and not canvas.is_up(it) else it for it in waiting)
         words = why if len(names + why) < canvas.width else why.partition(":")[0]
         flow.line().say(f"{names} {words}", canvas.colors.gold)
@@ -56,7 +57,7 @@ def _details(
     for group in named[:1]:
         if scene.shows("statistics"):
             _group(flow.line(), group, is_starved=state.is_starved, has_gaps=state.has_stuck_shards)
-        draw_members(flow, group, min(rows_of_members(group, canvas.width), flow.rows_left))
+        draw_members(flow, group, min(rows_of_members(scene, group, canvas.width), flow.rows_left))
     transactions = _transactions(state)  # Their markers take offsets, so the log's length would not count records.
     acknowledged = sum(each.produced_records for each in clients_of(scene).values())
     nodes = (each for name, each in state.world.nodes.items() if name in state.servers.clients)
@@ -111,9 +112,9 @@ def _transactions(state: BrokerState) -> list[TransactionState]:
     return [each.now for part in parts if part is not None for each in part.transactions.values()]
 
 
-def rows_of_members(group: Group, width: int) -> int:
+def rows_of_members(scene: Scene, group: Group, width: int) -> int:
     """The rows that `draw_members` would like in so many columns."""
-    return min(MOST_ROWS, len(_plans(group))) if width >= NARROWEST else 0
+    return min(MOST_ROWS, len(_plans(group))) if width >= NARROWEST and not scene.is_calm else 0
 
 
 def _plans(group: Group) -> list[tuple[Reader, ConsumerMember]]:

@@ -75,6 +75,7 @@ class Row:
         self.reader = found.name if found else ""
         self._is_subscribed = found is not None or partition.key in group.positions
         self._lag = group.lags.get(partition.key, 0)
+        self._has_backlog = self._lag >= (SOME_LAG if self.reader else 1)
         self._news = list(self._find_news())
 
     @property
@@ -143,6 +144,8 @@ class Row:
             others = [first]
         else:
             _draw_over_followers(line, columns, end, first)
+        if not others and self._has_backlog and "lag" not in columns.figures:
+            self._draw_wire(canvas.part(columns.wire, 1, columns.wire_end - columns.wire, 1), has_figure=False)
         if others:
             fits_below_wire = len(others[0].wordings[0]) <= canvas.width - columns.wire
             _draw_news(canvas.part(columns.wire, 1, canvas.width, 1) if fits_below_wire else below, others[0])
@@ -204,7 +207,7 @@ class Row:
     def _draw_wire(self, wire: Canvas, has_figure: bool) -> None:
         """Unread records pile up on it. Otherwise the latest record travels along it."""
         colors = wire.colors
-        if self._lag >= SOME_LAG or (self._lag and not self.reader):
+        if self._has_backlog:
             wordings = () if has_figure else (f" {self._lag:,} unread", f" {_figure(self._lag)}")
             words = first_fit(wordings, wire.width - 1)
             pile = "▮" * min(self._lag, wire.width - len(words))

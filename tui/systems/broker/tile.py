@@ -159,7 +159,7 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
     if room.table:
         listed = partitions
         if not scene.shows("status"):
-            listed = [each._replace(trouble=(), is_down=False) for each in partitions]
+            listed = [each._replace(trouble=(), is_down=False, away=()) for each in partitions]
         chosen = shown.name if shown and room.logs else scene.chosen
         table = Table(scene, state, listed, groups[0] if groups else NOBODY)
         y = table.draw(canvas.part(0, 0, width, room.table), chosen)
@@ -189,8 +189,8 @@ def _share_out(
         return _Room(table=0, logs=logs)
     group = groups[0] if groups else NOBODY
     table = min(count, USUAL_PARTITIONS) + 1
-    notes = len(waiting_of(group))
-    members = 0 if scene.is_calm else rows_of_members(group, canvas.width)
+    members = rows_of_members(scene, group, canvas.width)
+    notes = len(waiting_of(group, lists_members=members > 0))
     if members:  # Each group gets a row too, as far as the table leaves room.
         notes += members
         notes += max(0, min(len(groups), height - table - notes))

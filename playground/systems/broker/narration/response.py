@@ -8,15 +8,20 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.machine import counted
 from playground.status.response import Response, Stage, done, response_of, stuck, working
 from playground.status.values import Health, Status
-from playground.status.words import listed
+from playground.status.words import listed, they
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.service import BrokerState
 
 
 def broker_response(state: BrokerState, status: Status) -> Response:
     """The worst fact comes first: writes that cannot succeed, then the controller, the consumers and the replicas."""
-    if not any(map(state.servers.runs, state.states)) or not state.partitions or state.diverged or state.zombies:
+    if not any(map(state.servers.runs, state.states)) or not state.partitions:
         return _headline(status)
+    if state.diverged:
+        return _headline(status, f"{they(state.diverged, 'has', 'have', 3)} metadata that the controller has lost")
+    if state.zombies:
+        fenced = they(_in_order(state, state.zombies.values()), "is", "are", 3)
+        return _headline(status, f"{fenced} fenced, but still leading")
     if state.causes[False]:
         return _writes_stopped(state, status)
     return (
@@ -29,9 +34,9 @@ def broker_response(state: BrokerState, status: Status) -> Response:
     )
 
 
-def _headline(status: Status) -> Response:
+def _headline(status: Status, *longer: str) -> Response:
     """For the rare states that no count of partitions describes."""
-    return Response(response_of(status).stage, (status.headline,))
+    return Response(response_of(status).stage, (*longer, status.headline))
 
 
 def _share(state: BrokerState, count: int, one: str, several: str) -> tuple[str, str]:

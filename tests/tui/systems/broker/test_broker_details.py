@@ -13,12 +13,10 @@ ORDERS = TopicPartition("orders", 0)
 
 
 def assign(log: BrokerLog, at: int, client: str, group: str, error: Error = Error.NONE) -> None:
-    log.seeks_assignment(
-        Turn(at, client, "broker", TimerFired("any"), ()), "n1", SyncGroupRequest("", 1, group, 1, "", "")
-    )
-    log.assigned(
-        Turn(at, "n1", "broker", TimerFired("any"), ()), client, SyncGroupResponse("", 1, error, partitions=(ORDERS,))
-    )
+    request = SyncGroupRequest("", 1, group, generation=1, member_id="", instance_id="")
+    log.seeks_assignment(Turn(at, client, "broker", TimerFired("any"), ()), "n1", request)
+    response = SyncGroupResponse("", 1, error, partitions=(ORDERS,))
+    log.assigned(Turn(at, "n1", "broker", TimerFired("any"), ()), client, response)
 
 
 def test_a_partition_changes_hands_only_when_another_member_of_its_group_gets_it() -> None:

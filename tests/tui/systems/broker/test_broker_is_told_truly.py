@@ -143,11 +143,11 @@ def test_a_record_of_an_open_transaction_is_not_called_safe(monkeypatch):
     assert all(each.tone != "good" for each in steps)
 
 
-def test_a_leader_that_is_to_leave_has_its_mark_beside_the_crown():
+def test_a_leader_that_is_to_leave_is_marked_so():
     with closing(Watched(spec_of("broker", ()))) as board:
         board.do("cut n4 -- n2", "reassign orders/3 n5 n1 n2", then=100 * MS)
         text = board.text("broker", (100, 24))
-        assert "♛-n4" in text
+        assert re.search(r"p3 +-n4", text)
         assert "- leaving" in text
 
 
@@ -155,7 +155,7 @@ def test_metadata_that_the_controller_has_lost_are_not_drawn_as_the_newest():
     with alone("broker") as board:
         board.do("kill n1 n2 n5", "disk n1 n2 n5 wipe", "restart n1 n2 n5", then=1_000 * MS)
         text = board.text("broker", (80, 16))
-        assert "n3 and n4 have metadata that the controller n2 has lost." in text
+        assert "n3 and n4 have metadata that the controller has lost" in text
         assert "no leader" not in text
 
 
@@ -183,7 +183,7 @@ def test_a_group_without_consumers_stays_in_the_tile_while_it_has_no_coordinator
         board.do("kill n2", then=50 * MS)
         text = board.text("broker", (40, 16))
         assert "group billing: no coordinator" in text
-        assert re.search(r"p0 .* - ", text), "A dash stands for the reader."
+        assert re.search(r"p0 .* none", text)
 
 
 def test_machines_that_are_added_at_once_get_different_partitions_and_each_move_is_announced():
@@ -239,7 +239,7 @@ def tile_after(*actions):
 def test_the_rows_add_up_to_the_lag_which_does_not_shrink_when_brokers_go_down():
     unread = "kill c1 c2", 1_500, "kill app1 app2", 300
     before, text = tiles_after(unread, ("kill n3 n4 n5", 300))
-    rows = [int(each) for each in re.findall(r" (\d+) -", text)]
+    rows = [int(each) for each in re.findall(r"(\d+) unread", text)]
     assert len(rows) == 6
     assert all(f"lag {sum(rows)}" in each for each in (before, text))
 
@@ -248,7 +248,7 @@ def test_the_rows_add_up_to_the_lag_which_does_not_shrink_when_brokers_go_down()
 def test_deleted_records_are_no_lag_whoever_is_down(victims):
     deleted = 1_000, "kill c1 c2", 1_500, "kill app1 app2", 300, "delete records orders/0 7", 600
     before, then = tiles_after(deleted, [f"kill {victims}"])
-    assert re.findall(r" (\d+) -", then) == re.findall(r" (\d+) -", before) != []
+    assert re.findall(r"(\d+) unread", then) == re.findall(r"(\d+) unread", before) != []
 
 
 def test_what_a_paused_broker_has_of_a_deleted_topic_is_no_lag_in_the_new_one():
@@ -259,7 +259,9 @@ def test_without_a_leader_no_record_is_said_to_be_readable_or_not():
     with closing(Watched(spec_of("broker", ()))) as board:
         board.do(then=1_000 * MS)
         board.do("kill n1", "disk n1 wipe", then=50 * MS)
-        assert "░ stored  ♛ leader" in board.text("broker", (120, 20))
+        text = text_of(board, "broker", (116, 17))
+        assert "░ stored" in text
+        assert not re.search("[■□]", text)
 
 
 def test_producers_that_start_before_their_topic_are_said_to_lack_it():
@@ -275,11 +277,11 @@ def test_a_group_keeps_its_members_while_it_has_no_coordinator():
     assert all(each in text for each in ("no coordinator", "c1 outside the group", "✕c2"))
 
 
-def test_a_consumer_that_joins_does_not_bend_the_wires_of_the_others():
+def test_a_consumer_that_joins_does_not_shift_the_rows_of_the_others():
     five = *["add consumer"] * 3, 500, "pause c1 c2 c3 c4 c5"
     before, text = (tile_after(*five, *more, 50) for more in ((), ("add consumer",)))
     assert "c6" in text
-    assert re.findall(r"[─-╰]+", text) == re.findall(r"[─-╰]+", before)
+    assert text.splitlines()[:13] == before.splitlines()[:13]
 
 
 @pytest.mark.parametrize(
@@ -341,11 +343,11 @@ def test_only_the_consumer_that_commits_is_labelled_so():
     assert [each.node for each in hunt.follower.followed().remarks if each.text == "committed"] == ["c1"]
 
 
-def test_consumers_without_partitions_do_not_stand_beside_the_wires_of_another():
+def test_consumers_without_partitions_are_named_below_the_rows():
     with closing(Watched(spec_of("broker", ()))) as board:
         board.do("kill c2", then=300 * MS)
         board.do("add consumer", then=300 * MS)
-        assert re.findall(r"joins? +(c\d)", board.text("broker", (40, 20))) == ["c1", "c3"]
+        assert "c1 c3 joining" in text_of(board, "broker", (36, 19))
 
 
 @pytest.mark.parametrize("deletion", ["topic delete orders", "delete records orders/3 3"])

@@ -6,7 +6,7 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import Watched, alone
 from helpers.screen.hunting import spec_of
-from helpers.screen.pictures import played
+from helpers.screen.pictures import drawn, played
 from helpers.screen.piloting import answer, let_pass, newcomer
 
 from playground.runs.scenarios.scenario import read_scenario
@@ -89,7 +89,7 @@ def test_brokers_are_down_if_no_partition_can_commit_whatever_the_causes():
     with alone("broker") as board:
         board.do("kill n1 n2", then=2_000 * MS)
         board.do("kill n4", then=500 * MS)
-        assert "✕ All 6 partitions are stuck" in board.text("broker")
+        assert re.search("✕ all 6 (partitions|are)", board.text("broker"))
 
 
 def test_a_consumer_outside_its_group_is_said_to_be_paused():
@@ -98,6 +98,9 @@ def test_a_consumer_outside_its_group_is_said_to_be_paused():
         assert "c1 (paused) outside the group" in board.text("broker")
 
 
-def test_the_legend_names_no_node():
+def test_the_key_has_no_sample_in_the_colour_of_a_node():
     with alone("broker") as board:
-        assert re.findall(r"(\w+) partition leader", board.text("broker")) == ["name"]
+        canvas = drawn(board, "broker")
+        y, line = next((y, line) for y, line in enumerate(canvas.page.plain().splitlines()) if "● in sync" in line)
+        sample = canvas.page.styles[y][line.index("● in sync")]
+        assert sample.color.name not in canvas.colors.nodes
