@@ -1,4 +1,4 @@
-"""The dashboard: a strip of the machines, a tile for each service, and what happened.
+"""The dashboard: a strip of the machines, a tile for each service, the table of costs, and what happened.
 
 Start with `picture`, which is all that a part is drawn from, then read `board`, which takes that picture and calls the
 painters. `regions` divides the screen, and most other modules draw one part on a canvas.

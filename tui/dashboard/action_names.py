@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 
 from nodes.faults import Cut, LinkFault, Partition
+from playground.runs.narration.story.actions import action_lines
 from playground.session.events.faults import link_words
 from playground.status.values import Line, LineKind
 from playground.status.words import listed
@@ -12,6 +13,10 @@ from playground.status.words import listed
 
 def names_of_actions(lines: Sequence[Line], servers: Collection[str]) -> tuple[str, ...]:
     """Word the story's lines on actions that came together, from long to short."""
+    if all(line.faults and not line.actor for line in lines):
+        # Keys that were pressed while time stood have a line each, and may fit into one.
+        faults = [fault for line in lines for fault in line.faults]
+        lines = action_lines(lines[0].at, faults, list(servers))
     wordings = [list(_wordings(line, servers)) for line in lines]
     if len(wordings) == 1:
         return tuple(wordings[0])

@@ -23,7 +23,7 @@ def draw_followed(canvas: Canvas, picture: Picture, followed: Followed) -> None:
     width = max(1, inner.width - indent)
     rows: list[tuple[Step, int, str]] = []
     for step in followed.steps:
-        words = f"{step.text} {_cost(picture, followed.service)}" if step.is_outcome else step.text
+        words = f"{step.text} {_cost(picture, followed)}" if step.is_outcome else step.text
         rows += [(step, place, text) for place, text in enumerate(wrap(words, width))]
     newest = next(place for place, row in enumerate(rows) if row[0] is followed.steps[-1])
     spare = 1 if followed.ahead and len(rows) - newest < inner.height - 2 else 0
@@ -40,13 +40,12 @@ def draw_followed(canvas: Canvas, picture: Picture, followed: Followed) -> None:
         draw_hint(canvas, canvas.height - 1, counted(earlier, "earlier step"))
 
 
-def _cost(picture: Picture, service: str) -> str:
-    """The table's cell for the latest action, as a sentence. A reaction ends with it."""
-    rows = picture.costs()
-    if not rows or service not in rows[-1].cells:
-        return ""
-    facts = "; ".join(fact.wordings[0] for fact in rows[-1].cells[service])
-    return f"The cost: {facts}."
+def _cost(picture: Picture, followed: Followed) -> str:
+    """The table's cells for the followed action and any that came during the walk, as a sentence."""
+    rows = [row for row in picture.costs() if row.time.stop > followed.steps[0].at]
+    facts = [fact for row in rows for fact in row.cells.get(followed.service, ())]
+    news = [fact for fact in facts if fact.weight] or facts[:1]
+    return f"The cost: {'; '.join(fact.wordings[0] for fact in news)}." if news else ""
 
 
 def _row(row: Canvas, step: Step, text: str, indent: int, is_first: bool, is_newest: bool) -> None:

@@ -115,6 +115,10 @@ def _instants_of_actions(picture: Picture) -> list[int]:
 
 def _mark_action(strip: Canvas, x: int) -> None:
     """Put the mark into the cell before the action, so that it does not hide a short outage that follows."""
-    strip.sign(
-        max(0, x - 1), 0, ACTION, strip.colors.bright, "in the strip of requests: an action of the table follows"
-    )
+    cell = strip.part(max(0, x - 1), 0, 1, 1)
+    if not cell.width:
+        return
+    covered = cell.page.styles[cell.top][cell.left].color
+    if covered is not None:  # The mark keeps the colour of what it covers.
+        cell.ground = cell.look.tint(cell.ground, covered.name, DOWN_GROUND)
+    cell.sign(0, 0, ACTION, cell.colors.bright, "in the strip of requests: an action of the table follows")

@@ -76,7 +76,7 @@ def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]
     if not reaction.is_touched:
         return [Fact(Weight.NOTHING, ("not affected",), size=-1)]
 
-    harms = sorted(_harms(reaction, shard_noun), key=lambda fact: -fact.weight)
+    harms = sorted(_harms(reaction, shard_noun, present.now), key=lambda fact: -fact.weight)
     changes = list(_changes(reaction))
     if harms:
         return [*harms, *changes]
@@ -111,7 +111,7 @@ def _harmless(reaction: Reaction, present: Present) -> Fact:
 # ---------------------------------------------------------------- harm
 
 
-def _harms(reaction: Reaction, shard_noun: str) -> Iterator[Fact]:
+def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
     figures = reaction.figures
     if lost := len(reaction.lost):
         yield Fact(Weight.LOSS, (f"{counted(lost, 'write')} lost",), lost)
@@ -119,7 +119,8 @@ def _harms(reaction: Reaction, shard_noun: str) -> Iterator[Fact]:
     begun = [period for period in figures.periods if not period.is_earlier]
     yield from _outages([period for period in begun if not period.client], shard_noun)
     for stoppage in reaction.stoppages:
-        yield Fact(Weight.OUTAGE, (f"no {stoppage.work} for {lasting(stoppage.length)}",), stoppage.length, True)
+        words = f"no {stoppage.work} for {lasting(stoppage.length)}"
+        yield Fact(Weight.OUTAGE, (words,), stoppage.length, is_open=stoppage.until >= now)
 
     if stale := figures.stale_reads:
         yield Fact(Weight.ERRORS, (counted(stale, "stale read"),), stale)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from contextlib import closing
 from dataclasses import replace
-from itertools import pairwise
 
 from helpers.screen.boards import LOOK, Watched
 from playground.runs.scenarios.scenario import load
@@ -51,28 +50,11 @@ def health_of(text):
     return re.findall(r"^. ?([✓!✕…]) \S", text, re.MULTILINE)[-1]
 
 
-def _apart(text):
-    """The rows inside a tile without its table of figures, and the two rows of that table."""
-    rows = [row[1:-1] for row in text.splitlines()[1:-1]]
-    found = re.search(r"down +failed +stale +lost|moved +(fullest node|each consumer)", rows[-2])
-    if found is None:
-        return rows, []
-    x = found.start()
-    return [*rows[:-2], *(row[:x] for row in rows[-2:])], [row[x:] for row in rows[-2:]]
-
-
 def outcome_of(text):
-    """A tile's outcome as one line, from its sign on, and without its table."""
-    rows = [row.strip() for row in _apart(text)[0]]
+    """A tile's line, from its sign on."""
+    rows = [row[1:-1].strip() for row in text.splitlines()[1:-1]]
     first = max(y for y, row in enumerate(rows) if row.startswith(f"{health_of(text)} "))
     return " ".join(" ".join(rows[first:]).split())
-
-
-def figures_of(text):
-    """The cells of a tile's table, by their labels."""
-    labels, cells = _apart(text)[1]
-    starts = [labels.index(label) for label in labels.split()]
-    return {labels[x:end].strip(): cells[x:end].strip() for x, end in pairwise((*starts, None))}
 
 
 def microseconds(cell):

@@ -1,4 +1,4 @@
-"""Under random play, the figures that a tile shows are those that one can count in the clients' history."""
+"""Under random play, the figures in the table of costs are those that one can count in the clients' history."""
 
 import re
 from contextlib import closing
@@ -7,23 +7,25 @@ from itertools import pairwise
 import pytest
 from helpers.play import MS, random_play
 from helpers.screen.boards import Watched
+from helpers.screen.costs import count_in, table_of
 from helpers.screen.hunting import spec_of
-from helpers.screen.pictures import figures_of, microseconds, outcome_of
+from helpers.screen.pictures import microseconds
 from helpers.screen.truth import Truth
 from helpers.tiers import cases
 
 from nodes.faults import Kill, Pause, PowerLoss, Restart
 from nodes.observation import Injected
 from playground.checks.stale_reads import stale_reads
-from playground.figures.meter import ServiceMeter
 from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.commands.standing_faults import StandingFaults
+from playground.runs.reports import cost_cells
 from playground.session.default_cluster import showcase
 from playground.status.patience import PATIENCE
+from tui.dashboard.cost_rows import MOST_ROWS
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import fresh
 
-LARGE, SMALL = (66, 30), (26, 16)
+LARGE = (66, 30)
 ROUNDING = 50 * MS
 SETTLING = 3_000 * MS
 
@@ -38,7 +40,7 @@ class Audit:
         self._reports = {}
         """By instant: the report's figures before its commands."""
         self._lost = {}
-        """By service and episode: the lost writes that the tile has shown last."""
+        """By service: the lost writes that the table has shown last."""
         with closing(Watched(run=fresh(recording.spec, recording.seed, AUTOMATIC, paused=True))) as self._board:
             self._truth = Truth(self._board.run.session)
             for command in recording.interventions:
@@ -66,39 +68,38 @@ class Audit:
         episode = run.monitor.episode
         for fault in StandingFaults.of(run.session):
             self._claim("the episode has each fault", episode.until is None and episode.since <= fault.at, fault)
-        if episode.since is not None:
-            header = self._board.text("header", (120, 1))
-            self._claim("since when", f" {episode.since / 1e6:.1f} s" in header, header)
-            for service in self._board.view.tiles:
-                self._check_tile(service, episode.since, episode.until or now)
+        table = table_of(self._board)
+        for service in self._board.view.tiles:
+            self._check_column(service, table)
 
     def _claim(self, name, is_true, *details):
         if not is_true:
             self.wrong.append((name, self._board.run.now, *details))
 
-    def _check_tile(self, service, since, until):
+    def _check_column(self, service, table):
+        now = self._board.run.now
         tile = self._board.text(service, LARGE)
         self._truth.check_absences(tile)
         getattr(self._truth, f"check_{service}")(tile)
-        shown = figures_of(tile)
+
         history = self._checked.histories[service]
-        requests = [self._as_lived(each, until) for each in history if each.f not in ("poll", "commit")]
-        ended = [outcome for _, end, outcome in requests if since < end or (end, outcome) == (since, "given up")]
-        failed = ended.count("fail") + ended.count("info")
-        total = len(ended) - ended.count("young")
-        if "moved" in shown:  # By showing a move in their place, a tile says that these figures are 0.
-            shown = {"down": "0", "failed": f"0 of {total:,}", "stale": "0", "lost": "0"}
-        self._claim("failed", shown["failed"] == f"{failed:,} of {total:,}", service, shown, failed, total)
-        waiting = sum(map(int, re.findall(r"(\d+) (?:requests? )?(?:still wait|waiting)", outcome_of(tile))))
-        self._claim("waiting", waiting == ended.count("open"), service, waiting, ended.count("open"))
-        self._check_down(service, tile, shown, requests, since, until)
-        self._check_harm(service, shown, since)
-        small = outcome_of(self._board.text(service, SMALL))
-        for label, cell in (*shown.items(), ("wait", f"{waiting}")):
-            value = cell.split()[0]
-            phrase = rf"down (for )?{value} m?s" if label == "down" else rf"\b{value}( of \S+)?( \w+){{0,2}} {label}"
-            is_shown = bool(re.search(phrase, small))
-            self._claim("a small tile has what is not zero", is_shown == (value not in ("0", "-")), label, small)
+        requests = [self._as_lived(each, now) for each in history if each.f not in ("poll", "commit")]
+        failed = sum(outcome in ("fail", "info") for _, _, outcome in requests)
+        totals = table.totals[service]
+        self._claim("failed", totals["failed"] == failed, service, totals, failed)
+
+        # A history has no vector clocks, so it shows only some of a ring's stale reads. The checkers know all.
+        evident = len(list(stale_reads(history)))
+        stale = self._reports[now][service].stale_reads or 0
+        self._claim("stale", evident <= totals.get("stale", 0) == stale, service, totals, evident, stale)
+        self._lost[service] = totals.get("lost", 0)
+
+        cells = "; ".join(row[service] for row in table.rows)
+        has_all_actions = len(table.rows) < MOST_ROWS
+        if has_all_actions:
+            self._claim("failed in cells", count_in(cells, "requests? failed") == failed, service, cells, failed)
+            self._claim("stale in cells", count_in(cells, "stale read") == stale, service, cells, stale)
+            self._check_down(service, cells, requests)
 
     def _as_lived(self, operation, until):
         """Its beginning, its end and its outcome. A client that is killed or paused gives its requests up."""
@@ -111,54 +112,25 @@ class Audit:
         outcome = "given up" if stops else "open"
         return operation.invoked_at, end, outcome if end - operation.invoked_at >= PATIENCE else "young"
 
-    def _check_down(self, service, tile, shown, requests, since, until):
-        """A history does not name the shards of failed requests, so it only bounds the time. The report has it."""
-        down = microseconds(shown["down"])
-        told = self._checked.experiences(service)[service].summary(since, self._board.run.now + 1)
-        reported = told.longest_outage or 0
-        is_rounded_down = told.outage is not None and told.outage.is_open and reported >= 2 * ROUNDING
-        middle = down + ROUNDING if is_rounded_down and not shown["down"].endswith("ms") else down
-        self._claim("down as reported", abs(middle - reported) <= ROUNDING, service, down, reported)
-        words = outcome_of(tile)
-        if found := re.search(r"outages \(([\d.]+ m?s) in all", words):
-            self._claim(
-                "total as reported", abs(microseconds(found[1]) - told.total_outage) <= ROUNDING, service, words
-            )
-        is_partial = told.peak is not None and bool(told.peak.shards or told.peak.only)
-        says_partial = bool(re.search(r"\boutage\b|partly down", words))
-        self._claim("partial as reported", is_partial == says_partial, service, words)
-        successes = sorted(end for _, end, outcome in requests if outcome in ("ok", "refused") and end > since)
-        silent = []
-        for begin, end in pairwise((since, *successes, until)):
+    def _check_down(self, service, cells, requests):
+        """A history does not name the shards of failed requests, so it only bounds the time."""
+        times = re.findall(r"(?:down,?|outages,) ([\d.]+ m?s)", cells)
+        down = sum(map(microseconds, times))
+        successes = sorted(end for _, end, outcome in requests if outcome in ("ok", "refused"))
+        for begin, end in pairwise((*successes, self._board.run.now)):
             asked = [began for began, _, _ in requests if begin <= began < end]
-            if asked and end - begin >= PATIENCE:
-                silent.append((end - begin, max(asked) - min(asked), len(asked)))
-        busy = [asking for _, asking, count in silent if asking >= 1_000 * MS and count >= asking / (100 * MS)]
-        self._claim("down while all ask in vain", middle >= max(busy, default=0) - ROUNDING, service, down, busy)
-        outages = self._board.run.monitor.services[service].measurement.history(self._board.run.now).outages
-        wholly = sum(max(0, min(until, end) - max(since, begin)) for begin, end in outages)
-        unserved = sum(length for length, _, _ in silent)
-        self._claim("wholly down only without a success", wholly <= unserved + 2 * PATIENCE, service, wholly, unserved)
-
-    def _check_harm(self, service, shown, since):
-        """A history has no vector clocks, so it shows only some of a ring's stale reads. The checkers know all."""
-        before = self._reports[max(at for at in self._reports if at <= since)][service]
-        after = self._reports[self._board.run.now][service]
-        counts = {label: int(shown[label].split()[0].replace("-", "0")) for label in ("stale", "lost")}
-        evident = sum(each.ended_at > since for each in stale_reads(self._checked.histories[service]))
-        stale = (after.stale_reads or 0) - (before.stale_reads or 0)
-        self._claim("stale", evident <= counts["stale"] == stale, service, shown, evident, stale)
-        self._lost[service, since] = counts["lost"]
+            asking = max(asked, default=0) - min(asked, default=0)
+            if asking >= 1_000 * MS and len(asked) >= asking / (100 * MS):
+                self._claim("down while all ask in vain", down >= asking - 2 * ROUNDING, service, cells, asking)
 
     def _check_losses(self):
         """The checkers can tell a lost write from one that is on its way only after the faults have ended."""
         for service, figures in self._reports[self._board.run.now].items():
-            shown = sum(count for (name, _), count in self._lost.items() if name == service)
-            self._claim("lost", shown == (figures.lost_writes or 0), service, shown, figures.lost_writes)
+            self._claim("lost", self._lost[service] == (figures.lost_writes or 0), service, self._lost[service])
 
 
 @pytest.mark.parametrize(("seed", "moves"), cases(slow=[(2, 6)], long=[(seed, 8) for seed in range(3, 15)]))
-def test_each_tile_has_the_figures_of_its_history(seed, moves):
+def test_each_column_has_the_figures_of_its_history(seed, moves):
     assert Audit(random_play(showcase(), seed, moves)).wrong == []
 
 
@@ -168,13 +140,15 @@ def is_noticed(service, claim):
 
 
 @pytest.mark.slow
-def test_figures_that_include_the_time_before_the_episode_are_noticed(monkeypatch):
-    mark = ServiceMeter.mark
-    monkeypatch.setattr(ServiceMeter, "mark", lambda meter, now: mark(meter, now)._replace(ends=type(meter.ends)()))
-    assert is_noticed("raft", "failed")
+def test_failures_that_an_outage_hides_are_noticed(monkeypatch):
+    harms = cost_cells._harms
+    monkeypatch.setattr(
+        cost_cells, "_harms", lambda reaction, *rest: harms(reaction._replace(failed_in_outages=[]), *rest)
+    )
+    assert is_noticed("raft", "failed in cells")
 
 
 @pytest.mark.slow
-def test_a_partial_outage_that_is_shown_as_a_full_one_is_noticed(monkeypatch):
-    monkeypatch.setattr("playground.figures.words.cost._partial_extent", lambda figures: None)
-    assert is_noticed("broker", "partial as reported")
+def test_an_outage_that_is_left_out_is_noticed(monkeypatch):
+    monkeypatch.setattr(cost_cells, "_outages", lambda periods, noun: ())
+    assert is_noticed("raft", "down while all ask in vain")

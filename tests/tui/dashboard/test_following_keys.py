@@ -143,7 +143,10 @@ async def test_a_typed_walk_gets_the_keys_and_ends_on_the_words_of_the_tile_with
         assert not app.main.run.paused, "Between two steps, the key skips the wait."
         await walk(app, pilot, "The fault goes on")
         outcome = app.main.run.monitor.services["raft"].outcome()
-        assert newest(app).text.startswith(f"{outcome.response.wordings[0]} The cost since ")
+        assert newest(app).text.startswith(f"{outcome.wordings[0]}. ")
+        cell = "; ".join(fact.wordings[0] for fact in app.main.view.still().costs()[-1].cells["raft"])
+        assert cell.startswith("was down ")
+        assert f"The cost: {cell}." in " ".join(shown(app).replace("│", " ").split())
         assert "next" not in shown(app).lower()
         assert "is still down" in " ".join(shown(app).replace("│", " ").split())
 

@@ -34,11 +34,11 @@ def test_no_part_moves_and_the_tile_keeps_its_width_and_its_figures(size, zoom):
         placed = {view.telling: regions(*size, view)}
         for at in (END - 1, END):
             board.run.run_to(at)
-            assert re.search("down +failed +stale +lost", board.whole(size))
+            assert re.search(r"0 failed, (0 stale, )?0 lost", board.whole(size))
             placed[view.telling] = regions(*size, view)
     assert placed[layout.OPENING] == placed[""] == placed[layout.RESULT]
     tile = placed[""][layout.tile_id(0)]
-    assert (tile.width, tile.bottom) == (size[0], placed[""][layout.ABOUT].y)
+    assert (tile.width, tile.bottom) == (size[0], placed[""][layout.COSTS].y)
 
 
 def on_screen():

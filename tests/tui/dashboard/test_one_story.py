@@ -10,7 +10,6 @@ from helpers.tiers import cases
 from algorithms.units import SECOND
 from playground.debug.stored.saving import Notes, stored_run_of
 from playground.debug.travel.keyframes import Keyframes
-from playground.figures.words.cost import main_figures
 from playground.runs.narration.story import service_monitor
 from playground.runs.playing.run import played
 from playground.runs.reports.figure_table import run_rows
@@ -51,17 +50,16 @@ def assert_same_overview(run, overview):
 
 
 def assert_same_on_tiles(run, overview):
-    """The last step of a walk is worded from the tile's cost."""
     for name, experience in overview.experiences.items():
         watched = run.monitor.services[name]
         assert watched.measurement.history(run.now) == experience.history
-        cost = watched.outcome().cost
-        told = experience.summary(cost.since, (run.monitor.episode.until or run.now) + 1)
-        assert counted(cost.figures) == counted(told)
-        amount, unit = main_figures(cost)[0].cells[0].split()
-        down = float(amount) / {"s": 1, "ms": 1_000}[unit]
-        assert down == pytest.approx(told.longest_outage / 1e6, abs=0.1)
-        assert (cost.figures.stale_reads or 0) == (told.stale_reads or 0)
+        figures = overview.figures[name]
+        assert watched.totals().failed == figures.failed
+        assert (watched.totals().stale or 0) == (figures.stale_reads or 0)
+        periods = [period for period in figures.periods if period.lasts and not period.client]
+        assert bool(watched.shards_down()) == bool(periods)
+        if periods and all(period.shards for period in periods):
+            assert watched.shards_down() == {shard for period in periods for shard in period.shards}
 
 
 def assert_same_in_what_if(run, overview):
@@ -136,5 +134,5 @@ def test_the_overview_goes_on_from_a_keyframe_and_gives_no_count_of_requests_tha
 def test_a_tile_of_two_runs_side_by_side_has_its_stale_reads():
     running = played(scenario_of('set services=["ring"]\nwait 1s\npartition n1 n2 app2 | *\nwait 3s'))
     recording = running.recording_before_settling
-    tile = Side("main", recording, Keyframes()).glimpse(recording.until, "ring").picture.outcome("ring")
-    assert tile.cost.figures.stale_reads == len(running.experiences()["ring"].stale_at) > 0
+    totals = Side("main", recording, Keyframes()).glimpse(recording.until, "ring").picture.totals("ring")
+    assert totals.stale == len(running.experiences()["ring"].stale_at) > 0

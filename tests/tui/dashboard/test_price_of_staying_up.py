@@ -6,6 +6,7 @@ from contextlib import closing
 
 import pytest
 from helpers.screen.boards import Watched, alone
+from helpers.screen.costs import latest_cell, table_of
 from helpers.screen.hunting import spec_of
 from helpers.screen.started import at_work
 from helpers.tiers import cases
@@ -93,13 +94,14 @@ def test_a_saved_run_is_not_failed_by_the_stale_reads_that_its_clients_accept(se
 
 
 @pytest.mark.slow
-def test_the_ring_claims_to_have_stayed_up_only_if_it_has():
+def test_stale_reads_stay_under_the_partition_that_caused_them():
     with alone("ring") as board:
         board.do(SPLIT, then=2 * SECOND)
-        assert "! It stayed up, but gave old values." in board.text("ring")
+        assert re.match(r"\d+ stale reads?", latest_cell(board, "ring"))
         board.do("kill n1 n2 n3 n4 n5", then=2 * SECOND)
         board.do("calm", then=3 * SECOND)
-        assert "! It gave old values." in board.text("ring")
+        split, kill, _ = (row["ring"] for row in table_of(board).rows)
+        assert ("stale" in split, "stale" in kill, "down" in kill) == (True, False, True)
 
 
 @pytest.mark.slow

@@ -7,11 +7,11 @@ from helpers.releases import playground
 from helpers.tiers import cases
 from helpers.walks import Walk, monitored, started
 
-from playground.figures.words.cost import cost_sentence
 from playground.runs.narration.following.ending import SHORTEST_WHILE_HINDERED
 from playground.runs.narration.following.follower import Follower
 from playground.session.language.values import Named, OnNodes
 from playground.session.plugin.following import Trail
+from playground.status.words import as_sentence
 
 
 def ended(kind, *commands, seed=1):
@@ -49,38 +49,32 @@ def test_the_last_step_and_no_other_is_the_outcome_of_the_tile_and_names_what_is
     *earlier, last = walk.follower.steps
     assert last.is_outcome
     assert not any(each.is_outcome for each in earlier)
-    assert last.text.startswith(outcome.wordings[0])
-    assert outcome.response.wordings[0] in last.text
-    assert any(cost_sentence(outcome.cost, goes_on) in last.text for goes_on in (False, True))
+    assert last.text.startswith(as_sentence(outcome.wordings[0]))
     assert last.text.endswith(f"{FAULTS[fault]}.")
 
 
 def test_a_fail_over_ends_only_once_the_clients_are_served_again():
-    walk, _ = ended("raft", "kill leader")
-    assert re.search(
-        r"The cost since \S+ s: down for \d+ ms, \d+ slow requests\. The checks have found no lost write\.",
-        walk.texts[-1],
-    )
+    walk, watched = ended("raft", "kill leader")
+    assert watched.meter.figures(walk.follower.steps[-1].at).longest_outage
+    assert not watched.outcome().is_unserved
+    assert re.match(r"n\d leads term 2.*\. The checks have found no lost write\.", walk.texts[-1])
 
 
-def last_step_of(script, folder):
+def report_of(script, folder):
     (folder / "walk.chaos").write_text(script, encoding="utf-8")
-    report = " ".join(playground("run", folder / "walk.chaos").out.split())
-    return report.rpartition("The cost ")[2]
+    return " ".join(playground("run", folder / "walk.chaos").out.split())
 
 
-def test_a_walk_through_a_fault_and_its_repair_ends_with_the_cost_of_both(tmp_path):
-    step = last_step_of('set services=["raft"]\nwait 1s\nfollow kill leader for 2s\nwait 2s', tmp_path)
-    assert re.match(r"since \S+ s: down for \d+ ms.* No fault is in force\.", step)
+def test_a_walk_goes_on_through_the_repair_and_the_report_has_the_cost(tmp_path):
+    report = report_of('set services=["raft"]\nwait 1s\nfollow kill leader for 2s\nwait 2s', tmp_path)
+    assert re.search(r"n\d leads term 2\. The checks have found no lost write\. No fault is in force\.", report)
+    assert re.search(r"[Dd]own for \d+ ms", report)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("wait", "words"), [(4, r", so far: .* \d+ requests still wait"), (12, r": .* requests failed")]
-)
-def test_a_walk_counts_the_requests_that_hang_after_a_new_leader_serves(tmp_path, wait, words):
-    step = last_step_of(f'use production\nset services=["raft"]\nwait 1s\nfollow kill leader\nwait {wait}s', tmp_path)
-    assert re.match(rf"since \S+ s{words}\. The checks", step)
+def test_a_walk_does_not_end_well_while_requests_hang_after_a_new_leader_serves(tmp_path):
+    report = report_of('use production\nset services=["raft"]\nwait 1s\nfollow kill leader\nwait 4s', tmp_path)
+    assert re.search(r"leads term \d.*, but .* not served\. The checks", report)
 
 
 @pytest.mark.slow
