@@ -16,7 +16,7 @@ from heapq import nlargest
 from typing import NamedTuple
 
 from algorithms.placement.fixed_buckets import TOP
-from algorithms.placement.hashing import blake2b_64
+from algorithms.placement.hashing import hash_named
 from algorithms.placement.members import Member
 
 DONORS = 5
@@ -29,11 +29,14 @@ SCATTER = 2**32
 """Tokens are shifted by less than this, so that two nodes that split the same range get different ones."""
 
 
-def allocate(newcomer: Member, count: int, others: Sequence[Member], replicas: int) -> tuple[int, ...]:
+def allocate(
+    newcomer: Member, count: int, others: Sequence[Member], replicas: int, hash: str = "blake2b"
+) -> tuple[int, ...]:
     """Return `count` tokens for the newcomer, beginning with those that it has. The `others` have all theirs.
 
     Zones count as Cassandra's racks do (`TokenAllocation.createStrategy`). With as many zones as replicas, each zone
     holds every key once, so its nodes share only with each other. With more zones, no zone holds a key twice.
+    What is left to chance comes from the `hash` of the newcomer's name.
     """
     members = [*others, newcomer]
     zones = {member.zone for member in members}
@@ -47,8 +50,8 @@ def allocate(newcomer: Member, count: int, others: Sequence[Member], replicas: i
 
     ring = _GrowingRing(members, groups, replicas, newcomer.name, count)
     tokens = list(newcomer.tokens[:count])
-    while len(tokens) < count:
-        tokens.append(ring.add_token(count - len(tokens)))
+    for noise in hash_named(hash).tokens(newcomer.name, count)[len(tokens) :]:
+        tokens.append(ring.add_token(count - len(tokens), noise))
     return tuple(tokens)
 
 
@@ -88,15 +91,14 @@ class _GrowingRing:
             for at in self._replica_tokens(number):
                 self._excess[self._owner(at)] += self._size(number)
 
-    def add_token(self, missing: int) -> int:
-        """Add the first of the `missing` tokens of the newcomer, and return it."""
-        noise = blake2b_64(f"{self._newcomer} {missing}")
+    def add_token(self, missing: int, noise: int) -> int:
+        """Add the first of the `missing` tokens of the newcomer, and return it. `noise` is a random position."""
         split = self._best_split(missing) if self._has_choice else self._split_of_largest(noise)
         for name, size in split.taken.items():
             self._excess[name] -= size
             self._excess[self._newcomer] += size
 
-        token = (split.position + noise % SCATTER) % TOP
+        token = (split.position + noise // SCATTER) % TOP
         at = bisect_left(self._bounds, token)
         self._bounds.insert(at, token)
         self._owners.insert(at, self._newcomer)

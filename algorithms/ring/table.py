@@ -83,7 +83,7 @@ def with_member(others: tuple[Member, ...], member: Member, settings: RingSettin
     if allocates_tokens(settings) and member.name not in dict(initial_tokens(settings.initial_tokens)):
         ring = placement((*others, member), settings)
         placed = [replace(other, tokens=ring.positions_of(other)) for other in others]
-        tokens = allocate(member, ring.tokens_of(member), placed, settings.allocate_tokens_for)
+        tokens = allocate(member, ring.tokens_of(member), placed, settings.allocate_tokens_for, settings.hash)
         member = replace(member, tokens=tokens)
     return tuple(sorted((*others, member), key=lambda each: each.name))
 
