@@ -257,11 +257,12 @@ def _draw_in_textures(canvas: Canvas, cell: Cell, areas: Sequence[tuple[int, Arc
 def draw_clockwise(labels: Labels, oval: Oval, text: str = "→") -> None:
     """Put an arrow below the top of the ring."""
     canvas = labels.canvas
-    for distance, shift in product((1.0, 2.0, 3.0), (0, 1, 2)):
+    for distance, shift in product((1.0, 2.0, 3.0, 5.0), (0, 1, 2, 3)):
         x, y = map(int, oval.inside(0.0, distance))
-        columns = range(x + shift, x + shift + len(text))
+        left = x + shift - (len(text) // 2 if len(text) > 3 else 0)  # A short text begins at the top.
+        columns = range(left, left + len(text))
         if all(labels.is_blank(column, y) for column in columns):
             labels.taken.update((column, y) for column in columns)
-            canvas.text(x + shift, y, text, canvas.colors.text)
+            canvas.text(left, y, text, canvas.colors.text)
             canvas.explain("→", canvas.colors.text, "clockwise: a key belongs to the next token in this direction")
             return

@@ -40,6 +40,11 @@ class Bars(NamedTuple):
         return self.name_width + SHORTEST_BAR + 1 + self.digits
 
     @property
+    def width_with_arrows(self) -> int:
+        """For rows that also have the number before a rebalance."""
+        return self.least_width + self.digits + len("→")
+
+    @property
     def name_width(self) -> int:
         return max(len(holding.node) for holding in self.holdings) + 1
 

@@ -24,16 +24,19 @@ from tui.systems.ring.bars import color_of
 from tui.systems.ring.key_walk import draw_walk
 from tui.systems.ring.move import LANDING, Move, cut_off_in
 from tui.systems.ring.spread import Spread, circle_of
-from tui.systems.ring.token_names import Token, are_crowded, draw_tokens
+from tui.systems.ring.token_names import Token, are_crowded, draw_notches, draw_tokens
 from tui.systems.ring.values import KeyFace, marks_for
 from tui.tiles.band import FAINT, HATCHED, SOLID, Arc, Oval, cells_of, draw_band, draw_clockwise, striped
 from tui.tiles.labels import LONGEST, Labels
 
-LOWEST_WALK = 6.5
-"""A ring of a smaller radius has no room for a key's walk (columns)."""
+SMALL = 6.5
+"""A ring of a smaller radius has no room for a key's walk, thick arcs or notches (columns)."""
 
 NAMES = 4
 """Columns on each side of the ring, for the ticks and names of its tokens."""
+
+LOWEST_NAMED = 7
+"""Rows from which a ring names its tokens."""
 
 LOWEST_DOTTED = 17
 """Rows from which a ring shows many keys as dots."""
@@ -55,7 +58,7 @@ class Shape(NamedTuple):
     """The columns on each side that belong to it."""
     keys: Keys = Keys.HIDDEN
     is_bare: bool = False
-    """Whether it has room neither outside nor inside. Gaps then mark the tokens, and colours name them."""
+    """Whether it has room neither outside nor inside. Notches then mark the tokens, and colours name them."""
 
     @property
     def columns(self) -> int:
@@ -73,8 +76,10 @@ def shape_of(scene: Scene, spread: Spread, width: int, height: int) -> Shape:
     if min(height, width // 2 - 2) >= LOWEST_DOTTED:
         keys = Keys.HIDDEN if spread.is_named or scene.is_calm else Keys.DOTS
         return Shape(Oval.within(width, height, NAMES, 1), NAMES, keys)
-    margin = 0 if spread.is_striped else max(0, min(NAMES, (width - 16) // 2))
-    return Shape(Oval.within(width, height, margin, 0, stretch), margin)
+    if height < LOWEST_NAMED or width < 2 * (LOWEST_NAMED + NAMES):
+        return Shape(Oval.within(width, height, stretch=stretch), 0, is_bare=True)
+    margin = 0 if spread.is_striped else NAMES
+    return Shape(Oval.within(width, height, margin, stretch=stretch), margin)
 
 
 class RingPicture:
@@ -113,28 +118,45 @@ class RingPicture:
     def _paint(self, model: Canvas) -> Labels:
         canvas = Canvas.blank(model.width, model.height, model.look, model.machines, model.ground)
         labels = Labels(canvas)
-        oval = self._oval
+        shape = self._shape
+        oval = shape.oval
         spread = self._spread
         tokens = list(self._tokens())
-        shape = self._shape
-        has_colours = not canvas.look.monochrome
-        has_gaps = shape.is_bare or not has_colours
-        gaps = {token.place for token in tokens} if has_gaps else set()
-        arcs = list(self._arcs(canvas, gaps, self._marks(canvas)))
+        is_crowded = spread.is_striped or are_crowded(oval, len(tokens))
+        is_tiny = oval.down < LOWEST_NAMED - 1.5
+
+        # Without colours, gaps part the arcs. Those that cannot have a name are drawn in a letter of their owner.
+        gaps = set()
+        marks = {}
+        if canvas.look.monochrome and (is_crowded or is_tiny):
+            marks = marks_for(self._scene.moment.servers)
+        elif canvas.look.monochrome:
+            gaps = {token.place for token in tokens}
+        arcs = list(self._arcs(canvas, gaps, marks))
         draw_band(canvas, oval, striped(oval, arcs) if spread.is_striped else arcs)
         self._explain(canvas, arcs)
         self._make_clickable(canvas)
-        if self._key is not None and oval.down >= LOWEST_WALK:
+        if is_tiny:
+            return labels
+
+        if self._key is not None and oval.down >= SMALL:
             draw_walk(labels, oval, self._key, shape.keys is not Keys.NAMES, self._is_plain)
-        if not spread.is_striped and not (shape.is_bare and has_colours):
+        if shape.is_bare and not canvas.look.monochrome:
+            if oval.down >= SMALL and not is_crowded:
+                draw_notches(canvas, oval, tokens, arcs)
+        elif not (spread.is_striped or marks):
             draw_tokens(labels, oval, tokens, self._scene.moment.servers, on_band=shape.is_bare)
         if shape.keys is Keys.NAMES:
             self._name_keys(labels)
         elif shape.keys is Keys.DOTS:
             self._dot_keys(labels)
-        has_zero = spread.is_named and self._is_plain  # The lesson's boxes give the hashes as numbers.
-        draw_clockwise(labels, oval, "0 →" if has_zero else "→")
+        draw_clockwise(labels, oval, self._arrow())
         return labels
+
+    def _arrow(self) -> str:
+        if self._spread.is_named and self._is_plain:  # The lesson's boxes give the hashes as numbers.
+            return "0 →"
+        return "clockwise →" if self._oval.across >= 15 and not self._shape.is_bare else "→"
 
     # ------------------------------------------------------------ arcs and tokens
 
@@ -151,12 +173,6 @@ class RingPicture:
             elif place not in new_owners:
                 sign = "-"
             yield Token(place, node, sign, self._troubles.get(node, ""))
-
-    def _marks(self, canvas: Canvas) -> dict[str, str]:
-        """A character for each node's arcs, if they have neither a colour nor a name."""
-        spread = self._spread
-        is_unnamed = spread.is_striped or are_crowded(self._oval, len(spread.new.bounds))
-        return marks_for(self._scene.moment.servers) if canvas.look.monochrome and is_unnamed else {}
 
     def _arcs(self, canvas: Canvas, gaps: set[float], marks: dict[str, str]) -> Iterator[Arc]:
         """An arc that changes hands takes its new colour from its token backwards, as the copies arrive."""
@@ -192,7 +208,9 @@ class RingPicture:
     def _is_thick(self, bound: int) -> bool:
         """Whether the arc that ends here changes hands. Beside named keys, any new replica counts, to explain them."""
         spread = self._spread
-        if not self._move.is_shown or self._move.beat == LANDING or self._is_plain or spread.is_striped:
+        if self._is_plain or spread.is_striped or self._oval.down < SMALL:
+            return False
+        if not self._move.is_shown or self._move.beat == LANDING:
             return False
         replicas = spread.settings.n if spread.is_named else 1
         return set(owners_at(spread.old, bound, replicas)) != set(owners_at(spread.new, bound, replicas))

@@ -29,10 +29,9 @@ NUDGES = tuple(product((1, 0), (0, -1, 1, -2, 2), (0, 1, -1, 2, -2)))
 def draw_middle(canvas: Canvas, oval: Oval, labels: Labels, wordings: Wordings, color: str = "") -> bool:
     """Draw the first wording for which the band and the labels leave room. Returns whether one fits."""
     for lines in wordings:
-        if max(map(cell_len, lines)) > oval.room(len(lines)) - 2:
-            continue
+        width = max(map(cell_len, lines))
         for gap, drop, shift in NUDGES:
-            if drop and max(map(cell_len, lines)) > oval.room(len(lines) + 2 * abs(drop)) - 2:
+            if width > _room(oval, len(lines) + 2 * abs(drop)):
                 continue
             middle = canvas.width // 2 + shift
             top = (canvas.height - len(lines) + 1) // 2 + drop
@@ -42,6 +41,12 @@ def draw_middle(canvas: Canvas, oval: Oval, labels: Labels, wordings: Wordings, 
                     canvas.text(x, y, text, color or (canvas.colors.text if y == top else ""))
                 return True
     return False
+
+
+def _room(oval: Oval, rows: int) -> int:
+    """The columns for so many rows of words. A larger ring keeps them further from its band."""
+    columns = oval.room(rows)
+    return columns - max(2, columns // 5)
 
 
 def wordings_of(scene: Scene, spread: Spread, move: Move, key: KeyFace | None, is_crowded: bool) -> Wordings:

@@ -20,6 +20,7 @@ LOWEST_RING = 5
 GOOD_RING = 10
 """Rows of a ring that can be recognised, and of one with room for words in its middle."""
 
+LOWEST_WALK = 8
 LOWEST_BUCKETS = 7
 
 STRETCH = 1.25
@@ -49,21 +50,27 @@ class RingAndBars:
             if height - rows >= LOWEST_BUCKETS:
                 self._draw_stacked(canvas, rows, is_detailed)
             else:
-                self._draw_cramped(canvas, beside=0)
+                self._draw_cramped(canvas)
             return
         above = min(height - rows, width // 2)
         beside = 0
         if height >= count:
-            beside = min(height, (width - self.bars.least_width - 2 * NAMES - 2) // 2)
+            beside = min(height, (width - self.bars.width_with_arrows - 2 * NAMES - 2) // 2)
+        half = -(-count // 2)
+        has_two_columns = width > 2 * self.bars.width_with_arrows
         if above >= max(GOOD_RING, beside):
             self._draw_stacked(canvas, rows, is_detailed)
         elif beside >= min(GOOD_RING, height):
             self._draw_side_by_side(canvas, beside, is_detailed)
+        elif has_two_columns and height - half >= GOOD_RING:
+            self._draw_stacked(canvas, half, is_detailed=False)
+        elif self._scene.chosen and min(height, width // 2) >= LOWEST_WALK:
+            self.draw_ring(canvas)  # The user has asked for a key, and its walk takes the bars' place in the ring.
         elif not self._draw_nested(canvas):
-            self._draw_cramped(canvas, beside)
+            self._draw_cramped(canvas)
 
     def _draw_stacked(self, canvas: Canvas, rows: int, is_detailed: bool) -> None:
-        spare = max(0, canvas.height - rows - canvas.width // 2)
+        spare = max(0, canvas.height - rows - canvas.width // 2 + NAMES - 1)
         top = spare // 2
         ring = canvas.height - rows - spare
         if not spare and ring > 14:
@@ -74,18 +81,20 @@ class RingAndBars:
         self.draw_bars(canvas.part(left, top + ring + min(1, spare), WIDEST, rows), is_detailed)
 
     def _draw_side_by_side(self, canvas: Canvas, ring_rows: int, is_detailed: bool) -> None:
-        left = shape_of(self._scene, self._spread, canvas.width - self.bars.least_width - 2, ring_rows).columns
-        self.draw_ring(canvas.part(0, 0, left, canvas.height))
+        most = canvas.width - self.bars.least_width - 1
+        left = shape_of(self._scene, self._spread, most, ring_rows).columns
+        gap = 2 if canvas.width - left > self.bars.width_with_arrows + 1 else 1
+        self.draw_ring(canvas.part(0, (canvas.height - ring_rows) // 2, left, ring_rows))
         rows = min(canvas.height, len(self.bars.holdings) + (1 if is_detailed else 0))
-        self.draw_bars(canvas.part(left + 2, (canvas.height - rows) // 2, canvas.width, rows), is_detailed)
+        self.draw_bars(canvas.part(left + gap, (canvas.height - rows) // 2, canvas.width, rows), is_detailed)
 
     def _draw_nested(self, canvas: Canvas) -> bool:
-        """Put the bars inside the ring. Returns whether they fit there, which they never do beside a key's walk."""
+        """Put the bars inside the ring. Returns whether they fit there."""
         count = len(self.bars.holdings)
         oval = Oval.within(canvas.width, canvas.height, stretch=STRETCH)
         width = oval.room(max(count, 6)) - 1
         width -= (canvas.width - width) % 2
-        if self._key is not None or self._spread.is_named or width < self.bars.least_width + 2:
+        if width < self.bars.least_width + 2:
             return False
         RingPicture(self._scene, self._spread, self.move, None, Shape(oval, 0, is_bare=True)).draw(canvas)
         top = (canvas.height - count + 1) // 2
@@ -94,16 +103,15 @@ class RingAndBars:
         self.draw_bars(canvas.part((canvas.width - width) // 2, top, width, count))
         return True
 
-    def _draw_cramped(self, canvas: Canvas, beside: int) -> None:
+    def _draw_cramped(self, canvas: Canvas) -> None:
         """The bars stand in several columns below a small ring, or in one beside it. Without room, the ring goes."""
         count = len(self.bars.holdings)
         across = max(1, (canvas.width + 1) // (self.bars.least_width + 1))
         rows = -(-count // across)
-        if across > 2 and canvas.height - -(-count // 2) >= GOOD_RING:
-            rows = -(-count // 2)
         above = canvas.height - rows
+        beside = min(canvas.height, (canvas.width - self.bars.least_width - 1) // 2)
         is_ring = self._spread.settings.placement == "ring"
-        if beside > above and beside >= LOWEST_RING:
+        if is_ring and count <= canvas.height and beside >= max(above, LOWEST_RING):
             self._draw_side_by_side(canvas, beside, is_detailed=False)
         elif above >= LOWEST_RING:
             self.draw_ring(canvas.part(0, 0, canvas.width, above))

@@ -36,7 +36,7 @@ TALLEST = 27
 CHANGE_ROWS = 5
 """For the shortest sentences on a rebalance."""
 
-BELOW = 9
+BELOW = 8
 LEAST_BELOW = 6
 """Rows for the sentences and the messages below the bars; and for those of a store with few keys."""
 

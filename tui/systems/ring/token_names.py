@@ -13,7 +13,7 @@ from tui.drawing.dots import Point
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.systems.ring.bars import color_of, sign_of
-from tui.tiles.band import Oval
+from tui.tiles.band import Arc, Cell, Oval, cells_of
 from tui.tiles.labels import LONGEST, Labels, middle_of
 
 TOKEN = 3.0
@@ -59,6 +59,33 @@ def draw_tokens(labels: Labels, oval: Oval, tokens: Sequence[Token], servers: Se
             drawn[token.place] = point
 
 
+def draw_notches(canvas: Canvas, oval: Oval, tokens: Sequence[Token], arcs: Sequence[Arc]) -> None:
+    """Cut each token's tick into the band, for a ring that has no room beside it."""
+    for token in tokens:
+        # A notch fills its cell, so it takes the one that the band covers best, or it would leave a bump.
+        place = (token.place - 0.2 / oval.length) % 1.0
+        near = [cell for cell in cells_of(oval) if _is_crossed(cell, place)]
+        if not near:
+            continue
+        cell = max(near, key=lambda cell: cell.usual.bit_count())
+        color = next(arc.color for arc in arcs if arc.end >= place)
+        style = ink(canvas.ground, color, bold=True)
+        if not canvas.look.glyphs.braille:
+            style = ink(color, canvas.ground, bold=True)
+        canvas.put(cell.x, cell.y, _tick_at(token.place), style)
+        canvas.explain("│", style, MEANINGS[""])
+
+
+def _is_crossed(cell: Cell, place: float) -> bool:
+    """Whether the line from the centre to a place runs through a cell."""
+    return remainder(cell.places[0] - place, 1) <= 0 <= remainder(cell.places[-1] - place, 1) < 0.25
+
+
+def _tick_at(place: float) -> str:
+    """The line that points most nearly at the centre."""
+    return "│╱─╲"[round(place * 8) % 4]
+
+
 def _by_priority(oval: Oval, tokens: Sequence[Token], servers: Sequence[str]) -> list[Token]:
     """The older nodes come first, so that their names stay in place when one joins.
 
@@ -90,7 +117,7 @@ def _at_a_tick(labels: Labels, oval: Oval, token: Token, drawn: Mapping[float, P
     canvas = labels.canvas
     text, meaning = _text_of(canvas, token)
     color = canvas.colors.vermilion if token.trouble else canvas.color_of(token.node)
-    tick = "│╱─╲"[round(token.place * 8) % 4]
+    tick = _tick_at(token.place)
     for x, y, points_right in _ticks(labels, oval, token.place):
         point = x + 0.5, y + 0.5
         left = x + 1 if points_right else x - len(text)
@@ -108,7 +135,7 @@ def _at_a_tick(labels: Labels, oval: Oval, token: Token, drawn: Mapping[float, P
 
 def _ticks(labels: Labels, oval: Oval, place: float) -> Iterator[tuple[int, int, bool]]:
     """The free cells that touch the band at a place, the best first, each with whether a name goes to its right."""
-    is_upright = round(place * 8) % 4 == 0
+    is_upright = _tick_at(place) == "│"
     for side, step in product((oval.outside, oval.inside), (0, -1, 1)):
         points_right = (place < 0.5) == (side == oval.outside)
         if is_upright:  # The name stands on the side of the arc.

@@ -15,14 +15,11 @@ from msgspec.structs import replace
 from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.table import differences
 from playground.session.spec import Spec, service_of
-from tui.dashboard.board import Board
+from tui.drawing.blocks import BLOCKS
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
-from tui.systems.ring.change import move_of
-from tui.systems.ring.spread import take_spread
-from tui.systems.ring.wheel import Wheel
-from tui.tiles.band import USUAL, Arc, Oval, painted
+from tui.tiles.band import Arc, Oval, draw_band, striped
 
 MS = 1_000
 LOW, HIGH = (50, 10), (76, 20)
@@ -53,20 +50,50 @@ def labels(canvas, kind):
     return [(each, text.strip()) for each, text in found if each.kind == kind]
 
 
-def on_ring(canvas):
-    """The labels of the tokens and the signs of the walk. They are the first nodes that are drawn."""
+def ring_box(canvas):
+    """The left, right, top and bottom edge of the band, in cells. A click on any of it chooses a key."""
+    cells = [each for each, text in labels(canvas, "item") if each.width == 1 and text not in "•○●◉→↓←↑"]
+    columns = [each.x for each in cells]
+    rows = [each.y for each in cells]
+    return min(columns), max(columns) + 1, min(rows), max(rows) + 1
+
+
+def place_of(canvas, x, y):
+    """The direction of a position from the middle of the ring, in turns."""
+    left, right, top, bottom = ring_box(canvas)
+    return math.atan2(x - (left + right) / 2, top + bottom - 2 * y) / math.tau % 1
+
+
+def tokens_of(canvas):
+    """The names at the ticks, clockwise."""
+    found = []
+    for each, text in labels(canvas, "node"):
+        row = canvas.page.chars[each.y]
+        beside = [x for x in (each.x - 1, each.x + each.width) if 0 <= x < canvas.width and row[x] in "│╱─╲"]
+        is_on_band = canvas.page.styles[each.y][each.x].bgcolor.name != canvas.ground
+        if text.endswith(each.value) and (beside or is_on_band) and each.y <= ring_box(canvas)[3]:
+            x = beside[0] + 0.5 if beside else each.x + each.width / 2
+            found.append((place_of(canvas, x, each.y + 0.5), text))
+    return [text for _, text in sorted(found)]
+
+
+def stops_of(canvas):
+    """The nodes of the walk, by their signs."""
     found = labels(canvas, "node")
-    signs = {text[0]: each.value for each, text in found if text in ("1st", "2nd", "3rd") or len(text) == 1}
-    return [text for each, text in found if canvas.page.styles[each.y][each.x].bgcolor.name != canvas.ground], signs
+    return {text[0]: each.value for each, text in found if text in ("1st", "2nd", "3rd") or len(text) == 1}
 
 
 def thick(board):
-    """The places of the ring's thickest cells, in turns. In ASCII they have a sign of their own."""
-    canvas = drawn(board, "ring", (50, 36), look=Look(glyphs=ASCII))
-    ring = [(each.x, 2 * each.y) for each, text in labels(canvas, "item") if len(text) == 1]
-    (left, right), (top, bottom) = ((min(each), max(each)) for each in zip(*ring, strict=True))
-    cells = ((x - (left + right) / 2, (top + bottom) / 2 - y) for x, y in ring if canvas.page.chars[y // 2][x] == "#")
-    return [math.atan2(x, y) / math.tau % 1 for x, y in cells]
+    """The places of the cells that lie inside the usual band, in turns."""
+    canvas = drawn(board, "ring", (54, 36), is_calm=True)
+    left, right, top, bottom = ring_box(canvas)
+    places = []
+    for y in range(top, bottom):
+        for x in range(left, right):
+            radius = math.hypot(x + 0.5 - (left + right) / 2, 2 * y + 1 - top - bottom)
+            if canvas.page.chars[y][x] == "█" and radius < (right - left) / 2 - 3:
+                places.append(place_of(canvas, x + 0.5, y + 0.5))
+    return places
 
 
 # ---------------------------------------------------------------- scale
@@ -76,16 +103,24 @@ def thick(board):
 @pytest.mark.parametrize("size", [(18, 9), (40, 11), (64, 31)])
 def test_the_length_of_a_nodes_arcs_is_its_share_of_the_hash_values(tokens, size):
     ring = HashRing(tuple(Member(f"n{number}") for number in range(1, 6)), tokens)
-    arcs = [Arc(end / 2**64, ring.owner_of_range(number), USUAL) for number, end in enumerate(ring.bounds)]
-    dots = Counter()
-    for cell, arc in painted(Oval.within(*size, 0), [*arcs, arcs[0]._replace(end=1.0)]):
-        dots[arc.owner] += cell.dots[USUAL].bit_count()
+    colors = dict(zip(ring.nodes, Look().palette.nodes, strict=False))
+    arcs = [Arc(end / 2**64, colors[ring.owner_of_range(number)]) for number, end in enumerate(ring.bounds)]
+    arcs.append(arcs[0]._replace(end=1.0))
+    canvas = Canvas.blank(*size, Look(), {})
+    oval = Oval.within(*size)
+    draw_band(canvas, oval, striped(oval, arcs) if tokens > 6 else arcs)
+    inked = Counter()
+    for chars, styles in canvas.page.rows():
+        for char, style in zip(chars, styles, strict=True):
+            inked[style.color.name] += BLOCKS[char].bit_count()
+            inked[style.bgcolor.name] += BLOCKS["█"].bit_count() - BLOCKS[char].bit_count()
+    band = sum(inked[color] for color in colors.values())
     for node, share in true_shares(ring).items():
-        assert dots[node] / dots.total() == pytest.approx(share, abs=12 / dots.total()), "within a cell or two"
+        assert inked[colors[node]] / band == pytest.approx(share, abs=2 / oval.length), "within two columns"
 
 
 def test_equal_shares_are_equally_long_on_a_stretched_ring():
-    oval = Oval.within(60, 9, 0)
+    oval = Oval.within(60, 9, stretch=1.4)
     points = [oval.point(step / 8) for step in range(9)]
     chords = [((a - x) ** 2 + 4 * (b - y) ** 2) ** 0.5 for (x, y), (a, b) in pairwise(points)]
     assert oval.across > 1.3 * oval.down
@@ -98,12 +133,12 @@ def test_hundreds_of_tokens_are_all_drawn_with_each_nodes_share_and_keys():
         board.do(then=2_500 * MS)
         text, servers = text_of(board, "ring", HIGH), states(board)
         shares = true_shares(servers["n1"].hash_ring)
-        assert "320 tokens" in text
+        assert "n5 joined" in text
         for name, share in shares.items():
             held = sum(any(not it.deleted for it in each.siblings) for each in servers[name].storage.keys.values())
-            assert re.search(rf"{name} +(\d+→)?{share:.0%} +[━╸─]+ +{held}\b", text), text
-        plain = drawn(board, "ring", (44, 30), look=Look(monochrome=True)).page.plain().splitlines()[:22]
-        marks = Counter("".join(re.findall(r"(?<![(\w])\d+(?![)\w]| \w)", "\n".join(plain))))
+            assert re.search(rf"{name} +(\d+→)?{share:.0%} +[■+□·]+ +(\d+ ?→ *)?{held}\b", text), text
+        plain = drawn(board, "ring", (44, 30), look=Look(monochrome=True))
+        marks = Counter(text for _, text in labels(plain, "item") if text.isdecimal())
         assert all(marks[name[-1]] / marks.total() == pytest.approx(shares[name], abs=0.06) for name in shares)
 
 
@@ -119,9 +154,9 @@ def board():
 @pytest.mark.parametrize("look", [Look(), Look(monochrome=True), Look(glyphs=ASCII)], ids=["colour", "none", "ascii"])
 def test_every_token_of_the_dashboard_has_its_name_and_no_label_covers_another(board, look):
     ring = states(board)["n1"].hash_ring
-    for size in SIZES:
+    for size in SIZES[1:]:  # The smallest ring holds the bars, whose colours name its arcs.
         canvas = drawn(board, "ring", size, look=look)
-        tokens = Counter(text for text in on_ring(canvas)[0] if text in ring.nodes)
+        tokens = Counter(text for text in tokens_of(canvas) if text in ring.nodes)
         assert all(tokens[name] >= 2 for name in ring.nodes), canvas.page.plain()
         named = [(each, text) for each, text in labels(canvas, "node") if len(text) > 1]
         assert all(text in (each.value, "1st", "2nd", "3rd") for each, text in named), canvas.page.plain()
@@ -131,20 +166,17 @@ def test_every_token_of_the_dashboard_has_its_name_and_no_label_covers_another(b
 
 
 @pytest.mark.parametrize("tokens", [2, 3, 4])
-@pytest.mark.parametrize("size", [(26, 9), (30, 13), (44, 14)])
+@pytest.mark.parametrize("size", [(30, 15), (36, 17), (44, 24)])
 def test_the_tokens_are_all_named_in_their_order_on_the_ring(tokens, size):
     service = service_of("ring")
     service = replace(service, settings=replace(service.settings, virtual_nodes=tokens))
     with closing(Watched(Spec(nodes=("n1", "n2", "n3"), services=(service,)))) as board:
-        picture = Board().take(board.run, board.view)
-        canvas, scene = Canvas.blank(*size, Look(), picture.machines), picture.scene("ring")
-        spread = take_spread(scene.moment, scene.spec)
-        Wheel(canvas, scene, spread, move_of(scene, spread), None).draw()
-    named = [each for each, _ in labels(canvas, "node")]
-    named.sort(key=lambda it: math.atan2(it.x + (it.width - size[0]) / 2, size[1] - 2 * it.y - 1))
-    owners = [spread.new.owner_of_range(number) for number in range(3 * tokens)]
+        board.do("put k 1", then=50 * MS)
+        canvas = drawn(board, "ring", size, is_calm=True)
+        ring = states(board)["n1"].hash_ring
+    owners = [ring.owner_of_range(number) for number in range(3 * tokens)]
     turns = [owners[first:] + owners[:first] for first in range(len(owners))]
-    assert [each.value for each in named] in turns, canvas.page.plain()
+    assert tokens_of(canvas) in turns, canvas.page.plain()
 
 
 @pytest.mark.slow
@@ -153,7 +185,7 @@ def test_the_numbers_of_the_walk_are_the_preference_list(board):
         board.view.chosen = {"ring": f"k{number}"}
         homes = states(board)["n1"].preference_list(f"k{number}")
         for size in (SMALL_TILE, TILE, HIGH):
-            assert on_ring(drawn(board, "ring", size))[1] == dict(zip("123", homes, strict=True))
+            assert stops_of(drawn(board, "ring", size)) == dict(zip("123", homes, strict=True))
 
 
 @pytest.mark.slow
@@ -162,7 +194,7 @@ def test_the_walk_passes_a_dead_node_and_ends_where_the_hint_really_goes(board):
     board.view.chosen = {"ring": "k7"}
     board.do(f"kill {dead}", then=1_500 * MS)
     board.do("ring: put k7 new", then=400 * MS)
-    stops = on_ring(drawn(board, "ring", HIGH))[1]
+    stops = stops_of(drawn(board, "ring", HIGH))
     keeper = stops["◪"]
     assert board.run.session.world.node(keeper).disk.durable.cells["ring", f"hint/{dead}/k7"].counted
     assert stops == {"1": first, "✕": dead, "3": third, "◪": keeper}
@@ -178,40 +210,40 @@ def test_copies_label_each_bar_and_hints_have_their_own_mark(board):
     for size in ((36, 28), HIGH):
         text = text_of(board, "ring", size)
         for name, state in states(board).items():
-            found = re.search(rf"{name} +(?:\d+% +)?[━╸─]+ +{len(state.storage)} ?(◪ ?(\d*))?", text)
+            found = re.search(rf"{name} +(?:\d+% +)?[■·]+ +{len(state.storage)} ?(◪ (\d+))?", text)
             assert found, text
-            assert bool(found[1]) == bool(hints[name])
-            assert found[2] == str(hints[name]) or f"◪ {sum(hints.values())} hints" in text or not hints[name], text
+            assert int(found[2] or 0) == hints[name], text
 
 
 @pytest.mark.slow
-def test_the_count_on_the_ring_is_that_of_the_bar_in_every_frame():
+def test_the_count_on_the_ring_is_that_of_the_bar_and_the_line_in_every_frame():
     with played("two-designs-ring-and-buckets") as board:
         board.do(then=1_000 * MS)
         board.view.tiles, seen = ("ring",), set()
         for _ in range(40):
             board.do(then=10 * MS)
-            counts = re.findall(r"(\d+) of 27(?! cop)|▆ +(\d+) of 27 copies", board.frame((50, 34), 0.01))
-            if len(counts) == 2:
-                assert counts[0][0] == counts[1][1]
-                seen.add(counts[0][0])
+            counts = re.search(r"(?s)(\d+) of 27.* 0 → +(\d+).* (\d+) of 27 copies", board.frame((50, 34), 0.01))
+            if counts:
+                assert len({*counts.groups()}) == 1
+                seen.add(counts[1])
         assert len(seen) > 5
 
 
 # ---------------------------------------------------------------- a change of members
 
 
-@pytest.mark.parametrize("size", [SMALL_TILE, TILE, (63, 39)])
-def test_a_join_keeps_every_token_named_and_compares_its_share_of_copies_with_hash_mod_n(board, size):
+def test_a_join_keeps_every_token_named_and_compares_its_share_of_copies_with_hash_mod_n(board):
     board.do("ring: add node n6", then=300 * MS)
-    canvas, movement = drawn(board, "ring", size), board.run.session.state("ring").change().movement
+    movement = board.run.session.state("ring").change().movement
     assert (movement.moved, movement.copies) == (122, 720)
-    rival = "" if size == SMALL_TILE else f"; {movement.by_modulo / 720:.0%} would without a ring"
-    assert re.search(rf"17% .*move{rival}", canvas.page.plain())
-    tokens = Counter(text.lstrip("+") for text in on_ring(canvas)[0])
-    assert all(tokens[f"n{number}"] >= 2 for number in range(1, 7)), canvas.page.plain()
-    columns = [each.x for each, _ in labels(canvas, "item")]
-    assert max(columns) - min(columns) > 0.6 * size[0], "the ring fills its tile"
+    for size in (TILE, (63, 39)):
+        canvas = drawn(board, "ring", size)
+        assert Counter(tokens_of(canvas)) == dict.fromkeys(("n1", "n2", "n3", "n4", "n5", "+n6"), 2)
+        left, right, _, _ = ring_box(canvas)
+        assert right - left > 0.5 * size[0], "the ring fills its tile"
+    board.do(then=1_000 * MS)
+    for size in (TILE, (63, 39)):
+        assert re.search(rf"17% .*moved.*\n.*mod n: {movement.by_modulo / 720:.0%}", text_of(board, "ring", size))
 
 
 @pytest.mark.slow
@@ -228,7 +260,7 @@ def test_a_change_has_three_beats_and_names_the_keys_that_really_move(name, sign
             return {each[2]: each[1] + each[3] for each in found if each and each[1] + each[3]}
 
         step_until(board, lambda: any(each.ring.coming for each in states(board).values()))
-        assert on_ring(drawn(board, "ring", LOW))[0].count(f"{sign}n4") == 2
+        assert tokens_of(drawn(board, "ring", HIGH)).count(f"{sign}n4") == 2
         assert set(signs(LOW).values()) == {"•"}
         assert not thick(board)
         step_until(board, lambda: all(each.ring.coming for each in states(board).values()))
@@ -280,14 +312,14 @@ def test_a_key_is_shown_whose_replicas_own_no_bucket(tmp_path):
         assert "◉ x lives on n1✓ n2✓ n3✓" in text_of(board, "ring", TILE)
 
 
-@pytest.mark.parametrize("size", [SMALL_TILE, TILE])
-def test_a_partition_marks_the_tokens_that_are_cut_off_and_the_ring_stays_in_place(board, size):
+@pytest.mark.parametrize(("size", "marks"), [(SMALL_TILE, ["n3╳"]), (TILE, ["╳n3", "╳n3"])])
+def test_a_partition_marks_the_nodes_that_are_cut_off_and_the_ring_stays_in_place(board, size, marks):
     def circle():
         return {each[:2] for each in drawn(board, "ring", size).marks.targets if each.kind == "item"}
 
     before = circle()
     board.do("isolate n3")
-    assert re.findall(r"╳(n\d)", text_of(board, "ring", size)) == ["n3", "n3"]
+    assert re.findall(r"╳n\d|n\d╳", text_of(board, "ring", size)) == marks
     assert circle() == before
 
 
