@@ -84,7 +84,7 @@ NOTATIONS = {
     "replication": Notation(read=_replication),
     "replication.class": _classes("org.apache.cassandra.locator", RACK_AWARE),
     "partitioner": _classes("org.apache.cassandra.dht", {"Murmur3Partitioner": "murmur3", "RandomPartitioner": "md5"}),
-    "allocate_tokens_for_local_replication_factor": Notation({"null": 0, "none": 0}),
+    "allocate_tokens_for": Notation({"null": 0, "none": 0}),
     "read_repair": Notation({"BLOCKING": True, "NONE": False}, only_words=True),
     "speculative_retry": Notation(
         {

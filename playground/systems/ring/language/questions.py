@@ -150,6 +150,7 @@ def _file(inquiry: Inquiry, name: str) -> str | None:
 
 ANSWERS: dict[str, Answer] = {
     "epoch": partial(_number, max, lambda state: state.ring.epoch),
+    "ranges": partial(_number, max, lambda state: len(state.hash_ring.bounds)),
     "hints": partial(_number, sum, _hints),
     "strays": partial(_number, sum, _strays),
     "moving": _moving,
