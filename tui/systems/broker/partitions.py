@@ -9,7 +9,7 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from playground.io.escaping import visible
-from playground.status.causes import Cause, Reason
+from playground.status.causes import NO_SPACE, Cause, Reason
 from playground.status.state import WHOLE
 from playground.systems.broker.state.causes import why_down
 from playground.systems.broker.state.service import BrokerState
@@ -131,10 +131,13 @@ def _reason(state: BrokerState, record: PartitionRecord, cause: Cause) -> tuple[
         return NO_LEADER
     if cause.reason in (Reason.NO_CONTROLLER, Reason.CONTROLLER_UNHEARD):
         return ("no controller",)
+    if missing.get(leader) == NO_SPACE:
+        return "the leader's disk is full", "disk is full"
     if leader in missing:
         return f"leader is {missing[leader]}", f"leader {missing[leader]}", f"waits for {leader}"
     if cause.reason is Reason.TOO_FEW_IN_SYNC and len(record.in_sync_replicas) < cause.needed:
-        return "too few in sync", f"only {len(record.in_sync_replicas)} in sync", "too few"
+        return "too few in sync", f"only {len(record.in_sync_replicas)} in sync"
     # With too few replicas left, the dead ones still count as in sync until the controller fences them.
     awaited = [name for name in missing if name in record.in_sync_replicas] or state.awaited(record)
-    return f"waits for {' '.join(awaited)}", f"needs {' '.join(awaited)}", "waits"
+    names = " ".join(awaited)
+    return f"waits for {names}", f"needs {names}"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 from typing import NamedTuple
 
@@ -73,7 +73,8 @@ class Row:
         self._group = group
         found = group.reader_of(partition.key)
         self.reader = found.name if found else ""
-        self._is_subscribed = found is not None or partition.key in group.positions
+        # A group that has neither offsets nor a coordinator does not tell which topics it reads.
+        self._is_subscribed = found is not None or partition.key in group.positions or not group.positions
         self._lag = group.lags.get(partition.key, 0)
         self._has_backlog = self._lag >= (SOME_LAG if self.reader else 1)
         self._news = list(self._find_news())
@@ -100,21 +101,21 @@ class Row:
             yield News((f"{name} → {heir.name}", f"{name}→{heir.name}", f"→{heir.name}"), "gold", "→", PROMISED)
         elif self.reader and (former := former_reader(self._scene, self._group, partition.key, self.reader)):
             yield _hand_over("reader", former, self.reader)
-        for name in partition.record.adding:
-            if name not in partition.record.in_sync_replicas:
-                yield self._copying(name)
+        if takers := [name for name in partition.record.adding if name not in partition.record.in_sync_replicas]:
+            yield self._copying(takers)
 
-    def _copying(self, name: str) -> News:
-        """How far a new replica has come."""
-        key = self.partition.key
-        leader = self.partition.record.leader
-        if name in self.partition.away:
-            return News((f"cannot copy to {name}", "cannot copy"), "gold")
-        start = self._state.start_of(key, leader) if self.partition.is_led else 0
-        records = self._state.end_of(key, leader) - start
-        copied = max(0, self._state.end_of(key, name) - start)
-        progress = copied / records if copied < records else 1.0
-        return News(("copying", "copy", ""), "sky", progress=progress)
+    def _copying(self, takers: Sequence[str]) -> News:
+        """How far the slowest of the new replicas has come."""
+        partition = self.partition
+        key = partition.key
+        if away := [name for name in takers if name in partition.away]:
+            return News((f"cannot copy to {' '.join(away)}", "cannot copy", "stuck"), "gold")
+        if not partition.is_led:
+            return News(("cannot copy", "stuck"), "gold")
+        start = self._state.start_of(key, partition.record.leader)
+        records = self._state.end_of(key, partition.record.leader) - start
+        copied = max(0, min(self._state.end_of(key, name) for name in takers) - start)
+        return News(("copying", "copy"), "sky", progress=copied / records if copied < records else 1.0)
 
     # ------------------------------------------------------------ drawing
 
@@ -132,23 +133,24 @@ class Row:
         end = min(columns.wire_end, self._draw_reader(line, columns))
         start = max(x, columns.wire)
         wire = line.part(start, 0, end - start, 1)
+        below = canvas.part(0, 1, canvas.width, 1)
         if not self._news:
-            self._draw_wire(wire, has_figure="lag" in columns.figures)
-            return
-        first, *others = self._news
-        below = canvas.part(columns.leader, 1, canvas.width, 1)
-        if first_fit(first.wordings[:2], wire.width) or (not partition.trouble and not below.height):
-            _draw_news(wire, first)
+            self._draw_wire(wire, columns)
+        elif first_fit(self._news[0].wordings, wire.width) or not partition.trouble:
+            _draw_news(wire, self._news[0])
+            self._draw_second_line(below, columns)
         elif below.height:
-            self._draw_wire(wire, has_figure="lag" in columns.figures)
-            others = [first]
+            self._draw_wire(wire, columns)
+            _draw_below(below, columns, self._news[0])
         else:
-            _draw_over_followers(line, columns, end, first)
-        if not others and self._has_backlog and "lag" not in columns.figures:
-            self._draw_wire(canvas.part(columns.wire, 1, columns.wire_end - columns.wire, 1), has_figure=False)
-        if others:
-            fits_below_wire = len(others[0].wordings[0]) <= canvas.width - columns.wire
-            _draw_news(canvas.part(columns.wire, 1, canvas.width, 1) if fits_below_wire else below, others[0])
+            _draw_over_followers(line, columns, end, self._news[0])
+
+    def _draw_second_line(self, line: Canvas, columns: Columns) -> None:
+        """What the first piece of news has displaced."""
+        if len(self._news) > 1:
+            _draw_below(line, columns, self._news[1])
+        elif self._has_backlog and "lag" not in columns.figures:
+            self._draw_wire(line.part(columns.wire, 0, columns.wire_end - columns.wire, 1), columns)
 
     def _draw_label(self, line: Canvas, label: str, is_chosen: bool) -> None:
         partition = self.partition
@@ -204,12 +206,12 @@ class Row:
         line.text(end - len(words), 0, words, gold)
         return end - len(words) - 1
 
-    def _draw_wire(self, wire: Canvas, has_figure: bool) -> None:
+    def _draw_wire(self, wire: Canvas, columns: Columns) -> None:
         """Unread records pile up on it. Otherwise the latest record travels along it."""
         colors = wire.colors
         if self._has_backlog:
-            wordings = () if has_figure else (f" {self._lag:,} unread", f" {_figure(self._lag)}")
-            words = first_fit(wordings, wire.width - 1)
+            wordings = (f" {self._lag:,} unread", f" {_figure(self._lag)}")
+            words = "" if "lag" in columns.figures else first_fit(wordings, wire.width - 1)
             pile = "▮" * min(self._lag, wire.width - len(words))
             wire.explain("▮", colors.gold, UNREAD)
             wire.text(0, 0, pile + words, colors.gold)
@@ -249,13 +251,20 @@ def _draw_news(room: Canvas, news: News) -> None:
         room.explain(news.sign.replace("▸", pointer), color, news.meaning)
 
 
+def _draw_below(line: Canvas, columns: Columns, news: News) -> None:
+    """Below the wire, or further left if the fullest wording needs that."""
+    start = min(columns.wire, max(columns.leader, line.width - len(news.wordings[0])))
+    _draw_news(line.part(start, 0, line.width, 1), news)
+
+
 def _draw_over_followers(line: Canvas, columns: Columns, end: int, news: News) -> None:
     """In a narrow row, why a partition is stuck matters more than its followers, and even than its reader."""
     room = line.part(columns.followers, 0, end - columns.followers, 1)
-    if not first_fit(news.wordings[:2], room.width):
+    if not first_fit(news.wordings, room.width):
         room = line.part(columns.followers, 0, line.width, 1)
     room.text(0, 0, " " * room.width)
-    _draw_news(room, news)
+    words = first_fit(news.wordings, room.width) or news.wordings[-1]
+    room.fitted(0, 0, words, getattr(room.colors, news.color), bold=True)
 
 
 def _figure(number: int) -> str:

@@ -117,8 +117,11 @@ class Table:
             reader -= consumer + (2 if width >= NARROW else 0)
         if reader - wire <= LEAST_WIRE:
             wire = followers
-        end = reader - (gap + (width >= ROOMY) if reader < width else 0)
-        wanted = self._figures(has_readers=reader < width)
+        has_readers = reader < width
+        end = reader - 1 if has_readers else width
+        wanted = self._figures(has_readers) if width >= ROOMY or not has_readers else []
+        if wanted and has_readers:
+            end = min(end, width - len(" reader"))
         while wanted and end - sum(map(_width_of_figure, wanted)) - wire < READABLE_WIRE:
             wanted.pop()
         figures: dict[str, int] = {}

@@ -18,7 +18,8 @@ def broker_response(state: BrokerState, status: Status) -> Response:
     if not any(map(state.servers.runs, state.states)) or not state.partitions:
         return _headline(status)
     if state.diverged:
-        return _headline(status, f"{they(state.diverged, 'has', 'have', 3)} metadata that the controller has lost")
+        holders = they(state.diverged, "has", "have", 3)
+        return _headline(status, f"{holders} metadata that the controller has lost")
     if state.zombies:
         fenced = they(_in_order(state, state.zombies.values()), "is", "are", 3)
         return _headline(status, f"{fenced} fenced, but still leading")

@@ -155,7 +155,8 @@ def test_metadata_that_the_controller_has_lost_are_not_drawn_as_the_newest():
     with alone("broker") as board:
         board.do("kill n1 n2 n5", "disk n1 n2 n5 wipe", "restart n1 n2 n5", then=1_000 * MS)
         text = board.text("broker", (80, 16))
-        assert "n3 and n4 have metadata that the controller has lost" in text
+        response = board.run.monitor.services["broker"].narrator.response(board.run.session.state("broker"), None)
+        assert response.wordings[0] == "n3 and n4 have metadata that the controller has lost"
         assert "no leader" not in text
 
 
