@@ -22,6 +22,9 @@ USEFUL_BAR = 10
 WIDEST = 62
 """Columns of a row."""
 
+KEPT, GAINED, LEAVING, MISSING = range(4)
+"""The parts of a bar, from the left."""
+
 SHARE = "the share of all hash values for which a node is the first replica"
 HINTS = "hints: writes that a node keeps for a replica that did not answer"
 
@@ -217,9 +220,10 @@ def _lengths(parts: Sequence[int], scale: float) -> list[int]:
     """The columns of each part. What is gained or given up gets one even if it is small, since it is the news."""
     ends = [round(total * scale) for total in accumulate(parts, initial=0)]
     lengths = [end - start for start, end in pairwise(ends)]
-    for index in (1, 2):
+    for index in (GAINED, LEAVING):
         longest = lengths.index(max(lengths))
-        if parts[index] and not lengths[index] and lengths[longest] > 1:
-            lengths[longest] -= 1
+        giver = longest if lengths[longest] > 1 else MISSING
+        if parts[index] and not lengths[index] and lengths[giver]:
+            lengths[giver] -= 1
             lengths[index] = 1
     return lengths

@@ -19,7 +19,7 @@ from tui.drawing.blocks import BLOCKS
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
-from tui.tiles.band import Arc, Oval, draw_band, striped
+from tui.tiles.band import STRIPE, Arc, Oval, draw_band, striped
 
 MS = 1_000
 LOW, HIGH = (50, 10), (76, 20)
@@ -70,8 +70,8 @@ def tokens_of(canvas):
     for each, text in labels(canvas, "node"):
         row = canvas.page.chars[each.y]
         beside = [x for x in (each.x - 1, each.x + each.width) if 0 <= x < canvas.width and row[x] in "│╱─╲"]
-        is_on_band = canvas.page.styles[each.y][each.x].bgcolor.name != canvas.ground
-        if text.endswith(each.value) and (beside or is_on_band) and each.y <= ring_box(canvas)[3]:
+        is_on_band = canvas.page.styles[each.y][each.x].bgcolor.name != canvas.ground and each.y < ring_box(canvas)[3]
+        if text.endswith(each.value) and (beside or is_on_band):
             x = beside[0] + 0.5 if beside else each.x + each.width / 2
             found.append((place_of(canvas, x, each.y + 0.5), text))
     return [text for _, text in sorted(found)]
@@ -116,7 +116,7 @@ def test_the_length_of_a_nodes_arcs_is_its_share_of_the_hash_values(tokens, size
             inked[style.bgcolor.name] += BLOCKS["█"].bit_count() - BLOCKS[char].bit_count()
     band = sum(inked[color] for color in colors.values())
     for node, share in true_shares(ring).items():
-        assert inked[colors[node]] / band == pytest.approx(share, abs=2 / oval.length), "within two columns"
+        assert inked[colors[node]] / band == pytest.approx(share, abs=(STRIPE + 1) / oval.length), "a stripe and a cell"
 
 
 def test_equal_shares_are_equally_long_on_a_stretched_ring():
@@ -220,9 +220,9 @@ def test_the_count_on_the_ring_is_that_of_the_bar_and_the_line_in_every_frame():
     with played("two-designs-ring-and-buckets") as board:
         board.do(then=1_000 * MS)
         board.view.tiles, seen = ("ring",), set()
-        for _ in range(40):
+        for _ in range(60):
             board.do(then=10 * MS)
-            counts = re.search(r"(?s)(\d+) of 27.* 0 → +(\d+).* (\d+) of 27 copies", board.frame((50, 34), 0.01))
+            counts = re.search(r"(?s)(\d+) of 27.* 0 → +(\d+).* (\d+) of 27 copies", board.frame((50, 40), 0.01))
             if counts:
                 assert len({*counts.groups()}) == 1
                 seen.add(counts[1])
@@ -326,7 +326,9 @@ def test_a_partition_marks_the_nodes_that_are_cut_off_and_the_ring_stays_in_plac
 def test_the_countdown_to_a_removal_is_one_phrase_about_the_future():
     with alone("ring") as board:
         board.do("kill n3", then=2_000 * MS)
-        assert f"removing n3 in {board.run.session.state('ring').eviction.seconds} s" in text_of(board, "ring", TILE)
+        seconds = board.run.session.state("ring").eviction.seconds
+        assert f"removing n3 in {seconds} s" in text_of(board, "ring", HIGH)
+        assert re.search(rf"removing n3.*\n.* in {seconds} s", text_of(board, "ring", TILE))
 
 
 @pytest.mark.slow

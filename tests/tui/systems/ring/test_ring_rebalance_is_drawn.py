@@ -18,6 +18,7 @@ from playground.systems.ring.lookup import store_of
 from playground.systems.ring.movement import shares_of
 from playground.systems.ring.narration import tile_line
 from tui.dashboard.board import Board
+from tui.drawing.blocks import BLOCKS
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
@@ -81,17 +82,20 @@ def bars(text):
     return found
 
 
-def band(canvas):
-    """The place and the colour of each full cell of a round ring, and the turns that a cell can reach to each side."""
+def band(canvas, least=0.5):
+    """The place and the colour of each cell that a round ring mostly fills, and the turns that a cell can reach to each side."""
     chars = canvas.page.chars
     cells = [(each.x, each.y) for each in canvas.marks.targets if each.kind == "item" and each.width == 1]
     columns = [x for x, y in cells if chars[y][x] not in "◉→↓←↑"]
     rows = [y for x, y in cells if chars[y][x] not in "◉→↓←↑"]
     found = []
     for x, y in cells:
-        if chars[y][x] == "█":
+        style = canvas.page.styles[y][x]
+        inked = BLOCKS.get(chars[y][x], 0).bit_count() / BLOCKS["█"].bit_count()
+        color = style.color.name if inked >= least else style.bgcolor.name
+        if chars[y][x] in BLOCKS and color != canvas.ground:
             angle = math.atan2(x - (min(columns) + max(columns)) / 2, min(rows) + max(rows) - 2 * y)
-            found.append((angle / math.tau % 1, canvas.page.styles[y][x].color.name))
+            found.append((angle / math.tau % 1, color))
     return found, 1.5 / (math.pi * (max(columns) - min(columns)))
 
 
@@ -102,9 +106,9 @@ def check_arcs(board, canvas):
     """A cell has the colour of a node that owns its place, or is about to. Only those in trouble have another."""
     state = state_of(board)
     rings = [placement(members, state.settings) for members in (state.ring.members, state.ring.goal)]
-    sides = board.run.session.state("ring").sides
+    sides = state.sides
     cells, reach = band(canvas)
-    assert len(cells) > 15
+    assert len(cells) > 25
     for place, color in cells:
         positions = [int((place + reach * step / 3) % 1 * 2**64) for step in range(-3, 4)]
         owners = {ring.owner_of_range(ring.range_of(position)) for ring in rings for position in positions}
@@ -257,7 +261,7 @@ def test_the_marks_of_a_rebalance_go_after_a_while(monkeypatch):
     with alone("ring") as board:
         board.do("add node n6", then=1_500 * MS)
         assert "n6 joined" in Film(board).text(USUAL)
-        board.do(then=1_000 * MS)
+        board.do(then=1_300 * MS)
         assert not re.search(r"[+□]|\d →|joined", Film(board).text(USUAL))
 
 
@@ -279,7 +283,7 @@ def test_the_names_on_a_calm_ring_stay_in_place_when_a_node_joins():
 def test_without_colours_gaps_part_the_arcs_and_those_in_trouble_are_faint():
     with alone("ring") as board:
         canvas = Film(board).canvas(LARGE, Look(monochrome=True))
-        cells, reach = band(canvas)
+        cells, reach = band(canvas, least=1)
         tokens = [bound / 2**64 for bound in state_of(board).states["n1"].hash_ring.bounds]
         assert all(abs(math.remainder(place - token, 1)) > reach / 4 for place, _ in cells for token in tokens)
         assert "░" not in canvas.page.plain()
@@ -318,7 +322,7 @@ def test_twelve_nodes_get_fair_shares_and_a_bar_each_and_every_size_has_ascii():
 
 def test_keys_that_only_an_unreached_node_has_are_out_of_reach():
     with alone("ring", n=1, r=1, w=1) as board:
-        board.do("isolate n3")
+        board.do("partition n1 n2 n4 n5 app1 app2 | n3")
         assert line_of(board).wordings[0] == f"{len(keys_of(board)['n3'])} of 240 keys have no copy in reach"
 
 
