@@ -145,7 +145,8 @@ class RingPicture:
             if oval.down >= SMALL and not is_crowded:
                 draw_notches(canvas, oval, tokens, arcs)
         elif not (spread.is_striped or marks):
-            draw_tokens(labels, oval, tokens, self._scene.moment.servers, on_band=shape.is_bare)
+            keys_need_the_outside = shape.keys is Keys.NAMES and oval.down < 10
+            draw_tokens(labels, oval, tokens, self._scene.moment.servers, shape.is_bare or keys_need_the_outside)
         if shape.keys is Keys.NAMES:
             self._name_keys(labels)
         elif shape.keys is Keys.DOTS:

@@ -61,8 +61,8 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     is_plain = not scene.shows("table") and followed is None
     follows_command = followed is not None and not followed.key and file is None  # Such as `add node`.
     is_walk = scene.is_walk or follows_command
-    has_room_for_key = is_detailed and not (is_upright and spread.is_moving)
-    needs_key = (has_room_for_key or spread.is_named) and file is None and not (is_walk or is_plain or scene.is_calm)
+    has_room_for_key = not spread.is_moving or (is_detailed and not is_upright)
+    needs_key = has_room_for_key and file is None and not (is_walk or is_plain or scene.is_calm)
 
     tile = _Tile(scene, spread, needs_key)
     if is_plain:
@@ -110,8 +110,8 @@ class _Tile:
     # ------------------------------------------------------------ arrangements
 
     def compact(self, canvas: Canvas) -> None:
-        """The ring and its bars, above a row for the key if there is one."""
-        if self._key is not None:
+        """The ring and its bars, above a note. A calm tile has that only for a key that the user has chosen."""
+        if self._key is not None or not self._scene.is_calm:
             self._draw_note(canvas.part(0, canvas.height - 1, canvas.width, 1))
             canvas = canvas.part(0, 0, canvas.width, canvas.height - 1)
         self._core.draw(canvas)

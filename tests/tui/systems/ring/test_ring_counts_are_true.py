@@ -5,8 +5,9 @@ from contextlib import closing
 
 import pytest
 from helpers.screen.boards import Watched
+from helpers.screen.costs import table_of
 from helpers.screen.hunting import MS, Hunt, spec_of
-from helpers.screen.pictures import LESSON, TILE, ZOOM, figures_of, played, text_of
+from helpers.screen.pictures import LESSON, TILE, ZOOM, played, text_of
 from msgspec.structs import replace
 
 from algorithms.placement.ring import Member
@@ -46,7 +47,7 @@ def test_a_deleted_key_is_neither_a_key_nor_a_copy():
 def test_a_key_is_deleted_although_a_replica_that_is_down_still_has_it():
     with watched() as board:
         board.do("kill replica(k1, 2)", "delete k1", then=700 * MS)
-        text, states = text_of(board, "ring", TILE), state_of(board).states.values()
+        text, states = text_of(board, "ring", LESSON), state_of(board).states.values()
         assert "19 keys" in text
         assert f"{sum(key != 'k1' for each in states for key in each.storage.keys)} of {19 * 3} copies" in text
         assert "on running nodes" in text
@@ -114,7 +115,7 @@ def test_a_chunk_that_does_not_come_back_is_no_stale_read(key, stale, tmp_path):
         assert len({*homes.values()}) == 2
         board.do(f"kill {homes[key][0]}", "file get f", then=1_500 * MS)
         text = board.whole((120, 36))
-        assert figures_of(board.text("ring", (120, 24)))["stale"] == ("1 read" if stale else "-")
+        assert table_of(board).totals["ring"].get("stale", 0) == stale
         assert ("✕ Not read: " if stale else "✕ 1 of 1 chunk did not come back.") in text
 
 
@@ -329,7 +330,8 @@ def test_a_change_that_got_a_new_goal_on_its_way_ends_without_a_count():
         board.do("remove node n1", then=50 * MS)
         board.do("remove node n2", then=12_000 * MS)
         assert "The store has 3 nodes now." in board.whole((200, 50))
-        assert not re.search("moved|made|copied", board.whole((200, 50)))
+        said = [text_of(board, "ring"), *(line.text for line in board.run.monitor.story)]
+        assert not re.search("moved|made|copied", " ".join(said))
         board.do("add node n6", then=12_000 * MS)
         assert "copies were made" in board.whole((200, 50))
 
@@ -359,7 +361,7 @@ def test_an_overwrite_counts_as_a_loss_only_if_it_updates_an_older_value():
         one, other = board.run.session.spec.clients[:2]
         for line in (f"put x 0 on {one}", f"put x 1 on {other}", f"get x on {one}", f"put x 2 on {other}"):
             board.do(line, then=100 * MS)
-        assert figures_of(board.text("ring", (120, 24)))["lost"] == "0 writes"
+        assert table_of(board).totals["ring"]["lost"] == 0
         board.do(f"put x 3 on {one}", then=300 * MS)
         assert "whose writer had not seen the other" in board.whole((200, 50))
 

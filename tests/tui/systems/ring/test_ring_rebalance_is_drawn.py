@@ -322,7 +322,7 @@ def test_twelve_nodes_get_fair_shares_and_a_bar_each_and_every_size_has_ascii():
 
 def test_keys_that_only_an_unreached_node_has_are_out_of_reach():
     with alone("ring", n=1, r=1, w=1) as board:
-        board.do("partition n1 n2 n4 n5 app1 app2 | n3")
+        board.do(f"partition n1 n2 n4 n5 {' '.join(board.run.session.spec.clients)} | n3")
         assert line_of(board).wordings[0] == f"{len(keys_of(board)['n3'])} of 240 keys have no copy in reach"
 
 
