@@ -107,7 +107,7 @@ def link_heartbeat(state: Member, source: str, message: LinkHeartbeat) -> None:
     """The first one shows that the peer has accepted the stream."""
     stream = source, message.channel
     if stream not in state.streams.active:
-        state.streams.active[stream] = None
+        state.streams.active[stream] = state.now
         meet(state, source)
         _resume_with(state, source)
 

@@ -34,16 +34,16 @@ def change_configuration(state: State, leading: Leading, caller: Caller, request
         change.tries = change.tries + 1
     elif not voters:
         state.refuse(caller, "at least one server must vote")
-    elif reason := _why_not_yet(state, leading):
+    elif reason := why_not_yet(state, leading):
         state.explain(rules.ONE_CHANGE, voters=voters, obstacle=reason)
         state.refuse(caller, reason, retriable=True)
     elif state.configuration.voters == voters:
         answer_done(state, caller)
     elif not answer_if_late(state, caller):
-        _begin(state, leading, Change(state, caller, voters, request.force))
+        begin_change(state, leading, Change(state, caller, voters, request.force))
 
 
-def _why_not_yet(state: State, leading: Leading) -> str:
+def why_not_yet(state: State, leading: Leading) -> str:
     """What a change has to wait for; empty if it may begin.
 
     Until an entry of its own term is committed, the leader does not know whether an earlier change is still undecided.
@@ -59,7 +59,7 @@ def _why_not_yet(state: State, leading: Leading) -> str:
 # ---------------------------------------------------------------- new servers catch up
 
 
-def _begin(state: State, leading: Leading, change: Change) -> None:
+def begin_change(state: State, leading: Leading, change: Change) -> None:
     """New servers first receive the log without a vote: a voter that lacks it would delay every commitment."""
     leading.change = change
     configuration = state.configuration
@@ -174,7 +174,7 @@ def voters_answered(state: State, leading: Leading) -> None:
         return
     if change.force or agreed(Configuration(change.voters), leading.rounds()) >= change.round:
         state.effects.append(CancelTimer("catch_up"))
-        _enter_joint(state, leading, change)
+        enter_joint(state, leading, change)
 
 
 def _who_is_silent(leading: Leading, change: Change) -> str:
@@ -187,7 +187,7 @@ def _who_is_silent(leading: Leading, change: Change) -> str:
 # ---------------------------------------------------------------- joint consensus
 
 
-def _enter_joint(state: State, leading: Leading, change: Change) -> None:
+def enter_joint(state: State, leading: Leading, change: Change) -> None:
     """Append C_old,new: from now on, decisions need a majority of the old voters and one of the new."""
     change.joint = True
     old = state.configuration.voters
@@ -218,7 +218,7 @@ def after_commit(state: State, leading: Leading) -> None:
     if change is not None and change.joint:
         leading.change = None
         state.explain(rules.CHANGE_DONE, voters=configuration.voters)
-        answer_done(state, change.caller)
+        state.complete_change(change)
     if not is_voter(configuration, state.name):
         become_follower(state, state.current_term, rules.REMOVED.words())
 

@@ -72,8 +72,8 @@ class Streams:
         self._dialled_at: dict[Stream, int] = {}
         self._failed: dict[Stream, None] = {}
         """The streams that wait to be opened again."""
-        self.active: dict[Stream, None] = {}
-        """The streams that it has opened and that have answered, the oldest first."""
+        self.active: dict[Stream, int] = {}
+        """The streams that it has opened, with the time of their first answer, the oldest first."""
 
     def start(self) -> None:
         """Set the timers. Real members have started at different times, so the first heartbeat comes at any time."""

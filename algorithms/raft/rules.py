@@ -189,6 +189,7 @@ GIVE_UP_CHANGE = Rule(
     "@ abandon[s] the change of members to {voters}, because {obstacle}.",
 )
 """A change is given up if the new servers do not catch up."""
+REFUSE_CHANGE = GIVE_UP_CHANGE.worded("@ refuse[s] to change the members to {voters} ({obstacle}).")
 CANCEL_EARLIER_CHANGE = GIVE_UP_CHANGE.worded("@ cancel[s] an earlier leader's attempt to add {learners} as voter(s).")
 ONE_CHANGE = Rule(
     "raft.dissertation.4.3.one_change",

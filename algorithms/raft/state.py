@@ -13,7 +13,7 @@ from algorithms.raft import rules
 from algorithms.raft.log import Log, members
 from algorithms.raft.messages import AppendEntries, Configuration, HardState, Snapshot
 from algorithms.raft.settings import RaftSettings
-from algorithms.replicated.changes import PendingChange
+from algorithms.replicated.changes import PendingChange, answer_done
 from algorithms.replicated.server import Caller, Leadership, Server
 from algorithms.replicated.state_machine import StateMachine
 from algorithms.replicated.window import Window
@@ -69,6 +69,10 @@ class State(Server):
                 self.effects[place] = save
                 return
         self.effects.append(save)
+
+    def complete_change(self, change: Change) -> None:
+        """A leader has committed the new voters, and tells the client."""
+        answer_done(self, change.caller)
 
 
 class Incoming:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from algorithms import kv
 from algorithms.machine import Words
 from algorithms.replicated import rules
@@ -82,7 +84,7 @@ class Request:
             rule = rules.SET_IF_ABSENT if command.old is None else rules.COMPARE_AND_SET
             return rule.words(key=command.key, old_value=command.old, value=command.new)
         if type(command) is ChangeConfiguration:
-            return (rules.FORCE_MEMBERS if command.force else rules.CHANGE_MEMBERS).words(voters=command.voters)
+            return _words_of_change(command)
         assert type(command) is TransferLeadership, f"a client of a replicated log has no command {command}"
         return rules.MAKE_LEADER.words(target=command.target)
 
@@ -135,7 +137,7 @@ class Request:
         session, sequence = self.names[-1]
         command = self.command
         if type(command) is ChangeConfiguration:
-            return ChangeConfiguration(sequence, command.voters, session.client_id, command.force)
+            return replace(command, sequence=sequence, client_id=session.client_id)
         if type(command) is TransferLeadership:
             return TransferLeadership(sequence, command.target, session.client_id)
         return ClientRequest(ClientCommand(session.client_id, sequence, session.first_unanswered, command))
@@ -150,3 +152,12 @@ class Request:
             self.backing_off,
             self.silent,
         )
+
+
+def _words_of_change(change: ChangeConfiguration) -> Words:
+    if change.adds:
+        return rules.ADD_MEMBER.words(server=change.adds)
+    if change.removes:
+        return rules.REMOVE_MEMBER.words(server=change.removes)
+    rule = rules.FORCE_MEMBERS if change.force else rules.CHANGE_MEMBERS
+    return rule.words(voters=change.voters)

@@ -21,6 +21,10 @@ def words(command: Asking) -> str:
             return f"cas {command.key} {'null' if command.old is None else command.old} {command.new}"
         case kv.Append():
             return f"append {command.key} {command.value}"
+        case ChangeConfiguration(adds=node) if node:
+            return f"add node {node}"
+        case ChangeConfiguration(removes=node) if node:
+            return f"remove node {node}"
         case ChangeConfiguration(voters=voters, force=force):
             return f"members {' '.join(voters)}{' --force' if force else ''}"
         case TransferLeadership(target=target):

@@ -69,6 +69,15 @@ class ChangeConfiguration(Record, frozen=True):
     """The client whose sequence it is. The response repeats both."""
     force: bool = False
     """Do so even if the leader hears no majority of the new voters."""
+    adds: str = ""
+    """In place of `voters`: one server that is to vote too (etcd's `member add`)."""
+    removes: str = ""
+    """In place of `voters`: one that is to vote no more (`member remove`)."""
+
+    def voters_after(self, present: tuple[str, ...]) -> tuple[str, ...]:
+        """The sorted voters that it asks for, if these vote now."""
+        names = self.voters or (*present, self.adds)
+        return tuple(sorted(name for name in dict.fromkeys(names) if name and name != self.removes))
 
 
 @final

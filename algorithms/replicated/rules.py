@@ -91,6 +91,8 @@ SET_IF_ABSENT = FIND_LEADER.worded("compare-and-set of {key} (from no value to {
 APPEND = FIND_LEADER.worded("request to append the value {value} to {key}")
 CHANGE_MEMBERS = FIND_LEADER.worded("request to change the members to {voters}")
 FORCE_MEMBERS = FIND_LEADER.worded("forced membership change (new members: {voters})")
+ADD_MEMBER = FIND_LEADER.worded("request to add the member {server}")
+REMOVE_MEMBER = FIND_LEADER.worded("request to remove the member {server}")
 MAKE_LEADER = FIND_LEADER.worded("request to make {target} the leader")
 NEW_SESSION = Rule("replicated.6.3.new_session", "dissertation 6.3", "Client[|s] @ start[s].")
 """Every life of a client has a session of its own."""

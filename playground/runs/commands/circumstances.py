@@ -53,6 +53,7 @@ class Played:
         return Circumstances(
             settings=service.settings,
             client=service.client,
+            rules=self.spec.rules,
             workload=self.spec.work(service.name),
             servers=self.spec.members(service.name),
             zones=zone_names(self.spec),

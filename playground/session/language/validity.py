@@ -58,11 +58,32 @@ def resizing_service(spec: Spec) -> str:
     """The service under whose name a cluster adds and removes nodes itself, since none of its services has commands for
     that; empty if it does not. Only the rules of scripts go on to give such a node its share, or to take that away."""
     requests = {each.name: system_of(each.kind).requests for each in spec.services}
-    if not spec.script_rules or any(ADD_NODE in each.verbs for each in requests.values()):
+    if not spec.script_rules or _has_verb_to_add(spec) or changing_members(spec):
         return ""
     is_alone = len(requests) == 1
     able = (name for name, each in requests.items() if each.tolerates_resizing or (is_alone and each.resizes_alone))
     return next(able, "")
+
+
+def _has_verb_to_add(spec: Spec) -> bool:
+    return any(ADD_NODE in system_of(each.kind).requests.verbs for each in spec.services)
+
+
+def changing_members(spec: Spec) -> list[str]:
+    """The services that take `add node` and `remove node` only because the cluster is `production`, as etcd does."""
+    return [each.name for each in spec.services if system_of(each.kind).requests.changes_members(spec.rules)]
+
+
+def service_to_change(spec: Spec, saying: Saying) -> str:
+    """The one of `changing_members` that gets this request; empty if none does.
+
+    A request that names no service goes first to one that always has these verbs, which alone knows their flags.
+    """
+    if not (isinstance(saying, Ask) and verb_of(saying.request) in (ADD_NODE, REMOVE_NODE)):
+        return ""
+    if saying.service is None and _has_verb_to_add(spec):
+        return ""
+    return next((name for name in changing_members(spec) if saying.service in (None, name)), "")
 
 
 def is_left_to_cluster(spec: Spec, saying: Saying) -> bool:
@@ -79,7 +100,9 @@ def is_left_to_cluster(spec: Spec, saying: Saying) -> bool:
 def _refusal_in(spec: Spec, saying: Saying) -> str:
     if spec.script_rules and isinstance(saying, Ask) and whole_shutdown(saying):
         return ""  # It is a fault of the node, and no request to a service.
-    return "" if is_left_to_cluster(spec, saying) else refusal(spec.services, saying)
+    if is_left_to_cluster(spec, saying) or service_to_change(spec, saying):
+        return ""
+    return refusal(spec.services, saying)
 
 
 def refusal(services: tuple[ServiceSpec, ...], saying: Saying) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from algorithms.machine import Record
+from playground.session.editions import FIRST, PRODUCTION, ProductionRules
 from playground.status.stoppage import Lack
 
 CUTS = ("cut", "isolate", "partition", "mute", "deafen")
@@ -51,6 +52,8 @@ class Circumstances(NamedTuple):
     """Whether requests were slow, have failed or still wait, or writes were lost."""
     client: Any = None
     """The settings of its clients."""
+    rules: ProductionRules = PRODUCTION[FIRST]
+    """Those of the cluster's edition."""
 
     def of_kind(self, *kinds: str) -> list[Hit]:
         return [hit for hit in self.hits if hit.kind in kinds]

@@ -19,6 +19,7 @@ from playground.session.plugin.forms import Form, Forms
 from playground.session.workload import KvOperations, KvWorkload, Operations, WorkloadSpec
 
 if TYPE_CHECKING:
+    from playground.session.editions import ProductionRules
     from playground.session.plugin.running import Running
     from playground.session.spec import ServiceSpec
 
@@ -53,6 +54,10 @@ class Requests:
     becomes this record, whose fields are the arguments in order and whose docstring is the help."""
     reading: Reading = KvReading()
     """How its operations are written in histories."""
+
+    def changes_members(self, rules: ProductionRules) -> bool:
+        """Whether it takes `add node` and `remove node` in this edition of production, although `verbs` lacks them."""
+        return False
 
     def language(self, system: str) -> Forms:
         """`forms`, with a form for each of `commands`."""

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from algorithms.raft.reconfiguration import HEALTH_INTERVAL
 from algorithms.units import SECOND
-from playground.session.plugin.assumptions import CUTS, Assumption, Circumstances, data_size
+from playground.session.plugin.assumptions import CUTS, STARTS, Assumption, Circumstances, data_size
 
 KEEP_ALIVE = 40 * SECOND
 """Kubernetes' API server pings after 30 s of silence and waits 10 s (`storagebackend/factory/etcd3.go`)."""
@@ -23,7 +24,20 @@ def _returns_after_long_silence(run: Circumstances) -> bool:
 
 
 def _gains_member(run: Circumstances) -> bool:
+    if run.rules.changes_voters and run.of_kind("add node"):
+        return True
     return bool(run.of_kind("members") and run.of_kind("add node", "disk wipe"))
+
+
+def _changes_soon_after_a_start(run: Circumstances) -> bool:
+    """Whether a change comes while a member may be too new to count."""
+    if not run.rules.checks_reconfiguration:
+        return False
+    arrivals = [hit for hit in run.hits if hit.kind in ("add node", *STARTS) or (hit.length and not hit.is_open)]
+    for change in run.of_kind("add node", "remove node", "members"):
+        if any(hit is not change and 0 <= change.since - hit.until < HEALTH_INTERVAL for hit in arrivals):
+            return True
+    return False
 
 
 ASSUMPTIONS = (
@@ -37,6 +51,12 @@ ASSUMPTIONS = (
         "quota",
         "Assumes that etcd's writes wait for a full disk. Its quota and its alarm NOSPACE are not modelled",
         lambda run: run.hit_by("disk full"),
+    ),
+    Assumption(
+        "health-interval",
+        "Assumes an operator who repeats a change of members that etcd refuses because a voter has been connected for "
+        "less than 5 s",
+        _changes_soon_after_a_start,
     ),
     Assumption(
         "endpoints",

@@ -21,9 +21,11 @@ from algorithms.raft.messages import (
     Snapshot,
 )
 from algorithms.raft.rafthttp import LinkHeartbeat, OpenStream
+from algorithms.raft.reconfiguration import StrictMachine, StrictReturningMachine
 from algorithms.raft.settings import RaftSettings
 from algorithms.raft.without_tcp import EtcdMachine, imitates_etcd
 from algorithms.replicated.client import LogClient
+from algorithms.replicated.etcdctl import OperatorsClient
 from algorithms.replicated.messages import Connect, Connected, GoAway, NotProposed, RequestTimedOut
 from algorithms.replicated.round_robin import GrpcClient
 from algorithms.replicated.without_tcp import RoundRobinClient
@@ -45,6 +47,7 @@ from playground.session.workload import KvWorkload
 from playground.systems.raft.checks.checker import CHECKS, AlwaysTrue
 from playground.systems.raft.checks.safety import RaftInvariants
 from playground.systems.raft.checks.weaknesses import weaknesses
+from playground.systems.raft.members import MembersInspection, RaftRequests
 from playground.systems.raft.narration.event_log import RaftLog
 from playground.systems.raft.narration.what_happened import RaftNarrator
 from playground.systems.raft.production import ETCD_TIMINGS, PRODUCTION
@@ -58,7 +61,6 @@ from playground.systems.replicated.system import (
     RANGES,
     LogChecking,
     LogFaultModel,
-    LogInspection,
     LogMachines,
     check_election_timeout,
     preset_entries,
@@ -123,12 +125,15 @@ class RaftMachines(LogMachines):
             return factory
         if spec.has_tcp and factory.func in (RaftMachine, EtcdMachine):
             expires = spec.rules.answers_expired and _has_patient_client(service, spec)
+            if spec.rules.checks_reconfiguration:
+                return partial(StrictReturningMachine if expires else StrictMachine, *factory.args)
             expiring = ReturningMachine if spec.rules.repeats_unproposed else ExpiringMachine
             return partial(expiring if expires else MemberMachine, *factory.args)
         if factory.func is LogClient:
             *_, settings = factory.args
             if settings.round_robin and getattr(service.settings, "forward_requests", False):
-                return partial(GrpcClient if spec.has_tcp else RoundRobinClient, *factory.args)
+                on_tcp = OperatorsClient if spec.rules.changes_voters else GrpcClient
+                return partial(on_tcp if spec.has_tcp else RoundRobinClient, *factory.args)
         return factory
 
     def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
@@ -162,7 +167,7 @@ class RaftMessaging(Messaging):
         return message.term if isinstance(message, AppendEntries) else None
 
 
-class RaftInspection(LogInspection):
+class RaftInspection(MembersInspection):
     roles = ("leader", "follower", "candidate", "pre_candidate")
     state = RaftState
     narrator = RaftNarrator
@@ -265,6 +270,7 @@ SYSTEM = store_on_a_log(
     name="raft",
     client_libraries=("redis",),
     machines=RaftMachines(),
+    requests=RaftRequests(),
     messaging=RaftMessaging(),
     inspection=RaftInspection("Raft"),
     checking=RaftChecking(),

@@ -8,23 +8,30 @@ from __future__ import annotations
 
 from functools import partial
 
+from algorithms.raft.state import State
 from nodes.world import World
 from playground.systems.raft.checks.removals import is_being_removed
-from playground.systems.replicated.lookup import log_views
+from playground.systems.raft.members import is_strict
+from playground.systems.replicated.lookup import log_states, log_views
 
 BOOTSTRAPPED = 'its disk was wiped, so etcd exits with "member has already been bootstrapped"'
 
 
 def guard_start(world: World, service: str, node: str) -> None:
     """Check the next starts of a member whose disk was just wiped. If no log is left, a new cluster begins instead."""
-    if any(each.disk.saved(service).journal("log") is not None for each in world.nodes.values()):
-        world.start_checks[node, service] = partial(_why_no_start, service=service, node=node)
+    journals = (each.disk.saved(service).journal("log") for each in world.nodes.values())
+    logs = [journal for journal in journals if journal is not None]
+    if logs:
+        wiped_at = max(log.first + len(log.records) - 1 for log in logs)
+        world.start_checks[node, service] = partial(_why_no_start, service=service, node=node, wiped_at=wiped_at)
         return
     for name in world.names:
         world.start_checks.pop((name, service), None)
 
 
-def _why_no_start(world: World, service: str, node: str) -> str:
+def _why_no_start(world: World, service: str, node: str, wiped_at: int) -> str:
+    if is_strict(world, service) and _was_outside(world, service, node, wiped_at):
+        return ""
     carries = world.network.carries
     answers = [
         view
@@ -34,3 +41,10 @@ def _why_no_start(world: World, service: str, node: str) -> str:
     newest = max(answers, key=lambda view: (view.last_term, view.last_index), default=None)
     is_known = newest is not None and node in newest.voters
     return BOOTSTRAPPED if is_known and not is_being_removed(world, service, node) else ""
+
+
+def _was_outside(world: World, service: str, node: str, index: int) -> bool:
+    """Whether the node has been no voter at some time since this log index. If it is one now, it is a new member."""
+    logs = (state.log for state in log_states(world, service).values() if isinstance(state, State))
+    newest = max(logs, key=lambda log: (log.last_term, log.last_index), default=None)
+    return newest is not None and any(node not in each.voters for each in newest.configurations_since(index))

@@ -20,13 +20,16 @@ class LogHolders(Holders):
     def __init__(self, session: Session, service: str) -> None:
         self._timeline = session.timelines[service]
         self._quorums: object = None
+        self._was_alone = False
         self._reads_locally = getattr(self._timeline.spec.settings, "reads", "") == "local"
 
     def notices(self, turn: Turn) -> bool:
-        """Only a leader that works knows the voters for certain."""
-        is_new = self._timeline.memory != self._quorums and bool(self._timeline.seat.leader)
+        """Only a leader that works knows the voters for certain, or a voter that has been the only one."""
+        is_certain = bool(self._timeline.seat.leader) or self._was_alone
+        is_new = is_certain and self._timeline.memory != self._quorums
         if is_new:
             self._quorums = self._timeline.memory
+            self._was_alone = len(self._timeline.state().voters) == 1
         return is_new
 
     def holdings(self) -> Iterator[Holding]:

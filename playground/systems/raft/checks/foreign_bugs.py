@@ -27,7 +27,7 @@ FOUND_ELSEWHERE = (
         breaks="A leader that is cut off shrinks the cluster until it is a majority.",
         source="RedisLabs/redisraft #17",
         rule=rules.JOINT,
-        target="algorithms.raft.membership:_begin",
+        target="algorithms.raft.membership:begin_change",
         old="_probe_voters(state, leading, change)",
         new="change.joint = True\n        _append(state, leading, Configuration(change.voters), rules.JOINT)",
         checks=("lemmas", "leader-completeness"),

@@ -17,4 +17,5 @@ def is_being_removed(world: World, service: str, server: str) -> bool:
     machines = (client_of(world, node, service) for node in world.names)
     views = (machine.view() for machine in machines if isinstance(machine, LogClient))
     commands = (request.command for view in views for request in view.outstanding)
-    return any(isinstance(command, ChangeConfiguration) and server not in command.voters for command in commands)
+    changes = (command for command in commands if isinstance(command, ChangeConfiguration))
+    return any(server not in change.voters_after((server,)) for change in changes)

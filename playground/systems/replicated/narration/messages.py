@@ -21,10 +21,18 @@ def _response(response: log.ClientResponse) -> str:
             return f"No: {response.reason}."
 
 
+def _change(asked: log.ChangeConfiguration) -> str:
+    if asked.adds:
+        return f"Let {asked.adds} vote too."
+    if asked.removes:
+        return f"Let {asked.removes} vote no more."
+    return f"Let only {few(asked.voters, 'server', 7)} vote."
+
+
 REPLICATED: Sayings = {
     **LISTING,
     log.ClientRequest: Saying(lambda asked: command_phrase(asked.request.command), asks=True),
-    log.ChangeConfiguration: Saying(lambda asked: f"Let only {few(asked.voters, 'server', 7)} vote.", asks=True),
+    log.ChangeConfiguration: Saying(_change, asks=True),
     log.TransferLeadership: Saying("Let {target} lead.", asks=True),
     log.ClientResponse: Saying(_response, answers=True),
     log.NotProposed: Saying("I found no leader; ask again.", answers=True),

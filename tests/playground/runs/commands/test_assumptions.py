@@ -107,8 +107,8 @@ def test_a_measured_start_makes_two_absences_overlap():
     assert is_down(run(script, said(result)["start-time"].remedy))
 
 
-def test_added_nodes_get_their_votes_from_the_advised_line():
-    script = ETCD + "add node; add node; {}; wait 2s; kill n1 n2"
+def test_in_an_earlier_edition_added_nodes_get_their_votes_from_the_advised_line():
+    script = ETCD + "set production_edition=4; add node; add node; {}; wait 2s; kill n1 n2"
     result = run(script.format("wait 1ms"))
     assert is_down(result)
     advised = run(script.format(said(result)["no-vote"].remedy))

@@ -67,6 +67,12 @@ def test_a_file_survives_a_node_with_two_copies_and_not_with_one(seed):
     assert played(replace(single, seed=seed)).result().failed_steps
 
 
+def test_a_dead_member_is_replaced_without_an_outage_only_after_its_removal(seed):
+    result = result_of("replace-member", seed)
+    assert [each.text.split()[1] for each in result.not_done] == ["add"]
+    assert not result.figures["raft"].longest_outage
+
+
 def test_only_five_voters_survive_two_crashes(seed):
     assert [*map(stays_down, compared("three-or-five", "raft", seed))] == [True, True, False]
 

@@ -76,7 +76,7 @@ BUGS = [
     ("does not replicate its log", "raft", "", "wait 100ms", f"{RAFT}.state:Leading.adopt",
      "if name != self.name]", "if name != self.name][:1]"),
     ("changes the voters before", "raft", "no_op_on_election = false", "members n1 n2\nwait 100ms",
-     f"{RAFT}.membership:_why_not_yet", "state.commit_index < leading.term_start", "False"),
+     f"{RAFT}.membership:why_not_yet", "state.commit_index < leading.term_start", "False"),
     ("does not propose in slot", "paxos", "", HOLE, f"{PAXOS}.leader:finish_predecessors",
      "assign(leading, adopted[slot].value if slot in adopted else NoOp())",
      "slot in adopted and assign(leading, adopted[slot].value)"),

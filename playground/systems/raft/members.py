@@ -1,0 +1,65 @@
+"""`add node` and `remove node` as etcd's `member add` and `member remove`, which they are in `production`.
+
+In other clusters, and in earlier editions, they leave the voters alone.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import TYPE_CHECKING
+
+from algorithms.machine import Record
+from algorithms.raft.reconfiguration import StrictMachine, StrictReturningMachine
+from algorithms.replicated.messages import ChangeConfiguration
+from nodes.world import World
+from playground.session.language.requests import nodes_of, verb_of
+from playground.session.language.validity import ADD_NODE, REMOVE_NODE
+from playground.session.language.values import Ask, names_in
+from playground.session.plugin.inspection import Farewell, Welcome
+from playground.systems.replicated.system import LogInspection, LogRequests
+
+if TYPE_CHECKING:
+    from playground.session.editions import ProductionRules
+    from playground.session.plugin.running import Running
+
+
+def is_strict(world: World, service: str) -> bool:
+    """Whether the servers change their members as etcd does. Their factories tell that even while all are down."""
+    factories = (node.factories.get(service) for node in world.nodes.values())
+    return any(getattr(factory, "func", None) in (StrictMachine, StrictReturningMachine) for factory in factories)
+
+
+class RaftRequests(LogRequests):
+    def changes_members(self, rules: ProductionRules) -> bool:
+        return rules.changes_voters
+
+    def request(self, ask: Ask, session: Running) -> Record:
+        verb = verb_of(ask.request)
+        if verb not in (ADD_NODE, REMOVE_NODE):
+            return super().request(ask, session)
+        (node,) = names_in(nodes_of(ask.request))
+        if verb == ADD_NODE:
+            return ChangeConfiguration(0, (), adds=node)
+        return ChangeConfiguration(0, (), removes=node)
+
+
+class MembersInspection(LogInspection):
+    """If etcd refuses a change, the step says so. So nothing is left to remark on afterwards."""
+
+    def welcome(self, world: World, service: str, node: str) -> Welcome:
+        if not is_strict(world, service):
+            return super().welcome(world, service, node)
+        sentence = f"etcd is asked to give {node} a vote, as by `member add`."
+        return Welcome(sentence, (f"{service}: {ADD_NODE} {node}",), creates_node=True)
+
+    def left_outside(
+        self, world: World, service: str, added: Collection[str], removed: Collection[str]
+    ) -> tuple[str, str]:
+        if is_strict(world, service):
+            return "", ""
+        return super().left_outside(world, service, added, removed)
+
+    def farewell(self, world: World, service: str, node: str, removed: Collection[str]) -> Farewell | None:
+        if is_strict(world, service):
+            return Farewell((f"{service}: {REMOVE_NODE} {node}",))
+        return super().farewell(world, service, node, removed)
