@@ -2,6 +2,7 @@
 
     beside_real.py [PATTERN ...]                 the chosen experiments, against their stored real values
     beside_real.py --draw FOLDER --predict SEED  draw experiments, and store what the simulator says
+    beside_real.py --draw FOLDER --predict-own   the same for scripts that you have put there
     beside_real.py --draw FOLDER --runs 3        measure them, and compare with that prediction
     beside_real.py --draw FOLDER --today         compare their real values with today's code
     beside_real.py MY.chaos --runs 3             measure any script, and compare
@@ -52,7 +53,13 @@ def predict(chosen: argparse.Namespace) -> None:
     chosen.draw.mkdir(parents=True, exist_ok=True)
     for name, script in draw(chosen.predict, chosen.count, start_times).items():
         (chosen.draw / f"{name}.chaos").write_text(script, encoding="utf-8")
+    store_prediction(chosen)
+
+
+def store_prediction(chosen: argparse.Namespace) -> None:
     experiments = experiments_in(chosen.draw)
+    if not experiments or any(chosen.draw.glob("*.json")):
+        raise SystemExit(f"{chosen.draw} must have scripts, and neither a prediction nor real values.")
     values = prediction.simulate_all(experiments, range(1, chosen.seeds + 1), chosen.jobs)
     prediction.write(experiments, values, prediction.origin_of(chosen.predict), chosen.draw)
     print(f"{len(experiments)} scripts and their predictions are in {chosen.draw}.", *failures(values), sep="\n")
@@ -126,6 +133,7 @@ def arguments() -> argparse.Namespace:
     add("patterns", nargs="*", default=["*"], help="names of experiments, such as 'etcd-*', or files of scripts")
     add("--draw", type=absolute, nargs="?", const=BLIND, metavar="FOLDER", help="by default, real_systems/blind")
     add("--predict", type=int, metavar="SEED", help="make the draw, and store the prediction")
+    add("--predict-own", action="store_true", help="store the prediction for the scripts that the folder has")
     add("--count", type=int, default=24, help="of the experiments that are drawn")
     add("--systems", nargs="+", choices=SYSTEMS, default=USUAL_SYSTEMS, help="of a draw; by default the first three")
     add("--start-times", type=float, nargs="+", metavar="SECONDS", help="of these systems; otherwise they are measured")
@@ -139,7 +147,8 @@ def arguments() -> argparse.Namespace:
     add("--raw", type=absolute, default=BUILD / "raw", help="for the logs of each run")
     add("--file", type=absolute, help="for the measured values")
     chosen = options.parse_args()
-    if chosen.predict is not None and (chosen.runs or not chosen.draw):
+    is_predicting = chosen.predict is not None or chosen.predict_own
+    if is_predicting and (chosen.runs or not chosen.draw):
         options.error("--predict needs --draw, and --runs comes in a command of its own")
     if chosen.start_times and len(chosen.start_times) != len(chosen.systems):
         options.error(f"--start-times needs one time for each of {', '.join(chosen.systems)}")
@@ -152,6 +161,9 @@ def main() -> int:
     chosen = arguments()
     if chosen.predict is not None:
         predict(chosen)
+        return 0
+    if chosen.predict_own:
+        store_prediction(chosen)
         return 0
     experiments, usual_file = select(chosen)
     file = chosen.file or usual_file

@@ -123,6 +123,12 @@ class Cluster(ABC):
     def add_consumer(self, name: str) -> None:
         raise SystemExit("Only Kafka has consumers.")
 
+    def add_node(self, server: str) -> None:
+        raise SystemExit("Only etcd's members can be changed.")
+
+    def remove_node(self, server: str) -> None:
+        raise SystemExit("Only etcd's members can be changed.")
+
     def wipe(self, server: str) -> None:
         raise SystemExit("Only a disk of etcd can be wiped.")
 

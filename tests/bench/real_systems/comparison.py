@@ -19,7 +19,7 @@ SLACK = {"durations": 0.5, "counts": 5}
 SEEDS = range(1, 6)
 
 COUNTS = ("lost", "failed", "read_twice", "sessions_expired")
-OTHERS = ("errors", "errors_before_dead", "errors_after_dead", "exactly_those_fail", "stays_down")
+OTHERS = ("errors", "errors_before_dead", "errors_after_dead", "exactly_those_fail", "stays_down", "answers")
 """The figures that are no numbers."""
 REPORTED = {
     "etcd": ("outage", "p99", "failed", "lost"),
@@ -141,6 +141,8 @@ def pairs_of(experiment: Experiment, simulated: dict[str, list[Any]], real: dict
         figures = next(names for pattern, names in COMPARED.items() if fnmatch(name, pattern))
     else:
         figures = REPORTED[experiment.system]
+    if experiment.changes_members:
+        figures = ("answers", *figures)
     return [Pair(name, figure, _values(simulated, figure), _values(real, figure)) for figure in figures]
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import random
 import re
 import shutil
 import subprocess
@@ -34,6 +35,8 @@ class Etcd(Cluster):
         super().__init__(setup, cache, folder)
         self._wiped: set[str] = set()
         self._cluster_state = "new"
+        self._answers: list[str] = []
+        """What etcd has answered to the script's changes of members."""
 
     @classmethod
     def check(cls, experiment: Experiment) -> None:
@@ -77,6 +80,31 @@ class Etcd(Cluster):
         leaders = [server for server, status in statuses.items() if status["leader"] == status["header"]["member_id"]]
         followers = [server for server in statuses if server not in leaders]
         return {"leader": leaders, "follower": followers}[selector]
+
+    def add_node(self, server: str) -> None:
+        """Announce the member and then start it, as etcd's manual says."""
+        if self._change("add", server, peerURLs=[_url(server, 2380)]):
+            self.servers.append(server)
+            self._cluster_state = "existing"
+            self.start(server)
+
+    def remove_node(self, server: str) -> None:
+        """Nobody stops the process: a removed member exits by itself."""
+        members = _post(self._running_other_than(server), "cluster/member/list", {}, timeout=1)["members"]
+        (member,) = (each for each in members if each["peerURLs"] == [_url(server, 2380)])
+        if self._change("remove", server, ID=member["ID"]):
+            self.servers.remove(server)
+
+    def _change(self, verb: str, server: str, **request: Any) -> bool:
+        """Ask once, as etcdctl does. Returns whether the change is made."""
+        answer = _post(self._running_other_than(server), f"cluster/member/{verb}", request, timeout=10)
+        is_done = "header" in answer
+        outcome = figures.DONE if is_done else answer.get("message", "no answer")
+        self._answers.append(f"{verb} node: {outcome}")
+        return is_done
+
+    def _running_other_than(self, server: str) -> str:
+        return random.choice([each for each in self.servers if each != server and self.is_up(each)])
 
     def wipe(self, server: str) -> None:
         shutil.rmtree(self.folder / f"{server}.etcd", ignore_errors=True)
@@ -124,6 +152,7 @@ class Etcd(Cluster):
             "without_leader": figures.first_after(timeline.first_fault, elections),
             "longest_wait": figures.longest_wait(requests, timeline.ended),
             "errors": sorted({_without_addresses(name) for name in figures.error_names(requests)}),
+            **({"answers": self._answers} if self._answers else {}),
             "requests": len(requests),
             "still_waiting": sum(not request.outcome for request in requests),
             "lost": len({request.id for request in figures.successes(everything)} - stored),

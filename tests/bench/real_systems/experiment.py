@@ -9,8 +9,10 @@ from typing import Any, NamedTuple
 
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.language import parse_step
+from playground.session.language.requests import verb_of
 from playground.session.language.steps import commands_in
-from playground.session.language.values import OnLinks
+from playground.session.language.validity import ADD_NODE, REMOVE_NODE
+from playground.session.language.values import Ask, OnLinks
 
 FOLDER = Path(__file__).with_name("experiments")
 SYSTEM_OF = {"raft": "etcd", "broker": "kafka", "ring": "cassandra", "keeper": "zookeeper"}
@@ -40,6 +42,12 @@ class Experiment(NamedTuple):
         """Whether it has the fault `lose`. A cut does not count."""
         commands = (command for line in self.scenario().lines for command in commands_in(line.step))
         return any(isinstance(command, OnLinks) and command.fault == "lose" for command in commands)
+
+    @property
+    def changes_members(self) -> bool:
+        commands = (command for line in self.scenario().lines for command in commands_in(line.step))
+        verbs = (verb_of(command.request) for command in commands if isinstance(command, Ask))
+        return any(verb in (ADD_NODE, REMOVE_NODE) for verb in verbs)
 
     def scenario(self) -> Scenario:
         """The script as `playground run` reads it, with the waits that it adds before and after."""

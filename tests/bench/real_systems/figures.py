@@ -31,6 +31,8 @@ from playground.status.patience import PATIENCE, VERY_LONG
 Figures = dict[str, float | bool | list[str] | None]
 """None stands for something that did not happen in the run."""
 OK = "ok"
+DONE = "done"
+"""The answer to a change of members that is made."""
 UNSHARDED = "all"
 LOG_TIME = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-][\d:]+)")
 

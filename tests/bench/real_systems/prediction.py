@@ -30,7 +30,7 @@ def refuse_used(folder: Path) -> None:
         raise SystemExit(f"{folder} is not empty, and a draw is never replaced; name a new folder with --draw.")
 
 
-def origin_of(seed: int) -> dict[str, Any]:
+def origin_of(seed: int | None) -> dict[str, Any]:
     describe = ["git", "describe", "--always", "--dirty", "--exclude=*"]
     return {
         "draw": seed,

@@ -57,7 +57,8 @@ def run(experiment: Experiment, cluster: Cluster, logs: Path) -> Timeline:
         (logs / "timeline.json").write_text(json.dumps(written, indent=1), encoding="utf-8")
         cluster.end_run()
     finally:
-        for server, offset in offsets.items():
+        added = dict.fromkeys(cluster.servers, 0)
+        for server, offset in (added | offsets).items():
             (logs / f"{server}.log").write_bytes(cluster.log_of(server).read_bytes()[offset:])
     return timeline
 
@@ -123,11 +124,23 @@ class Player:
     def _ask(self, request: Ask) -> None:
         verb, _, name = write(request).rpartition(" ")
         verb = verb.removesuffix(" on")
-        actions = {"add consumer": self._cluster.add_consumer, "remove consumer": self._cluster.dismiss}
+        name = self._names.get(name, name)
+        actions = {
+            "add consumer": self._cluster.add_consumer,
+            "remove consumer": self._cluster.dismiss,
+            "add node": self._add_node,
+            "remove node": self._cluster.remove_node,
+        }
         if verb not in actions:
             raise _impossible(write(request))
         self._faults.append(Fault(verb, name, time.time()))
         actions[verb](name)
+
+    def _add_node(self, server: str) -> None:
+        if server not in network.SERVERS:
+            raise _impossible(f"add node {server}")
+        self._cluster.add_node(server)
+        self._nodes.append(server)
 
     def _act(self, command: Command, lasts: float = 0) -> None:
         standing = self._standing.add(command, self._nodes, at=0, is_timed=bool(lasts))

@@ -6,7 +6,8 @@ compare details, which come from a log of the requests, by the same functions as
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import re
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from algorithms.broker.client.partitioner import partition_of_key
@@ -20,6 +21,8 @@ from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
+from playground.session.language.requests import verb_of
+from playground.session.language.validity import ADD_NODE, REMOVE_NODE
 from playground.systems.broker.lookup import newest_image
 from playground.systems.keeper.narration.report import KeeperFacts
 from playground.systems.ring.lookup import servers
@@ -85,7 +88,26 @@ def simulate(experiment: Experiment, seeds: Iterable[int]) -> dict[str, list[Any
 
 
 def _as_a_user(experiment: Experiment, seed: int) -> dict[str, Any]:
-    return reported(Run(experiment.scenario(), seed).play().result())
+    run = Run(experiment.scenario(), seed).play()
+    found = reported(run.result())
+    if experiment.changes_members:
+        found["answers"] = [*_answers_to_changes(run)]
+    return found
+
+
+def _answers_to_changes(run: Run) -> Iterator[str]:
+    """Of a refusal only etcd's own error counts, and not the explanation that the simulator adds."""
+    answers = run.session.answers
+    for request_id, ask in answers.requests.items():
+        verb = verb_of(ask.request)
+        if verb not in (ADD_NODE, REMOVE_NODE):
+            continue
+        outcome = answers.outcome(request_id)
+        if isinstance(outcome, Failed | Unknown):
+            error = re.search("etcdserver: [^:]+", outcome.reason)
+            yield f"{verb}: {error[0] if error else 'no answer'}"
+        else:
+            yield f"{verb}: {figures.DONE if outcome else 'no answer'}"
 
 
 def reported(result: RunResult) -> dict[str, Any]:

@@ -18,6 +18,7 @@ LABELS = {
     "first_error_after": "time until the first error",
     "stays_down": "stays down",
     "errors": "errors",
+    "answers": "answers",
     "lost": "lost writes",
     "failed": "failed",
     "unread_for": "unread for",
