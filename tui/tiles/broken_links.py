@@ -10,7 +10,7 @@ from tui.drawing.theme import mix
 from tui.drawing.wrapping import first_fit
 from tui.frame.link_words import disorder
 from tui.frame.scene import Scene
-from tui.tiles.traffic import Cell, arrow_of
+from tui.tiles.traffic import Cell, arrow_of, nearest_free
 
 FEW = 4
 """If more links are broken, their lines are thin, and each has only its sign."""
@@ -71,6 +71,7 @@ class BrokenLinks:
             if cell is None:
                 label = ""
                 cell = _free_cell(start, end, 1, taken, canvas.width)
+                cell = cell or nearest_free(canvas, between(start, end, 0.5), taken)
             if cell is not None:
                 x, y = cell
                 behind = canvas.text(canvas.sign(x, y, sign, color, meaning), y, label, color)

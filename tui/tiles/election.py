@@ -1,4 +1,4 @@
-"""What each voter says in an election, from the notes in which it explains a refusal."""
+"""The words of an election: a candidate's count, and each voter's answer, with the reason for a refusal."""
 
 from __future__ import annotations
 
@@ -99,7 +99,8 @@ def campaigning(canvas: Canvas, name: str, tally: Tally, noun: str, timer: Bar |
     member = candidate(canvas, name, tally.words("pre-votes" if tally.is_pre_vote else noun), tally)
     if member.tally is None:
         return member
-    return member._replace(role="wants to lead" if tally.is_pre_vote else "candidate", timer=timer and timer.fraction)
+    role = "wants to lead" if tally.is_pre_vote else "candidate"
+    return member._replace(role=role, timer=None if timer is None else timer.fraction)
 
 
 def tell_election(flow: Flow, campaigns: Sequence[Campaign], refusals: Mapping[str, Refusal]) -> None:

@@ -85,7 +85,7 @@ def _length(canvas: Canvas, logs: Logs, name: str) -> Length:
         return Length(log.last, lag, 0, (f"{lag:,} behind", f"lag {lag:,}", f"-{lag:,}"), colors.gold)
     if is_in_conflict:
         return Length(log.last, lag, 0, ("differs", "≠"), colors.vermilion)
-    return Length(log.last, 0, 0, (counted(log.last, "entry", "entries"), f"{log.last:,}"))
+    return Length(log.last, 0, 0, (counted(log.last, "entry", "entries"), f"{log.last:,}", f"{log.last // 1_000}k"))
 
 
 def _alike(lengths: Mapping[str, Length]) -> list[Row]:

@@ -131,7 +131,7 @@ def as_shown(scene: Scene, member: Member) -> Member:
         member = member._replace(timer=None, countdown=None, caption=member.caption or "follower")
     if member.tally and not scene.shows("votes"):
         has_won = len(member.tally.granted) >= member.tally.needed
-        member = member._replace(tally=None, role="", caption="elected" if has_won else "candidate")
+        member = member._replace(tally=None, role="", timer=None, caption="elected" if has_won else "candidate")
     if member.has_answered and not scene.shows("votes"):
         member = member._replace(remark="")
     if scene.followed is None:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from functools import lru_cache
+from functools import cache, lru_cache
+from itertools import product
+from math import hypot
 
 from rich.cells import cell_len
 
@@ -100,7 +102,10 @@ class Traffic:
             if spot is not None:
                 self._take(*spot, cell_len(words) + 2)
                 canvas.text(spot[0] + 1, spot[1], f" {words}", canvas.color_of(flight.source))
-            if spot := spot or self._spot(canvas, flight, 1):
+            spot = spot or self._spot(canvas, flight, 1)
+            if spot is None and flight.kind in ELECTION_SIGNS:  # Between neighbours, the whole way may be covered.
+                spot = nearest_free(canvas, between(*self._way(flight), flight.progress), self._taken)
+            if spot is not None:
                 draw_message(canvas, *spot, flight, self._scene)
 
     def _carrier(self, canvas: Canvas, flight: Flight, label: str, is_first: bool) -> None:
@@ -161,6 +166,23 @@ def _label(words: str) -> str:
 def _cells(start: Point, end: Point) -> tuple[Cell, ...]:
     steps = max(1, round(max(abs(end[0] - start[0]), abs(end[1] - start[1]))))
     return tuple((int(x), int(y)) for x, y in (between(start, end, step / steps) for step in range(steps + 1)))
+
+
+def nearest_free(canvas: Canvas, point: Point, taken: set[Cell]) -> Cell | None:
+    """The cell closest to the point that is not taken; None if there is none nearby."""
+    x, y = int(point[0]), int(point[1])
+    for across, down in _by_distance():
+        cell = (x + across, y + down)
+        if 0 <= cell[0] < canvas.width and 0 <= cell[1] < canvas.height and cell not in taken:
+            return cell
+    return None
+
+
+@cache
+def _by_distance() -> list[Cell]:
+    """The steps to the cells around one, the shortest first. A row is as high as two columns are wide."""
+    steps = product(range(-10, 11), range(-3, 4))
+    return sorted(steps, key=lambda step: hypot(step[0], 2 * step[1]))
 
 
 def carried(scene: Scene, flight: Flight) -> str | None:

@@ -17,8 +17,9 @@ def transfer(world: World, service: str, node: str, clients: tuple[str, ...]) ->
 
 DISPLAY = Display(
     name="paxos",
-    help="One node leads, and has the others accept a value for each slot of the log. A zoom adds the ballots that "
-    "they have promised, and the slots: each is a column, and a cell holds the ballot in which its value was "
+    help="One node leads, and has the others accept a value for each slot of the log. Each card has the ballot "
+    "that a node has promised, and its election timer as a bar. When that runs out, the node asks for promises of a "
+    "higher ballot. A zoom adds the slots: each is a column, and a cell holds the ballot in which its value was "
     "accepted. A dot is a hole.",
     picture=draw_tile,
     messages=MESSAGES,

@@ -25,9 +25,10 @@ def alias(message: Record) -> str:
 
 DISPLAY = Display(
     name="raft",
-    help="One node leads, and copies its log to the followers. A node that misses the leader counts down, and then "
-    "calls a vote. A zoom adds the terms and each log's entries: a column is an index, and a cell holds its entry's "
-    "term. A bar marks the node's commit index, and ≠ an entry that conflicts.",
+    help="One node leads, and copies its log to the followers. Each card has a node's term, and its election timer as "
+    "a bar. Heartbeats refill the bar; when it runs out, the node asks for votes to lead the next term. A zoom adds "
+    "each log's entries: a column is an index, and a cell holds its entry's term. ┃ marks the node's commit index, "
+    "and ≠ an entry that conflicts.",
     picture=draw_tile,
     messages=MESSAGES,
     alias=alias,

@@ -227,7 +227,7 @@ def _leader(scene: Scene, member: Member, state: State) -> Member:
 def _follower(scene: Scene, states: Mapping[str, State], state: State) -> Member:
     name = state.name
     if name in state.configuration.learners:
-        return Member(name, NO_VOTE, role="learner")
+        return Member(name, "learner: no vote")
     timer = timer_of(scene.world.now, scene.world.node(name), scene.spec.name, "election")
     if timer is None or not is_voter(state.configuration, name):
         return Member(name, "follower" if is_voter(state.configuration, name) else NO_VOTE)

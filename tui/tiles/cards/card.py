@@ -19,6 +19,9 @@ QUIET_TINT = 0.09
 LOUD_TINT = 0.24
 """The share of its server's colour that a card has. Those of a leader and a candidate stand out."""
 
+SHORTER = (("votes for", "voted"), ("no majority", "no quorum"), ("has no vote", "no vote"))
+"""Words for a narrow card, which are tried before those that all pictures use."""
+
 SLOW = 10_000
 """In a frame that covers less virtual time than this (us), a timer can be watched as it runs down."""
 
@@ -35,8 +38,11 @@ class Row(NamedTuple):
 
     def fitted(self, width: int) -> str:
         """The words in their longest form that fits."""
-        is_too_long = cell_len(self.words) > width
-        return fitting(self.words.replace("votes for", "voted") if is_too_long else self.words, width)
+        words = self.words
+        for long, short in SHORTER:
+            if cell_len(words) > width:
+                words = words.replace(long, short)
+        return fitting(words, width)
 
 
 def cards_of(scene: Scene, members: Sequence[Member]) -> list[Member]:
@@ -60,7 +66,7 @@ def _timers(moment: Moment, spec: ServiceSpec) -> dict[str, float]:
 
     All bars have one scale, the longest timeout, so the shortest bar is that of the next server to time out.
     """
-    longest = spec.settings.election_timeout_longest
+    longest = getattr(spec.settings, "election_timeout_longest", 0)
     world = moment.world
     shares = {}
     for name in moment.servers:

@@ -127,7 +127,10 @@ def _free_corner(canvas: Canvas, layout: Layout, width: int, height: int, taken:
     """A place that no card can grow into, so that what stands there stays. Its cells are added to `taken`."""
     right = canvas.width - width
     bottom = canvas.height - height
-    for x, y in ((0, 0), (right, 0), (0, bottom), (right, bottom), (0, CLIENT_ROWS + 1)):
+    corners = [(0, 0), (right, 0), (0, bottom), (right, bottom)]
+    if canvas.width >= WITH_CLIENTS[0]:
+        corners.append((0, CLIENT_ROWS + 1))  # Below a client that has taken the corner.
+    for x, y in corners:
         corner = Box(x, y, width, height)
         cells = _cells(corner)
         if x >= 0 and taken.isdisjoint(cells) and not any(map(corner.touches, layout.boxes.values())):

@@ -10,12 +10,12 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
-from itertools import combinations
+from itertools import combinations, product
 from typing import NamedTuple
 
 from playground.runs.commands.topology import Side, Topology
 from tui.drawing.dots import Point
-from tui.tiles.parting import CLIENT_ROWS, Floor
+from tui.tiles.parting import CLIENT_ROWS
 
 NARROWEST = 11
 """The columns of ` n1  term 2`."""
@@ -81,7 +81,7 @@ class Shape(NamedTuple):
 def lay_out(width: int, height: int, topology: Topology, clients: Names = (), may_swap: bool = False) -> Layout | None:
     """The roomiest arrangement; None if the cards do not fit. Clients are left out only if no shape has room for them.
 
-    The largest side of a partition is on the left, unless the picture `may_swap` the sides to move fewer cards.
+    The largest side of a partition is on the left, unless the picture `may_swap` them so that no card moves.
     """
     for shown in dict.fromkeys((clients, ())):
         for shape in _shapes(width):
@@ -105,10 +105,19 @@ def _shapes(width: int) -> Iterator[Shape]:
 def _arrangements(
     room: Box, topology: Topology, clients: Names, shape: Shape, may_swap: bool
 ) -> Iterator[Layout | None]:
-    if len(topology.sides) == 2 and shape.height >= AIRY and shape.width >= LARGE:
-        yield _cut_through(room, topology, clients, shape, may_swap)
-    for wall in WALLS if topology.is_split else WALLS[:1]:
-        yield _side_by_side(room, topology.sides, clients, shape, wall)
+    """The ways to place cards of one shape, the best first. Each has yet to be checked."""
+    sides = topology.sides
+    if not topology.is_split:
+        yield _side_by_side(room, sides, [room.width], clients, shape)
+        return
+    if len(sides) == 2 and shape.width >= LARGE:
+        orders = (sides, sides[::-1]) if may_swap else (sides,)
+        for order, shown in product(orders, (clients, clients[::-1])):
+            circle = _side_by_side(room, (Side(topology.servers),), [room.width], shown, shape)
+            yield circle and _cut_through(circle, *order)
+    for wall in WALLS:
+        for widths in _widths(room.width - wall * (len(sides) - 1), sides, shape):
+            yield _side_by_side(room, sides, widths, clients, shape, wall)
 
 
 def _is_clear(layout: Layout, width: int, height: int) -> bool:
@@ -122,32 +131,21 @@ def _is_clear(layout: Layout, width: int, height: int) -> bool:
     return not any(one.touches(other) for one, other in combinations(boxes, 2))
 
 
-def _cut_through(room: Box, topology: Topology, clients: Names, shape: Shape, may_swap: bool) -> Layout | None:
-    """The circle as it is without a partition, if a wall can pass through it once at most one card has moved."""
-    whole = _side_by_side(room, (Side(topology.servers),), clients, shape)
-    if whole is None:
-        return None
-    homes = {name: (box.middle + 0.5, box.y + 0.5) for name, box in whole.boxes.items()}
-    sides = topology.sides
-    orders = [sides, sides[::-1]] if may_swap else [sides]
-    found = Floor(homes, clients, room.width, shape.width + 2, shape.height).parted(orders)
-    if found is None:
-        return None
-    points, wall = found
-    if sum(points[name] != homes[name] for name in topology.servers) > 1:
-        return None
-    boxes = {}
-    for name, (x, y) in points.items():
-        home = whole.boxes[name]
-        boxes[name] = home._replace(x=int(x) - home.width // 2, y=int(y))
-    return Layout(boxes, {name: _centre(box) for name, box in boxes.items()}, (wall,))
+def _cut_through(circle: Layout, left: Side, right: Side) -> Layout | None:
+    """The circle as it stands without a partition, if a wall can pass between its sides so that no card has to move."""
+
+    def boxes(side: Side) -> list[Box]:
+        return [circle.boxes[name] for name in (*side.servers, *side.clients) if name in circle.boxes]
+
+    end = max(box.x + box.width for box in boxes(left))
+    start = min(box.x for box in boxes(right))
+    return circle._replace(walls=((end + start) // 2,)) if end < start else None
 
 
-def _side_by_side(room: Box, sides: tuple[Side, ...], clients: Names, shape: Shape, wall: int = 0) -> Layout | None:
+def _side_by_side(
+    room: Box, sides: tuple[Side, ...], widths: list[int], clients: Names, shape: Shape, wall: int = 0
+) -> Layout | None:
     """Each side in columns of its own, `wall` columns apart. A client that reaches several stands with the first."""
-    widths = _widths(room.width - wall * (len(sides) - 1), sides, shape)
-    if widths is None:
-        return None
     elsewhere = {name for side in sides[1:] for name in side.clients}
     boxes: dict[str, Box] = {}
     ports: dict[str, Point] = {}
@@ -160,24 +158,22 @@ def _side_by_side(room: Box, sides: tuple[Side, ...], clients: Names, shape: Sha
         if found is None:
             return None
         in_corners = _clients_in_a_row(Box(left, 0, width, CLIENT_ROWS), own, shape)
-        boxes |= found.boxes | in_corners
+        boxes |= {**found.boxes, **in_corners}
         ports |= {**found.ports, **{name: (box.middle + 0.5, 0.5) for name, box in in_corners.items()}}
         walls.append(left + width + wall // 2)
         left += width + wall
     return Layout(boxes, ports, tuple(walls[:-1]))
 
 
-def _widths(total: int, sides: tuple[Side, ...], shape: Shape) -> list[int] | None:
-    """Each side has room for one card. Most of the rest goes to the largest side, which may then form a circle."""
+def _widths(total: int, sides: tuple[Side, ...], shape: Shape) -> Iterator[list[int]]:
+    """Each side has room for one card. The rest is shared by size, or else goes to the largest, for a circle."""
     spare = total - shape.width * len(sides)
     if spare < 0:
-        return None
-    weights = [len(side.servers) ** 3 for side in sides]
-    if spare > len(sides) * (shape.width + LANE):
-        weights = [len(side.servers) for side in sides]
-    widths = [shape.width + spare * weight // sum(weights) for weight in weights]
-    widths[0] += total - sum(widths)
-    return widths
+        return
+    servers = sum(len(side.servers) for side in sides)
+    shared = [shape.width + spare * len(side.servers) // servers for side in sides[1:]]
+    for others in (shared, [shape.width] * len(shared)):
+        yield [total - sum(others), *others]
 
 
 def _rows_for_clients(room: Box, sides: tuple[Side, ...], clients: Names, shape: Shape) -> int:
