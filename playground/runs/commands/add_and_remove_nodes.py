@@ -16,7 +16,13 @@ from playground.runs.commands.topology import arrange, topology_of
 from playground.session.language import Ask, Command, parse, write
 from playground.session.language.names import next_name
 from playground.session.language.requests import nodes_of, request_of, single_of, verb_of, whole_shutdown
-from playground.session.language.validity import ADD_NODE, REMOVE_NODE, resizing_service
+from playground.session.language.validity import (
+    ADD_NODE,
+    REMOVE_NODE,
+    changing_members,
+    resizing_service,
+    service_to_change,
+)
 from playground.session.language.values import Group, OnNodes, name_of, names_in
 from playground.session.plugin.inspection import Farewell, Welcome
 from playground.session.plugin.running import Done
@@ -41,7 +47,7 @@ def add_everywhere(session: Session, command: Ask, where: str, names: Mapping[st
     first = session.spec.services[0].name
     done = session.do(in_view(session, creation, first), where, names)
     for line in further:
-        session.do(in_view(session, line, first), where)
+        session.do(in_view(session, line, first), where, names)
     return done
 
 
@@ -50,15 +56,28 @@ def commands_to_add(session: Session, command: Ask, names: Container[str] = ()) 
     session.run_until(session.world.now)  # The plan must see what earlier commands of this instant have done.
     name = name_of(nodes_of(command.request)[0]) or free_name(session)
     is_new = name not in names and name not in session.world.names
-    if resizing_service(session.spec) and name in session.world.names and name not in removed_nodes(session):
+    if _is_inside(session, command, name) and name not in removed_nodes(session):
         raise BadInput(f"{name} is in the cluster already")
-    further = _further_commands(session, name) if is_new else []
+    further = _further_commands(session, name) if is_new else _votes_for(session, command, name)
     return [write(command), *further]
+
+
+def _is_inside(session: Session, command: Ask, name: str) -> bool:
+    """Whether the node is one of the cluster's, where no service would say so itself."""
+    if service := service_to_change(session.spec, command):
+        return name in session.state(service).voters
+    return bool(resizing_service(session.spec)) and name in session.world.names
 
 
 def _further_commands(session: Session, name: str) -> list[str]:
     shares = (line for each in welcomes(session, name)[1:] for line in each.commands)
     return [*behind_the_wall(session, name), *shares]
+
+
+def _votes_for(session: Session, command: Ask, name: str) -> list[str]:
+    """A node that exists keeps its side of a partition, but etcd must be asked to take it back."""
+    asked_first = service_to_change(session.spec, command)
+    return [f"{service}: {ADD_NODE} {name}" for service in changing_members(session.spec) if service != asked_first]
 
 
 def adds_node(ask: Ask) -> bool:
@@ -90,7 +109,12 @@ def after_removal(session: Session, done: Done) -> list[str]:
     """The commands that take the node from the other services, after one of them has been asked to remove it."""
     first = session.spec.services[0].name
     lines = (line for node in names_in(done.nodes) for each in farewells(session, node) for line in each.commands)
-    return [in_view(session, line, first) for line in lines]
+    return [in_view(session, line, first) for line in lines if not _repeats(line, done)]
+
+
+def _repeats(line: str, done: Done) -> bool:
+    asked = parse(done.text)
+    return isinstance(asked, Ask) and parse(line) == Ask(asked.request, service=asked.service)
 
 
 def removed_nodes(session: Session) -> list[str]:
@@ -123,7 +147,8 @@ def free_name(session: Session) -> str:
 
 def welcomes(session: Session, name: str) -> list[Welcome]:
     """How the services take in a new node. One that can create the node comes first."""
-    services = (each.name for each in session.spec.services)
+    services = [each.name for each in session.spec.services]
+    services.sort(key=lambda service: service in changing_members(session.spec))  # The others are asked first.
     found = (session.system(each).inspection.welcome(session.world, each, name) for each in services)
     ordered = sorted(filter(None, found), key=lambda each: not each.creates_node)
     if resizing_service(session.spec):

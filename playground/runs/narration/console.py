@@ -29,7 +29,7 @@ from playground.runs.narration.captions.naming import Naming
 from playground.runs.narration.story.actions import action_lines
 from playground.session.language import Ask, Command, concerned, faults_of, parse, write
 from playground.session.language.requests import is_several, nodes_of, verb_of, whole_shutdown
-from playground.session.language.validity import is_left_to_cluster
+from playground.session.language.validity import is_left_to_cluster, service_to_change
 from playground.session.language.values import (
     Choice,
     InRole,
@@ -248,7 +248,10 @@ def _outside(situation: Situation, node: str) -> Iterator[Shortfall]:
 
 def _sent(situation: Situation, commands: Sequence[Command], purpose: str) -> Iterator[str]:
     """How many of the commands are requests to each service."""
-    counts = Counter(each.service or "" for each in commands if isinstance(each, Ask))
+    asks = [each for each in commands if isinstance(each, Ask)]
+    of_voters = [ask for ask in asks if service_to_change(situation.session.spec, ask)]
+    yield from (_request(situation, ask) for ask in of_voters)
+    counts = Counter(ask.service or "" for ask in asks if ask not in of_voters)
     for service, count in counts.items():
         yield f"Sent to {situation.title(service)}: {counted(count, 'request')} {purpose}."
 

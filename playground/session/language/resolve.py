@@ -26,7 +26,14 @@ from playground.session.language.names import IT, next_name, no_such, no_such_zo
 from playground.session.language.requests import nodes_of, request_of, with_nodes
 from playground.session.language.sockets import is_socket_request
 from playground.session.language.table import language, no_such_node
-from playground.session.language.validity import is_left_to_cluster, messages_of, names_of, refusal, resizing_service
+from playground.session.language.validity import (
+    is_left_to_cluster,
+    messages_of,
+    names_of,
+    refusal,
+    resizing_service,
+    service_to_change,
+)
 from playground.session.language.values import (
     ZONE,
     AnyOf,
@@ -294,6 +301,8 @@ class Resolution:
             return command
         if is_left_to_cluster(self.spec, command):
             return Ask(self._resolved_resizing(command.request), client, resizing_service(self.spec))
+        if changed := service_to_change(self.spec, command):
+            return Ask(self._resolved_resizing(command.request), client, changed)
         service = self._asked(command)
         kind = system_of(service.kind)
         self._must_be_possible(Ask(command.request, command.client, service.name, command.reach))
@@ -445,7 +454,7 @@ class Resolution:
     def _only_group(self, place: str) -> str:
         """The consumer group that a selector means if it names none, as in `kill coordinator`."""
         self._must_be_possible(PlaceSelector(place, ""))
-        groups = []
+        groups: list[str] = []
         for service in self.spec.services:
             groups += system_of(service.kind).inspection.completions(self.world, service.name, "GROUP")
         if not groups:

@@ -109,6 +109,15 @@ FORMS = Forms(
             "not moving(ring)",
             gives=TRUTH,
         ),
+        Question(
+            "ranges",
+            1,
+            1,
+            "ranges(SERVICE | NODE)",
+            "the number of ranges into which the tokens cut the ring",
+            "ranges(ring) < 100",
+            gives=NUMBER,
+        ),
         Question("member", 1, 1, "member(NODE)", "whether the node owns ranges of the ring", "member(n4)", gives=TRUTH),
         Question("weight", 1, 1, "weight(NODE)", "the weight of the node in the ring", "weight(n1) == 2", gives=NUMBER),
         Question(
