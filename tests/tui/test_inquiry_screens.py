@@ -299,7 +299,7 @@ async def test_why_on_a_stopped_or_unchanged_server_explains_the_new_leader(faul
             await pilot.press("escape")
         typed(main, f"{fault} {follower}", "go 2500ms")
         await pilot.press("w")
-        assert "What changed in Raft before the last action" in pilot.app.screen.answer.heading
+        assert "Nothing major has changed in Raft since the last action" in pilot.app.screen.answer.heading
 
 
 async def test_the_diagram_has_help_and_goes_on_to_the_next_system() -> None:
@@ -322,7 +322,7 @@ async def test_why_says_that_a_role_is_older_than_the_last_action_or_comes_from_
         leader = main.run.session.leader("raft")
         follower = max({*main.run.session.spec.nodes} - {leader})
         typed(main, f"kill {follower}", "go 1100ms", f"restart {follower}", "go 1200ms")
-        for node, words in ((leader, f"has not changed {leader}'s role"), (follower, f"{follower} boots")):
+        for node, words in ((leader, f"{leader}'s role in Raft has not changed"), (follower, f"{follower} boots")):
             main.selection.select(node)
             await pilot.press("w")
             assert words in pilot.app.screen.canvas.plain

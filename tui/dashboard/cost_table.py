@@ -25,7 +25,9 @@ ACTIONS = (17, 48)
 """The least and the most columns for the actions."""
 WITH_TIMES = 24
 """From so many columns on, an action has its time before it."""
-WIDEST_CELL = 3 * 26
+ROOMY_CELL = 32
+"""So many columns hold an action, or two facts."""
+WIDEST_CELL = 78
 """A lone system leaves what it has beyond this to the actions."""
 BETWEEN_FACTS = "; "
 
@@ -66,15 +68,17 @@ def draw_costs(canvas: Canvas, picture: Picture) -> None:
 def columns_of(width: int, services: Sequence[str]) -> list[Column]:
     """Divide a row. Where tiles stand side by side, each column begins under its own tile."""
     least, most = ACTIONS
-    first = max(least, min(most, width * 13 // 60))
-    if len(services) == 1:
-        first = max(first, min(most, width * 2 // 5), width - WIDEST_CELL)
     count = len(services)
+    first = max(least, min(most, width * 13 // 60))
+    if count == 1:
+        first = max(first, min(most, width * 2 // 5), width - WIDEST_CELL)
     starts = [first + (width - first) * place // count for place in range(count)]
-    if count == 3 and first >= WITH_TIMES:
-        # The last system can have all the room under its tile. The other two share the rest.
-        last = -(-width * 2 // 3) + 1
-        starts = [first, (first + last) // 2, last]
+
+    under_tiles = [-(-width * place // count) + 1 for place in range(count)]
+    if count > 1 and under_tiles[1] >= 2 * ROOMY_CELL:
+        starts = [under_tiles[1] // 2, *under_tiles[1:]]
+    elif count == 3 and first >= WITH_TIMES:  # The last system can keep to its tile. The other two share the rest.
+        starts = [first, (first + under_tiles[2]) // 2, under_tiles[2]]
     ends = [*starts[1:], width]
     return [Column(service, x, end - x) for service, x, end in zip(services, starts, ends, strict=True)]
 

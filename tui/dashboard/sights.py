@@ -78,7 +78,7 @@ def moving_keys(now: Situation) -> Sight | None:
     if not dead:
         return None
     if status.episode == "rebalance":
-        return Sight("Keys are copied along the lines, from the nodes that have them to those that need them.")
+        return Sight("Arcs change their owner, and the bars grow as other nodes take over the copies.")
     if status.episode:
         return Sight(f"The ring keeps each key on several nodes. It waits a while: {listed(dead, 3)} may come back.")
     if status.health is Health.OK:

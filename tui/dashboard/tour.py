@@ -231,7 +231,10 @@ class Tour:
         waited = run.now - self._since
         if step.sight is None:
             is_busy = any(run.monitor.status(name).episode for name in run.watched)
-            return Sight("Each tile says how its system recovers.", is_final=waited >= NOTICED and not is_busy)
+            return Sight(
+                "The tiles show how the systems recover, and the table what that costs.",
+                is_final=waited >= NOTICED and not is_busy,
+            )
         service = self.service(run)
         title = run.monitor.title(service)
         examples = (watched.harm.example_since(self._since) for watched in run.monitor.services.values())
@@ -246,7 +249,7 @@ class Tour:
         if sight is not None:
             return sight
         is_over = waited >= NOTICED and not run.monitor.status(service).episode
-        return Sight(f"The tile of {title} says what comes of this.", is_final=is_over)
+        return Sight(f"The tile of {title} shows what comes of this.", is_final=is_over)
 
     # ------------------------------------------------------------ what it shows
 

@@ -90,7 +90,7 @@ KEYS: tuple[Key, ...] = (
     Key("routine", "D", "D", "Routine events", "Show or hide routine events, such as each new commit index."),
     Key("everything", "a", "a", "Show all", "Show or hide internal state, and other services' messages and events."),
     Key("overview", "o", "o", "Overview", "Show the report of the run so far."),
-    Key("diagram", "d", "d", "Diagram", "Show who said what to whom after the last action.", opens=True),
+    Key("diagram", "d", "d", "Diagram", "Show who said what to whom, for the marked cell of the table.", opens=True),
     Key("inspect", "I", "I", "Inspect", "Pause, and zoom into the selected node to act on its messages and timers."),
     Key("follow_read", "G", "G", "Follow read", "Read the followed write back, and stop at each step."),
     # Changing the cluster

@@ -16,7 +16,8 @@ ABOUTS = {
             TILES,
             "dashboard",
             "Each tile is one system, and all of them run on the nodes in the strip above. The thick border marks "
-            "the selected tile. A right click on a node lists what can be done to it. Drag from one node to another "
+            "the selected tile. The table says what each action cost each system, and a click selects one of its "
+            "cells for the diagram. A right click on a node lists what can be done to it. Drag from one node to another "
             "to cut or slow down their link, and click its line to heal it.",
         ),
         About(
@@ -28,7 +29,8 @@ ABOUTS = {
         About(
             TIME,
             "timeline",
-            "Each tile's strip shows its requests over the whole run. Here, left and right go to the previous and "
+            "Each tile's strip shows its requests over the whole run, with a mark before each action in the table. "
+            "Here, left and right go to the previous and "
             "the next event. A click goes to that moment.",
         ),
         About(
