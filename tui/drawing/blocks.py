@@ -31,8 +31,8 @@ def _area(boxes: Iterable[tuple[float, float, float, float]]) -> int:
 
 def _blocks() -> dict[str, int]:
     blocks = {"█": WHOLE, " ": 0}
-    for char, top in zip("▄▂▆▁▃▅▇", (4, 6, 2, 7, 5, 3, 1), strict=True):
-        blocks[char] = _area([(0, top / 8, 1, 1)])
+    for char, eighths in zip("▄▂▆▁▃▅▇", (4, 2, 6, 1, 3, 5, 7), strict=True):
+        blocks[char] = _area([(0, 1 - eighths / 8, 1, 1)])
     for char, right in zip("▌▎▊", (0.5, 0.25, 0.75), strict=True):
         blocks[char] = _area([(0, 0, right, 1)])
     for char, (top, left) in zip("▘▝▖▗", product((0, 0.5), repeat=2), strict=True):

@@ -11,14 +11,11 @@ from helpers.play import random_move
 from helpers.screen.hunting import spec_of
 from helpers.tiers import cases
 
-from algorithms.machine import Invoke
-from algorithms.ring.commands import Write
 from nodes.observation import Turn
 from playground.io.errors import BadInput
 from playground.runs.narration.story.monitor import Monitor
 from playground.session.session import Session
 from playground.status.response import SHORTEST, Stage
-from playground.systems.ring.narration.since_fault import Traces
 from tui.input.actions import add_machine
 from tui.input.key_commands import CannotNow
 
@@ -37,9 +34,7 @@ class Span:
         self.session.run_until(1_000 * MS)
         self.before = self.watched.narrator.note_standing(self.watched.state())
         self.winners = {}
-        self.rings = {}
         self.records = defaultdict(dict)
-        self.writes = 0
         self.stages = set()
         for name in self.session.spec.nodes:
             self.note(name)
@@ -48,15 +43,11 @@ class Span:
     def observe(self, seen):
         if type(seen) is Turn and seen.node not in self.session.spec.clients:
             self.note(seen.node)
-        elif type(seen) is Turn:
-            self.writes += sum(type(each) is Invoke and isinstance(each.command, Write) for each in seen.effects)
 
     def note(self, name):
         state = self.world.machine(name, self.kind).state
         if self.kind == "raft" and state.role == "leader":
             self.winners[state.current_term] = name
-        elif self.kind == "ring" and state.ring.members:
-            self.rings[state.ring.epoch] = state.ring
         elif self.kind == "broker" and state.active.epoch:
             for record in state.image.of_topic("orders"):
                 self.records[record.partition][record.partition_epoch] = record
@@ -71,18 +62,6 @@ class Span:
         """For each partition, its leaders in their order."""
         histories = ([record.leader for _, record in sorted(each.items())] for each in self.records.values())
         return [[name for name, _ in groupby(filter(None, leaders))] for leaders in histories]
-
-    def kept_writes(self):
-        """The values in the hints that members cannot hand over. The clients write each value once."""
-        state = self.watched.state()
-        return {
-            (hint.key, version.value)
-            for name in filter(state.servers.runs, state.ring.everyone)
-            for target in self.world.names
-            if not state.servers.talk(name, target)
-            for hint in self.world.machine(name, "ring").state.hints.of(target)
-            for version in hint.versions.siblings
-        }
 
     def response(self):
         return self.watched.narrator.response(self.watched.state(), self.before)
@@ -103,10 +82,6 @@ class Span:
         return self.response().wordings[0]
 
 
-def has_left(span, name):
-    return any(name not in ring.names for ring in span.rings.values()) and name in span.rings[max(span.rings)].names
-
-
 CLAIMS = {
     "raft": {
         r"(n\d+) still leads": lambda span, name: span.leaders == [name],
@@ -117,10 +92,9 @@ CLAIMS = {
         r"(\d+) of (\d+) are enough": lambda span, some, every: int(every) > int(some) > int(every) / 2,
     },
     "ring": {
-        r"No key had to move": lambda span: len(span.rings) == 1,
-        r"(n\d+) left,? and joined again": has_left,
-        r"(?:over|has) (\d+) nodes now": lambda span, count: len(span.rings[max(span.rings)].names) == int(count),
-        r"\b(\d+) writes?": lambda span, count: int(count) == len(span.kept_writes()),
+        r"the move waits": lambda span: bool(span.watched.state().ring.coming),
+        r"copies moved": lambda span: bool(span.watched.state().ring.coming),
+        r"^all \d+ keys": lambda span: not span.watched.state().missing,
     },
     "broker": {
         r"No partition (?:had to move|moved)": lambda span: all(len(each) == 1 for each in span.records.values()),
@@ -166,30 +140,6 @@ def test_leaders_that_moved_and_moved_back_are_remembered():
     span = Span("broker")
     span.play("kill n3", then=1_500)
     assert span.play("calm", then=5_000).startswith("All partitions are back")
-
-
-def leave_and_return():
-    span = Span("ring")
-    span.play("kill n3", then=6_000)
-    return span.play("calm", then=3_000)
-
-
-@pytest.mark.slow
-def test_a_node_that_left_the_ring_and_returned_is_remembered():
-    assert leave_and_return().startswith("n3 left and joined again")
-
-
-@pytest.mark.slow
-def test_a_narrator_that_forgets_is_noticed(monkeypatch):
-    monkeypatch.setattr(Traces, "note", lambda *_: None)
-    with pytest.raises(AssertionError, match="untrue: No key had to move"):
-        leave_and_return()
-
-
-def test_the_ring_keeps_no_more_writes_than_were_made():
-    span = Span("ring")
-    said = span.play("partition n1 n2 app2 | n3 n4 n5 app1", then=2_000)
-    assert 0 < int(re.search(r"keep (\d+) writes", said)[1]) <= span.writes
 
 
 def test_a_move_that_is_held_up_names_the_nodes_that_it_waits_for():

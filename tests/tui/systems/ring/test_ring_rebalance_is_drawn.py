@@ -83,7 +83,7 @@ def bars(text):
 
 
 def band(canvas, least=0.5):
-    """The place and the colour of each cell that a round ring mostly fills, and the turns that a cell can reach to each side."""
+    """The place and the colour of each cell that a round ring mostly fills, and half a cell's width in turns."""
     chars = canvas.page.chars
     cells = [(each.x, each.y) for each in canvas.marks.targets if each.kind == "item" and each.width == 1]
     columns = [x for x, y in cells if chars[y][x] not in "◉→↓←↑"]
