@@ -81,7 +81,7 @@ class RingSettings(Record, frozen=True):
     """The number of buckets with `placement = "modulo"`."""
     initial_tokens: tuple[str, ...] = ()
     """Where a node's first tokens are, in percent of the way round the ring, as in `["n1=0 50", "n2=25 75"]`
-    (Cassandra's initial_token). All other tokens are hashed from their node's name."""
+    (Cassandra's initial_token). The other tokens of these nodes are hashed from their names."""
     remove_dead_after: Microseconds = 0
     """How long a node may count as dead before it is removed from the ring automatically (Ceph's
     mon_osd_down_out_interval). It joins again when it is back. With 0, only `remove node` removes a node."""
@@ -109,4 +109,5 @@ class RingSettings(Record, frozen=True):
     wait for them to become equal, and the checks that they do may fail by design."""
     allocate_tokens_for: int = 0
     """Choose each node's tokens so that the load is even with this many replicas (Cassandra's
-    allocate_tokens_for_local_replication_factor). With 0, tokens are random: they are hashed from the node's name."""
+    allocate_tokens_for_local_replication_factor). With 0, tokens are random: they are hashed from the node's name.
+    They always are before edition 5 of `production`."""

@@ -60,8 +60,8 @@ def test_the_share_line_replays_to_the_digest_of_its_recording():
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SCRIPTS)
 def test_a_chaos_script_keeps_its_digest(name):
-    """Only one meets a rule that a later edition of production corrects: it loses packets, so TCP repeats some."""
-    edition = ["--set", "production_edition=2"] if name == "tcp-raft" else []
+    """Two meet rules that later editions of production correct: TCP repeats lost packets, and tokens are allocated."""
+    edition = ["--set", "production_edition=2"] if name in ("tcp-raft", "tcp-ring") else []
     ran = playground("run", f"{name}.chaos", *edition, "--json", "-")
     assert ran.code == 0, ran.both
     assert json.loads(ran.out)["digest"][:16] == SCRIPTS[name]
