@@ -25,7 +25,7 @@ from playground.status.response import Response
 from playground.status.story import Narrator, cites
 from playground.status.values import Health, LineKind
 from playground.status.words import lasting, listed, they
-from playground.systems.broker.narration.response import broker_response
+from playground.systems.broker.narration.tile_line import broker_response
 from playground.systems.broker.narration.what_happened.groups import CUES, GroupNarrator
 from playground.systems.broker.state.service import BrokerState
 
