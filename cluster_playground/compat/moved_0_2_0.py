@@ -221,7 +221,6 @@ OF_0_2_0 = {
     "tui.live.live:STRIDE_SECONDS": "tui.live.stride",
     "tui.live.live:JUMP_STRIDE_SECONDS": "tui.live.stride",
     "tui.systems.broker.builder:LONGEST_CLIENT_ID": "tui.systems.broker.readers",
-    "tui.systems.broker.tile:LAG_SCALE": "tui.systems.broker.table:MUCH_LAG",
     "tui.tiles.graph:MOST_FLIGHTS": "tui.tiles.traffic",
     "tui.tiles.graph:ELECTION_SIGNS": "tui.tiles.traffic",
     "tui.tiles.replicas:candidate": "tui.tiles.member",

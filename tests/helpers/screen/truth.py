@@ -16,8 +16,9 @@ WIDE = (150, 30)
 
 
 def crowned(text):
-    """The brokers that wear a crown in the table of partitions, each with the partition's number."""
-    return [(name, int(number)) for number, name in re.findall(r"\bp(\d+) +♛(n\d+)", text)]
+    """The brokers that wear a crown in a partition's logs, each with the partition's number."""
+    found = re.findall(r"\bp(\d+) +(?:\d|is empty)[^\n]*\n[^\n]*?♛(n\d+)", text)
+    return [(name, int(number)) for number, name in found]
 
 
 class Truth:
@@ -263,15 +264,16 @@ class Truth:
             return
         partitions = self.partitions()
         for each in partitions:
-            row = re.search(rf"\bp{each.partition.partition} +♛{each.leader}[^\n]*", text)
+            row = re.search(rf"\bp{each.partition.partition} +[-✕‖]?{each.leader}\b[^\n]*", text)
             if row and len(self.reach(each.leader, each.in_sync_replicas)) < len(each.in_sync_replicas):
-                self.claim("stuck", re.search("wait|needs|stuck|paused|disk full", row[0]), row[0])
+                self.claim("stuck", re.search("wait|needs|leader|no controller|in sync|disk", row[0]), row[0])
         stuck = sum(map(self.takes_no_writes, partitions))
-        for count, whole in re.findall(r"(?:(\d+) of|All) (\d+) partitions", said.partition(". ")[0]):
+        counts = re.findall(r"(?:(\d+) of|all) (\d+) (?:partitions )?(?:wait|is stuck|are stuck|ha[sv])", said)
+        for count, whole in counts:
             self.claim("count", (int(count or whole), int(whole)) == (stuck, len(partitions)), said)
         if health_of(text) == "✓":
             self.claim("health", not stuck, said)
-        if "All replicas count as in sync" in text:
+        if re.search(r"all \d+ partitions work", said):
             in_sync = all(
                 len(self.reach(each.leader, each.in_sync_replicas)) == len(each.replicas) for each in partitions
             )

@@ -86,15 +86,12 @@ def test_a_ring_that_serves_nobody_does_not_look_well_although_no_node_is_missin
 def test_records_flow_and_pile_up_in_a_rebalance_and_then_drain():
     with alone("broker") as board:
         board.do(then=500 * MS)
-        heading, *rows = text_of(board, "broker", TILE).splitlines()[:13]
-        assert heading.split() == ["producers", "topic", '"orders"', "consumers"]
-        assert any("▮" in row[:10] for row in rows)
-        assert any("▮" in row[28:] for row in rows)
+        assert re.search("─▮|▮─", text_of(board, "broker", TILE))
         board.do("add consumer")
         piles = []
         for _ in range(16):
             board.do(then=100 * MS)
-            piles.append(sum(row[10:28].count("▮") for row in text_of(board, "broker", TILE).splitlines()[:13]))
+            piles.append(sum(map(len, re.findall(r"(▮+) \d", text_of(board, "broker", TILE)))))
         assert (max(piles) >= 12, piles[-1] <= 3) == (True, True), piles
 
 

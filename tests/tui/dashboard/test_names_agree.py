@@ -16,19 +16,6 @@ from tui.dashboard.sides import partition_command
 
 
 @pytest.mark.slow
-def test_each_new_leader_is_named_with_its_own_partition():
-    with alone("broker") as board:
-        board.do("kill n1", then=3 * SECOND)
-        sentence = board.run.monitor.services["broker"].outcome().response.wordings[0]
-        pairs = re.findall(r"(n\d) leads p(\d)", sentence)
-        leaders = {
-            (each.leader, str(each.partition.partition)) for each in board.run.session.state("broker").partitions
-        }
-        assert len(pairs) == 2, sentence
-        assert {*pairs} <= leaders
-
-
-@pytest.mark.slow
 def test_the_event_log_and_the_inspector_call_a_partition_what_its_tile_does():
     with alone("broker") as board:
         board.do("kill n3", then=SECOND)

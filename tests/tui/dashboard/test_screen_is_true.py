@@ -125,7 +125,7 @@ def test_on_three_sides_partitions_say_what_they_wait_for_and_labels_fit():
         truth.check(board)
         broker, raft = text_of(board, "broker", TILE), text_of(board, "raft", TILE)
     assert (truth.wrong, truth.claims["stuck"] > 0) == ([], True)
-    assert len(re.findall(r"p\d.*(waits for|needs) n\d", broker)) == 6
+    assert len(re.findall(r"p\d.*!n\d.*no controller", broker)) == 6
     assert "lag 0" not in broker
     assert "…" not in raft
     assert re.search(r"pre-vote\b|2/5 pre-votes", raft)
