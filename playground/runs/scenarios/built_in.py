@@ -25,7 +25,7 @@ RULES = "rules.py"
 
 TOPICS = {
     "Ring, Raft and Kafka": ("one-crash", "network-partition", "add-node", "more-nodes", "random-faults"),
-    "The hash ring": ("hash-mod-n", "virtual-nodes", "hot-key", "stale-reads", "store-a-file"),
+    "The hash ring": ("hash-mod-n", "virtual-nodes", "allocated-tokens", "hot-key", "stale-reads", "store-a-file"),
     "Raft and Paxos": ("three-or-five", "election-timeout", "paused-leader", "replace-member", "raft-or-paxos"),
     "Kafka": ("acks", "add-consumer", "rolling-restart", "zone-outage"),
     "Locks and load balancing": ("paused-lock-holder", "slow-worker"),

@@ -61,6 +61,12 @@ def test_only_strict_quorums_that_overlap_read_nothing_stale(seed):
     assert [each.stale_reads > 0 for each in compared("stale-reads", "ring", seed)] == [True, True, True, False]
 
 
+def test_sixteen_allocated_tokens_are_more_even_than_256_random_ones(seed):
+    figures = compared("allocated-tokens", "ring", seed)
+    few_random, few_allocated, many_random, _ = (each.spread.range_imbalance for each in figures)
+    assert few_allocated < many_random < few_random
+
+
 def test_a_file_survives_a_node_with_two_copies_and_not_with_one(seed):
     assert not result_of("store-a-file", seed).failed_steps
     single = edited(load("store-a-file"), ["ring.n=1", "ring.r=1", "ring.w=1"])
