@@ -33,9 +33,13 @@ NOTES = 5
 
 MOST_PAIRS = 30
 
-FULL_CARD = 4
-"""The rows in which a candidate's card has its term, its timer, its role and its votes."""
+USUAL_CARD = 3
+"""The rows in which a card has a term, a timer and a vote."""
+LOW_CARD = 2
+"""In so many, a vote takes the timer's place."""
 
+SHARED_ROWS = 3
+"""The most rows for logs that share their bars."""
 WIDEST_LENGTHS = 48
 """Columns for the logs as bars."""
 
@@ -74,21 +78,30 @@ def _draw_without_logs(canvas: Canvas, scene: Scene, graph: Graph) -> None:
 
 
 def _draw_with_lengths(canvas: Canvas, scene: Scene, graph: Graph, consensus: Consensus) -> None:
-    """For a small tile among others. Each log has a row of its own, unless that would cramp the cards."""
+    """For a small tile among others: the logs only by their lengths."""
     servers = scene.moment.servers
-    choices = [(len(servers), FULL_CARD), *((rows, FULL_CARD - 1) for rows in (len(servers), 3, 2, 1))]
-    choices += [(3, 2), (2, 2), (1, 2)]
-    for rows, card in choices:
+    rows = _rows_for_lengths(canvas, scene)
+    if rows:
         above = canvas.height - rows
-        if (found := card_rows(scene, canvas.width, above)) >= card:
-            gap = int(card_rows(scene, canvas.width, above - 1) == found and above > ROOMY_GRAPH)
-            CARDS.draw(canvas.part(0, 0, canvas.width, above - gap), scene, graph)
-            below = canvas.part((canvas.width - WIDEST_LENGTHS) // 2, above, WIDEST_LENGTHS, rows)
-            scene.steady(below, "panel", lambda own: draw_lengths(own, consensus.logs(), servers))
-            return
+        CARDS.draw(canvas.part(0, 0, canvas.width, above), scene, graph)
+        below = canvas.part((canvas.width - WIDEST_LENGTHS) // 2, above, WIDEST_LENGTHS, rows)
+        scene.steady(below, "panel", lambda own: draw_lengths(own, consensus.logs(), servers))
+        return
     CardRows(canvas, scene, graph).draw(
         lambda heading: heading.fitted(0, 0, "log"), lambda row, name: draw_length(row, consensus.logs(), name)
     )
+
+
+def _rows_for_lengths(canvas: Canvas, scene: Scene) -> int:
+    """A row for each log, or else a few for those that differ, if that leaves the cards room. 0 if nothing does."""
+    own_rows = len(scene.moment.servers)
+    shared_rows = range(max(1, min(SHARED_ROWS, canvas.height // 6)), 0, -1)
+    choices = [(rows, USUAL_CARD) for rows in (own_rows, *shared_rows)]
+    choices += [(rows, LOW_CARD) for rows in shared_rows]
+    for rows, least in choices:
+        if card_rows(scene, canvas.width, canvas.height - rows) >= least:
+            return rows
+    return 0
 
 
 def _draw_with_table(canvas: Canvas, scene: Scene, graph: Graph, consensus: Consensus) -> None:

@@ -19,9 +19,6 @@ QUIET_TINT = 0.09
 LOUD_TINT = 0.24
 """The share of its server's colour that a card has. Those of a leader and a candidate stand out."""
 
-SHORTER = (("votes for", "voted"), ("no majority", "no quorum"), ("has no vote", "no vote"))
-"""Words for a narrow card, which are tried before those that all pictures use."""
-
 SLOW = 10_000
 """In a frame that covers less virtual time than this (us), a timer can be watched as it runs down."""
 
@@ -38,11 +35,9 @@ class Row(NamedTuple):
 
     def fitted(self, width: int) -> str:
         """The words in their longest form that fits."""
-        words = self.words
-        for long, short in SHORTER:
-            if cell_len(words) > width:
-                words = words.replace(long, short)
-        return fitting(words, width)
+        if cell_len(self.words) > width:
+            return fitting(self.words.replace("votes for", "voted"), width)
+        return self.words
 
 
 def cards_of(scene: Scene, members: Sequence[Member]) -> list[Member]:
@@ -106,17 +101,28 @@ def _all_rows(canvas: Canvas, member: Member) -> list[Row]:
     return rows
 
 
-def draw_card(box: Canvas, member: Member, badge: str | None) -> int:
-    """Draw the card from the top of its box, and return the rows that it fills. `badge` is None if no card has one."""
+def draw_card(box: Canvas, scene: Scene, member: Member, badge: str | None) -> int:
+    """Draw the card from the top of its box, and return the rows that it fills. `badge` is None if no card has one.
+
+    Most frames change no card, so each is painted again only once its words change or its bar loses half a cell.
+    """
+    if member.timer is not None:
+        halves = 2 * (box.width - 2 * _margin(box))
+        member = member._replace(timer=(int(member.timer * halves) + 0.1) / halves)  # Clear of rounding errors.
+    key = (member, badge, box.width, box.height, box.look, box.ground, box.machines.get(member.name))
+    card = scene.cached(("card", member.name), key, lambda: _painted(box, member, badge))
+    box.paste(card)
+    return card.height
+
+
+def _painted(box: Canvas, member: Member, badge: str | None) -> Canvas:
     rows = rows_of_card(box, member, box.height)
-    card = tinted(box, member)
-    for y in range(1 + len(rows)):
-        card.text(0, y, " " * card.width)
+    card = Canvas.blank(box.width, 1 + len(rows), box.look, box.machines, ground_of(box, member))
     if badge is None:
         draw_name(card.part((card.width - len(member.name) - 2) // 2, 0, card.width, 1), member)
     else:
         _draw_heading(card, member, badge)
-    margin = int(card.width >= LARGE)
+    margin = _margin(card)
     for y, row in enumerate(rows, 1):
         if row.is_timer:
             draw_timer(card, margin, y, card.width - 2 * margin, member)
@@ -124,17 +130,19 @@ def draw_card(box: Canvas, member: Member, badge: str | None) -> int:
             draw_tally(card, card.width // 2, y, row.tally)
         else:
             card.centred(card.width // 2, y, row.fitted(card.width), row.color, row.is_bold)
-    return 1 + len(rows)
+    return card
 
 
-def tinted(canvas: Canvas, member: Member) -> Canvas:
-    """The same cells, with the card's colour as their background."""
-    card = canvas.part(0, 0, canvas.width, canvas.height)
+def _margin(card: Canvas) -> int:
+    return int(card.width >= LARGE)
+
+
+def ground_of(canvas: Canvas, member: Member) -> str:
+    """The card's background."""
     is_up = canvas.is_up(member.name)
     color = canvas.color_of(member.name) if is_up else canvas.colors.grey
     is_loud = is_up and member.loud and not member.ill
-    card.ground = canvas.look.tint(canvas.ground, color, LOUD_TINT if is_loud else QUIET_TINT)
-    return card
+    return canvas.look.tint(canvas.ground, color, LOUD_TINT if is_loud else QUIET_TINT)
 
 
 def _draw_heading(card: Canvas, member: Member, badge: str) -> None:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
+from itertools import product
 
 from algorithms.machine import counted
 from tui.drawing.canvas import Canvas
@@ -50,7 +52,7 @@ def draw_circle(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     badges, key = badges_of(servers, layout.boxes[servers[0].name].width)
     for member in servers:
         box = layout.boxes[member.name]
-        rows = draw_card(canvas.part(*box), member, badges.get(member.name, "") if badges else None)
+        rows = draw_card(canvas.part(*box), scene, member, badges.get(member.name, "") if badges else None)
         taken.update(_cells(box._replace(height=rows)))
         if member.acts:
             _point_at(canvas, box, taken)
@@ -73,8 +75,9 @@ def _layout(canvas: Canvas, scene: Scene, clients: Sequence[Member]) -> Layout:
     return layout
 
 
-def _cells(box: Box) -> list[Cell]:
-    return [(x, y) for y in range(box.y, box.y + box.height) for x in range(box.x, box.x + box.width)]
+@lru_cache(maxsize=256)
+def _cells(box: Box) -> frozenset[Cell]:
+    return frozenset(product(range(box.x, box.x + box.width), range(box.y, box.y + box.height)))
 
 
 def _point_at(canvas: Canvas, box: Box, taken: set[Cell]) -> None:

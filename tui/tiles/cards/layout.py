@@ -255,16 +255,20 @@ def _rows(room: Box, levels: int, shape: Shape) -> list[int] | None:
         return None
     used = min(span, (levels - 1) * (shape.height + 8))
     top = room.y + (span - used) // 2
-    return [top + used * level // max(1, levels - 1) for level in range(levels)]
+    # An odd row goes to the upper gaps, because the top card's lines are the shortest.
+    return [top + math.ceil(used * level / max(1, levels - 1)) for level in range(levels)]
 
 
 def _flat_rows(room: Box, count: int, shape: Shape) -> list[int] | None:
-    """In a wide, low room, the top card and the bottom one reach between the pairs next to them."""
+    """In a wide, low room, the top card and the bottom one reach between the pairs next to them.
+
+    A round circle is worth more than the last row of the tallest cards.
+    """
     pairs = (count - 1) // 2
     has_bottom = count % 2 == 0
     inner = room._replace(y=room.y + CLIENT_ROWS, height=room.height - CLIENT_ROWS * (1 + has_bottom))
     rows = _rows(inner, pairs, shape)
-    if rows is None or room.width < 3 * shape.width + 2 * LANE:
+    if rows is None or shape.height == TALLEST or room.width < 3 * shape.width + 2 * LANE:
         return None
     return [room.y, *rows, room.y + room.height - shape.height]
 

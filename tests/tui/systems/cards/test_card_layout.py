@@ -68,7 +68,7 @@ def test_cards_that_overlap_are_noticed(monkeypatch):
         check_drawn_cases(400)
 
 
-@pytest.mark.parametrize(("count", "size"), [(5, (24, 11)), (9, (36, 16)), (9, (62, 22))])
+@pytest.mark.parametrize(("count", "size"), [(5, (24, 9)), (9, (36, 15)), (9, (62, 22))])
 def test_the_default_screens_have_room_for_cards_under_any_split_in_two(count, size):
     names = servers(count)
     for minority in range(2 if count == 5 else 0, count // 2 + 1):

@@ -21,7 +21,7 @@ from tui.tiles import member
 from tui.tiles.cards import card
 from tui.tiles.traffic import ELECTION_SIGNS
 
-SMALL, USUAL, LARGE = TILES = (24, 12), (36, 19), (62, 40)
+SMALL, USUAL, LARGE = TILES = (24, 10), (36, 18), (62, 38)
 """The canvases of the default screen at 80x24, 120x36 and 200x60."""
 
 BAR = re.compile("[━╸─]{6,}")
