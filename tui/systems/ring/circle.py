@@ -24,13 +24,13 @@ from tui.systems.ring.bars import color_of
 from tui.systems.ring.key_walk import draw_walk
 from tui.systems.ring.move import LANDING, Move, cut_off_in
 from tui.systems.ring.spread import Spread, circle_of
-from tui.systems.ring.token_names import Token, are_crowded, draw_notches, draw_tokens
+from tui.systems.ring.token_names import Token, are_crowded, draw_ticks, draw_tokens
 from tui.systems.ring.values import KeyFace, marks_for
 from tui.tiles.band import FAINT, HATCHED, SOLID, Arc, Oval, cells_of, draw_band, draw_clockwise, striped
 from tui.tiles.labels import LONGEST, Labels
 
 SMALL = 6.5
-"""A ring of a smaller radius has no room for a key's walk, thick arcs or notches (columns)."""
+"""A ring of a smaller radius has no room for a key's walk, thick arcs or ticks (columns)."""
 
 NAMES = 4
 """Columns on each side of the ring, for the ticks and names of its tokens."""
@@ -58,7 +58,7 @@ class Shape(NamedTuple):
     """The columns on each side that belong to it."""
     keys: Keys = Keys.HIDDEN
     is_bare: bool = False
-    """Whether it has room neither outside nor inside. Notches then mark the tokens, and colours name them."""
+    """Whether it has no room for names. The colours of the bars then tell whose the arcs are."""
 
     @property
     def columns(self) -> int:
@@ -143,7 +143,7 @@ class RingPicture:
             draw_walk(labels, oval, self._key, shape.keys is not Keys.NAMES, self._is_plain)
         if shape.is_bare and not canvas.look.monochrome:
             if oval.down >= SMALL and not is_crowded:
-                draw_notches(canvas, oval, tokens, arcs)
+                draw_ticks(labels, oval, tokens)
         elif not (spread.is_striped or marks):
             keys_need_the_outside = shape.keys is Keys.NAMES and oval.down < 10
             draw_tokens(labels, oval, tokens, self._scene.moment.servers, shape.is_bare or keys_need_the_outside)

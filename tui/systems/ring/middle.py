@@ -105,6 +105,8 @@ def _counts(scene: Scene, spread: Spread, is_crowded: bool) -> Wordings:
     copies = copies_of(held)
     if any(name in spread.idle for name in spread.new.nodes):
         return (keys, f"{held:,} of {copies_of(each * len(spread.keys))}", "on running nodes"), *shortest
+    if scene.is_calm and not scene.topology.is_whole:  # The line counts the copies that are together.
+        return shortest
     if extra:
         return (keys, copies, f"{extra:,} more to delete"), (copies, f"{extra:,} to delete"), *shortest
     if is_whole:

@@ -37,13 +37,12 @@ class RingAndBars:
         self.move = scene.cached("move", spread, lambda: move_of(scene, spread))
         self.bars = scene.cached("holdings", spread, lambda: bars_of(scene, spread, self.move))
 
-    def draw(self, canvas: Canvas, is_detailed: bool = False) -> None:
-        """Draw both, in the arrangement that leaves the ring the most room."""
+    def draw(self, canvas: Canvas, is_detailed: bool = False, spare_rows: int = 0) -> None:
+        """Draw both, in the arrangement that leaves the ring the most room. Bars below it leave `spare_rows` empty."""
         width = canvas.width
         height = canvas.height
         count = len(self.bars.holdings)
-        # The first screen has five nodes. A row is kept for a sixth, so that the ring stays in place when that joins.
-        rows = max(count, 6) if count >= 5 else count
+        rows = count + spare_rows
         if is_detailed:
             rows += 1
         if self._spread.settings.placement == "modulo":
@@ -91,10 +90,10 @@ class RingAndBars:
     def _draw_nested(self, canvas: Canvas) -> bool:
         """Put the bars inside the ring. Returns whether they fit there."""
         count = len(self.bars.holdings)
-        oval = Oval.within(canvas.width, canvas.height, stretch=STRETCH)
-        width = oval.room(max(count, 6)) - 1
+        oval = Oval.within(canvas.width, canvas.height, columns=1, stretch=STRETCH)
+        width = oval.room(max(count, 6))
         width -= (canvas.width - width) % 2
-        if width < self.bars.least_width + 2:
+        if width <= self.bars.least_width:
             return False
         RingPicture(self._scene, self._spread, self.move, None, Shape(oval, 0, is_bare=True)).draw(canvas)
         top = (canvas.height - count + 1) // 2
@@ -146,7 +145,7 @@ class RingAndBars:
         labels = RingPicture(scene, spread, self.move, self._key, shape).draw(canvas)
         if not scene.shows("table"):
             return
-        read = stale_read_of(scene, spread)
+        read = None if scene.is_calm else stale_read_of(scene, spread)  # A calm tile has a row for it.
         if read is not None and draw_middle(canvas, oval, labels, stale_wordings(read), canvas.colors.gold):
             return
         is_crowded = spread.is_striped or are_crowded(oval, len(spread.new.bounds))

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from rich.cells import cell_len
+
 from playground.checks.harm import StaleRead
 from playground.io.escaping import visible
+from tui.drawing.canvas import Canvas
 from tui.frame.scene import Scene
 from tui.systems.ring.middle import Wordings
 from tui.systems.ring.spread import Spread
@@ -34,3 +37,20 @@ def _found(read: StaleRead) -> str:
 
 def _missed(read: StaleRead) -> str:
     return visible(f"{read.key}'s delete" if read.written is None else f"{read.key}={read.written}")
+
+
+def draw_stale_row(row: Canvas, read: StaleRead) -> None:
+    """Draw the longest wording that fits into the row."""
+    value = "a delete" if read.written is None else read.written
+    instead = "but deleted" if read.written is None else f"not {read.written}"
+    wordings = [
+        f"{read.client} read {_found(read)} and missed {_missed(read)}",
+        f"{read.client} read {_found(read)}, missed {value}",
+    ]
+    if read.got:
+        wordings.append(f"{read.client}: {_found(read)}, {instead}")
+    wordings.append(f"{read.client} missed {_missed(read)}")
+    for text in map(visible, wordings):
+        if cell_len(text) <= row.width:
+            row.centred(row.width // 2, 0, text, row.colors.gold)
+            return

@@ -15,6 +15,7 @@ from tui.systems.ring.lesson_boxes import BOX, draw_boxes, draw_key_counts
 from tui.systems.ring.move_steps import draw_change, draw_headline
 from tui.systems.ring.ring_and_bars import RingAndBars
 from tui.systems.ring.spread import Spread, take_spread
+from tui.systems.ring.stale_read import draw_stale_row, stale_read_of
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits
 from tui.tiles.member import Member
 from tui.tiles.remarks import REMARK_ROWS, draw_remarks
@@ -106,22 +107,29 @@ class _Tile:
         self._spread = spread
         self._key = key_in_full(scene, spread, needs_key)
         self._core = RingAndBars(scene, spread, self._key)
+        # The first screen has five nodes. With a row for a sixth bar, the ring stays in place when that node joins.
+        self._spare_rows = 1 if len(spread.stored) == 5 else 0
 
     # ------------------------------------------------------------ arrangements
 
     def compact(self, canvas: Canvas) -> None:
-        """The ring and its bars, above a note. A calm tile has that only for a key that the user has chosen."""
+        """The ring and its bars, above a note. A calm tile has that only for a chosen key or a stale read."""
+        last_row = canvas.part(0, canvas.height - 1, canvas.width, 1)
         if self._key is not None or not self._scene.is_calm:
-            self._draw_note(canvas.part(0, canvas.height - 1, canvas.width, 1))
-            canvas = canvas.part(0, 0, canvas.width, canvas.height - 1)
-        self._core.draw(canvas)
+            self._draw_note(last_row)
+        elif read := stale_read_of(self._scene, self._spread):
+            draw_stale_row(last_row, read)
+        else:
+            self._core.draw(canvas, spare_rows=self._spare_rows)
+            return
+        self._core.draw(canvas.part(0, 0, canvas.width, canvas.height - 1))
 
     def upright(self, canvas: Canvas) -> None:
         """From the top: the ring, the bars, the key beside the sentences, and a strip for the messages."""
         width = canvas.width
         below = _rows_below(self._spread)
         top = canvas.height - below
-        self._core.draw(canvas.part(0, 0, width, top), is_detailed=True)
+        self._core.draw(canvas.part(0, 0, width, top), is_detailed=True, spare_rows=self._spare_rows)
         words = canvas.part(0, top + 1, width, below - 3)
         if self._key is not None:
             left = width * 2 // 5

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import product
+from itertools import islice, product
 from math import remainder
 from typing import NamedTuple
 
@@ -13,7 +13,7 @@ from tui.drawing.dots import Point
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.systems.ring.bars import color_of, sign_of
-from tui.tiles.band import Arc, Cell, Oval, cells_of
+from tui.tiles.band import Oval
 from tui.tiles.labels import LONGEST, Labels, middle_of
 
 TOKEN = 3.0
@@ -59,26 +59,14 @@ def draw_tokens(labels: Labels, oval: Oval, tokens: Sequence[Token], servers: Se
             drawn[token.place] = point
 
 
-def draw_notches(canvas: Canvas, oval: Oval, tokens: Sequence[Token], arcs: Sequence[Arc]) -> None:
-    """Cut each token's tick into the band, for a ring that has no room beside it."""
+def draw_ticks(labels: Labels, oval: Oval, tokens: Sequence[Token]) -> None:
+    """Draw the ticks alone, for a ring that has no room for names."""
+    canvas = labels.canvas
     for token in tokens:
-        # A notch fills its cell, so it takes the one that the band covers best, or it would leave a bump.
-        place = (token.place - 0.2 / oval.length) % 1.0
-        near = [cell for cell in cells_of(oval) if _is_crossed(cell, place)]
-        if not near:
-            continue
-        cell = max(near, key=lambda cell: cell.usual.bit_count())
-        color = next(arc.color for arc in arcs if arc.end >= place)
-        style = ink(canvas.ground, color, bold=True)
-        if not canvas.look.glyphs.braille:
-            style = ink(color, canvas.ground, bold=True)
-        canvas.put(cell.x, cell.y, _tick_at(token.place), style)
-        canvas.explain("│", style, MEANINGS[""])
-
-
-def _is_crossed(cell: Cell, place: float) -> bool:
-    """Whether the line from the centre to a place runs through a cell."""
-    return remainder(cell.places[0] - place, 1) <= 0 <= remainder(cell.places[-1] - place, 1) < 0.25
+        color = canvas.colors.vermilion if token.trouble else canvas.color_of(token.node)
+        for x, y, _ in islice(_ticks(labels, oval, token.place), 1):
+            canvas.text(x, y, _tick_at(token.place), color)
+            canvas.explain("│", color, MEANINGS[""])
 
 
 def _tick_at(place: float) -> str:
@@ -116,6 +104,8 @@ def _at_a_tick(labels: Labels, oval: Oval, token: Token, drawn: Mapping[float, P
     """Returns where the tick is drawn, or None if there is no room."""
     canvas = labels.canvas
     text, meaning = _text_of(canvas, token)
+    if token.trouble == CUT_OFF:  # Its sign would look like more ticks.
+        text = text[1:]
     color = canvas.colors.vermilion if token.trouble else canvas.color_of(token.node)
     tick = _tick_at(token.place)
     for x, y, points_right in _ticks(labels, oval, token.place):

@@ -145,7 +145,7 @@ def _short_of_copies(state: RingState, census: Census) -> Response:
     count = census.short.total()
     fact = f"{_keys_have(count)} {left} of {_copies_wanted(state)} copies"
     if state.is_split:
-        longest = f"{fact} on one side"
+        longest = f"split: {fact}"
     elif state.missing:
         longest = f"{fact}: {state.servers.absence(state.missing)}"
     else:

@@ -314,14 +314,14 @@ def test_a_key_is_shown_whose_replicas_own_no_bucket(tmp_path):
         assert "◉ x lives on n1✓ n2✓ n3✓" in text_of(board, "ring", TILE)
 
 
-@pytest.mark.parametrize(("size", "marks"), [(SMALL_TILE, ["n3╳"]), (TILE, ["╳n3", "╳n3"])])
+@pytest.mark.parametrize(("size", "marks"), [(SMALL_TILE, ["n3╳"]), (TILE, ["n3 ■"])])
 def test_a_partition_marks_the_nodes_that_are_cut_off_and_the_ring_stays_in_place(board, size, marks):
     def circle():
         return {each[:2] for each in drawn(board, "ring", size).marks.targets if each.kind == "item"}
 
     before = circle()
     board.do("isolate n3")
-    assert re.findall(r"╳n\d|n\d╳", text_of(board, "ring", size)) == marks
+    assert re.findall(r"(n\d(?:╳| ■(?=.*cut off)))", text_of(board, "ring", size)) == marks
     assert circle() == before
 
 

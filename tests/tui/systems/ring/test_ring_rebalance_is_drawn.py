@@ -152,7 +152,7 @@ def check_line(board):
     elif short and state.missing:
         fewest, most = min(copies), max(count for count in copies if count < wanted)
         left = fewest if fewest == most else f"{fewest}-{most}"
-        assert re.match(rf"{short} keys? ha\w+ {left} of {wanted} copies", longest), "a wrong line"
+        assert re.match(rf"(split: )?{short} keys? ha\w+ {left} of {wanted} copies", longest), "a wrong line"
     elif found := re.match(r"(\d+) of (\d+) copies moved", longest):
         moves = state.timeline.memory.movement.moves
         assert (int(found[1]), int(found[2])) == (sum(key in stored[node] for key, node in moves), len(moves))
