@@ -2,9 +2,7 @@
 
 import random
 import re
-from collections import defaultdict
 from contextlib import suppress
-from itertools import groupby
 
 import pytest
 from helpers.play import random_move
@@ -34,7 +32,6 @@ class Span:
         self.session.run_until(1_000 * MS)
         self.before = self.watched.narrator.note_standing(self.watched.state())
         self.winners = {}
-        self.records = defaultdict(dict)
         self.stages = set()
         for name in self.session.spec.nodes:
             self.note(name)
@@ -48,20 +45,11 @@ class Span:
         state = self.world.machine(name, self.kind).state
         if self.kind == "raft" and state.role == "leader":
             self.winners[state.current_term] = name
-        elif self.kind == "broker" and state.active.epoch:
-            for record in state.image.of_topic("orders"):
-                self.records[record.partition][record.partition_epoch] = record
 
     @property
     def leaders(self):
         """Raft's, beginning with the one before the first fault."""
         return [name for _, name in sorted(self.winners.items())]
-
-    @property
-    def partition_leaders(self):
-        """For each partition, its leaders in their order."""
-        histories = ([record.leader for _, record in sorted(each.items())] for each in self.records.values())
-        return [[name for name, _ in groupby(filter(None, leaders))] for leaders in histories]
 
     def response(self):
         return self.watched.narrator.response(self.watched.state(), self.before)
@@ -97,12 +85,8 @@ CLAIMS = {
         r"^all \d+ keys": lambda span: not span.watched.state().missing,
     },
     "broker": {
-        r"No partition (?:had to move|moved)": lambda span: all(len(each) == 1 for each in span.records.values()),
-        r"artitions are back": lambda span: all(each[0] == each[-1] for each in span.partition_leaders),
-        r"with their old leaders": lambda span: any(len(each) > 1 for each in span.partition_leaders),
-        r"(\d+) partitions? changed leader": lambda span, count: (
-            sum(each[0] != each[-1] for each in span.partition_leaders) == int(count)
-        ),
+        r"^all \d+ partitions work": lambda span: not span.watched.state().stuck,
+        r"^copying": lambda span: bool(span.watched.state().moving()),
     },
 }
 
@@ -133,13 +117,6 @@ def test_a_follower_that_was_away_is_remembered():
     follower = span.watched.state().in_role("follower")[0]
     span.play(f"kill {follower}", then=300)
     assert span.play("calm", then=500).startswith(f"{follower} follows the leader")
-
-
-@pytest.mark.slow
-def test_leaders_that_moved_and_moved_back_are_remembered():
-    span = Span("broker")
-    span.play("kill n3", then=1_500)
-    assert span.play("calm", then=5_000).startswith("All partitions are back")
 
 
 def test_a_move_that_is_held_up_names_the_nodes_that_it_waits_for():

@@ -69,13 +69,12 @@ def _census(state: RingState) -> Census | None:
 
 
 def _unreached(state: RingState) -> set[str]:
-    """The running members to which no client can talk; none if no client runs."""
-    servers = state.servers
-    clients = [client for client in servers.clients if servers.runs(client)]
-    unreached = {name for side in state.sides for name in side} if clients else set()
-    for client in clients:
-        unreached.difference_update(servers.reached(client, unreached))
-    return unreached
+    """The running members to which no client can talk. If that is all of them, the trouble is the clients' own."""
+    running = {name for side in state.sides for name in side}
+    unreached = set(running)
+    for client in state.servers.clients:
+        unreached.difference_update(state.servers.reached(client, unreached))
+    return set() if unreached == running else unreached
 
 
 def _copies_wanted(state: RingState) -> int:
@@ -192,4 +191,5 @@ def _all_well(state: RingState, census: Census | None) -> tuple[str, ...]:
     copies = copies_of(_copies_wanted(state))
     if census.keys == 1:
         return (f"1 key has {copies}",)
-    return f"all {census.keys:,} keys have {copies}", f"{copies} of each key"
+    every_key = "both keys" if census.keys == 2 else f"all {census.keys:,} keys"
+    return f"{every_key} have {copies}", f"{copies} of each key"
