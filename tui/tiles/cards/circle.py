@@ -55,7 +55,7 @@ def draw_circle(canvas: Canvas, scene: Scene, graph: Graph) -> None:
         rows = draw_card(canvas.part(*box), scene, member, badges.get(member.name, "") if badges else None)
         taken.update(_cells(box._replace(height=rows)))
         if member.acts:
-            _point_at(canvas, box, taken)
+            _point_at(canvas, box, member.name, taken)
     _draw_clients(canvas, clients, layout, taken)
     if scene.followed is None or not scene.followed.carriers:  # The labels of those may need the corners.
         _draw_keys(canvas, scene, layout, servers, key, taken)
@@ -80,11 +80,11 @@ def _cells(box: Box) -> frozenset[Cell]:
     return frozenset(product(range(box.x, box.x + box.width), range(box.y, box.y + box.height)))
 
 
-def _point_at(canvas: Canvas, box: Box, taken: set[Cell]) -> None:
+def _point_at(canvas: Canvas, box: Box, name: str, taken: set[Cell]) -> None:
     """Mark the server that a step or a caption is about: before its name, or behind it if no cell is free there."""
     cell = (box.x - 1, box.y)
     if box.x == 0 or cell in taken:
-        cell = (box.x, box.y)
+        cell = (box.x + len(name) + 2, box.y)
     mark_acting(canvas, *cell)
     taken.add(cell)
 
