@@ -33,6 +33,7 @@ def propose(state: State, ring: Ring) -> None:
     acceptor = _acceptor(state)
     last = state.proposal.highest.round if state.proposal else 0
     state.proposal = Proposal(ring, Ballot(max(last, acceptor.promised.round) + 1, state.name))
+    state.transition.proposed[ring.changes] = None
     _save(state, Acceptor(ring.epoch, state.proposal.ballot, acceptor.accepted_ballot, acceptor.accepted))
     for member in state.ring.names:
         state.send(member, Prepare(ring.epoch, state.proposal.ballot))

@@ -6,6 +6,7 @@ from algorithms.machine import Record
 from algorithms.ring.commands import AddNode, RemoveNode
 from algorithms.ring.messages import Ballot, ChangeRequest, Promise
 from algorithms.ring.table import Ring
+from algorithms.ring.versions import VectorClock
 
 NO_BALLOT = Ballot(0, "")
 """Lower than every ballot that is proposed."""
@@ -67,11 +68,13 @@ class OperatorPlan:
 class Transition:
     """The intended content of the next epoch. None of it is on disk: clients and members ask again."""
 
-    __slots__ = ("held", "pending", "plan", "settling", "waits_until")
+    __slots__ = ("held", "pending", "plan", "proposed", "settling", "waits_until")
 
     def __init__(self) -> None:
         self.pending: list[PendingChange] = []
         """In the order in which they were asked for."""
+        self.proposed: dict[VectorClock, None] = {}
+        """`Ring.changes` of each table that the server has proposed in this epoch."""
         self.plan: OperatorPlan | None = None
         self.held: dict[str, None] = {}
         """The nodes that hold everything that they gain in this epoch."""

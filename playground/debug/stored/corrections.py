@@ -125,6 +125,8 @@ CORRECTIONS = (
         "the order in which production's consumers read; production_edition=3 gives the run of 1.0.0",
         production_edition=4,
     ),
+    # A correct script failed the check `lemmas`.
+    Correction("1.2.0", ("ring",), "production's refusal of a join that the same node had already proposed"),
     # A removed leader of etcd went on leading, and Cassandra's fullest node held 128% of the mean, against 102%.
     Correction(
         "1.2.0",

@@ -212,6 +212,14 @@ def test_nor_do_they_beside_cassandra_and_kafka(seed):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    "steps", ["pause n2 n3; add node; wait 1s; kill n2", "kill n2 n3; wait 1s; remove node n2; wait 1s; restart n2"]
+)
+def test_cassandra_does_not_refuse_a_change_that_it_has_already_proposed(steps):
+    assert broken_checks(scenario_of(f"{steps}; wait 10s", services='"ring"'), 1) == []
+
+
+@pytest.mark.slow
 def test_the_checks_catch_a_leader_that_makes_all_steps_at_once(monkeypatch):
     def at_once(state, leading, caller, request):
         if state.configuration.voters != request.voters:
