@@ -17,8 +17,8 @@ ABOUTS = {
             "dashboard",
             "Each tile is one system, and all of them run on the nodes in the strip above. The thick border marks "
             "the selected tile. The table says what each action cost each system, and a click selects one of its "
-            "cells for the diagram. A right click on a node lists what can be done to it. Drag from one node to another "
-            "to cut or slow down their link, and click its line to heal it.",
+            "cells for the diagram. A right click on a node lists what can be done to it. Drag from one node to "
+            "another to cut or slow down their link, and click its line to heal it.",
         ),
         About(
             layout.STORY,
