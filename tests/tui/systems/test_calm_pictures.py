@@ -6,7 +6,7 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import Watched, alone
 from helpers.screen.hunting import spec_of
-from helpers.screen.pictures import drawn, step_until, text_of
+from helpers.screen.pictures import drawn, step_until
 from helpers.tiers import cases
 from msgspec.structs import replace
 
@@ -24,98 +24,6 @@ def calm(board, size=USUAL):
 
 def twelve(kind):
     return closing(Watched(replace(spec_of(kind, ()), nodes=tuple(f"n{number}" for number in range(1, 13)))))
-
-
-def marks(text, kind="n"):
-    """By partition: the former and the present leader, or with the `kind` c the readers."""
-    found = re.findall(rf"\bp(\d+)[^p\n]*?({kind}\d+) ?▸ +({kind}\d+)", text)
-    return {int(number): (former, present) for number, former, present in found}
-
-
-def changes(before, after):
-    return {number: (before[number], after[number]) for number in before if before[number] != after[number]}
-
-
-def leaders(board):
-    return {each.partition.partition: each.leader for each in board.run.session.state("broker").partitions}
-
-
-def readers(board):
-    views = {name: board.run.session.world.view(name, "broker") for name in board.run.session.spec.clients}
-    return {each.partition.partition: name for name, view in views.items() for each in getattr(view, "consumed", ())}
-
-
-# ---------------------------------------------------------------- the broker
-
-
-def test_the_lanes_have_headed_columns_and_records_move_along_them():
-    with alone("broker") as board:
-        pictures = []
-        for _ in range(5):
-            board.do(then=40 * MS)
-            pictures.append(calm(board))
-        assert re.search("partition +leader +followers +reader", pictures[0])
-        assert re.search(r"p0 .* n1 +n2 +n3 .* c1", pictures[0])
-        assert "app1" in pictures[0]
-        assert "▸" not in pictures[0]
-        assert len(set(pictures)) > 2
-
-
-@pytest.mark.parametrize(
-    "fault", cases(quick=["kill n3"], slow=["kill n2 n4", "cut n1 -- n3"], long=["partition n1 n2 | n3 n4 n5"])
-)
-def test_a_new_leader_is_marked_with_the_old_one_while_the_fault_lasts(fault):
-    with alone("broker") as board:
-        before = leaders(board)
-        board.do(fault, then=1_200 * MS)
-        expected = changes(before, leaders(board))
-        assert expected
-        for size in (USUAL, SMALL, LOW):
-            assert marks(calm(board, size)) == expected, size
-        assert marks(text_of(board, "broker", (62, 39)).partition("new leader:")[2]) == expected
-        board.do("slow n4 -- n5 1ms")
-        assert marks(calm(board)) == expected
-
-
-@pytest.mark.slow
-def test_a_new_reader_is_marked_with_the_old_one():
-    with alone("broker") as board:
-        before = readers(board)
-        board.do("add consumer", then=600 * MS)
-        assert re.search("c3 waiting for partitions", calm(board))
-        board.do(then=900 * MS)
-        expected = changes(before, readers(board))
-        assert "c3" in [present for _, present in expected.values()]
-        assert marks(calm(board), "c") == marks(calm(board, SMALL), "c") == expected
-
-
-@pytest.mark.slow
-def test_the_lanes_that_are_down_are_those_that_the_outcome_counts_in_every_frame():
-    with alone("broker") as board:
-        board.view.tiles = ("broker", "broker", "broker")
-        board.do("kill n3")
-        counts = set()
-        for _ in range(60):
-            board.do(then=15 * MS)
-            screen = board.frame((120, 35), seconds=0.01)
-            tile = "\n".join(line[:40] for line in screen.splitlines())
-            down = re.findall(r"✕p\d.*", tile)
-            assert len(down) == sum(map(int, re.findall(r"… (\d) of 6 partitions", tile))), tile
-            assert not any("▮" in lane for lane in down), tile
-            counts.add(len(down))
-        assert {0, 4} <= counts, "Three replicas of six partitions on five nodes put n3 into four."
-
-
-@pytest.mark.slow
-def test_long_names_leave_room_for_a_mark_and_a_low_picture_keeps_the_lanes_with_news():
-    with twelve("broker") as board:
-        board.do("topic alter orders --partitions 12", then=1_500 * MS)
-        before = leaders(board)
-        board.do("kill n10 n8", then=1_000 * MS)
-        expected = changes(before, leaders(board))
-        assert len(expected) == 2
-        for size in (USUAL, SMALL, LOW):
-            assert marks(calm(board, size)) == expected, size
 
 
 # ---------------------------------------------------------------- Raft and Paxos

@@ -148,7 +148,7 @@ def test_the_ring_counts_the_copies_that_a_wiped_disk_has_lost():
     with closing(Watched(spec_of("ring", ()))) as board:
         board.do("kill n2", "disk n2 wipe", "restart n2", then=MS)
         text = board.text("ring", (120, 30))
-        assert "148 keys have fewer than 3 copies." in text
+        assert "148 keys have 2 of 3 copies" in text
         assert "3 copies each" not in text
 
 

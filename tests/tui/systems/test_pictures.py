@@ -241,7 +241,7 @@ def test_the_lag_is_that_of_the_state_even_without_a_consumer(board):
     text = text_of(board, "broker", TILE)
     assert lag > 50
     assert f"0 consumers, lag {lag}" in text
-    assert sum(map(int, re.findall(r"(\d+) -", text))) == lag
+    assert sum(map(int, re.findall(r"(\d+) unread", text))) == lag
 
 
 @pytest.mark.slow
@@ -260,7 +260,7 @@ def test_a_topic_is_still_shown_while_the_brokers_restart(board):
     board.do("restart all", then=5 * MS)
     assert text_of(board, "broker", TILE).count("no leader") == 6
     assert all(word not in text_of(board, "broker") for word in ("♛", "leads p"))
-    assert "… All 6 partitions wait for" in board.text("broker")
+    assert re.search("… (all 6|6 of 6) ", board.text("broker"))
     assert " served" not in board.text("broker")
 
 

@@ -269,7 +269,9 @@ def test_a_partition_without_a_leader_shows_no_outdated_watermark():
     with alone("broker") as board:
         board.do(then=500 * MS)
         board.do(f"kill {board.run.session.state('broker').partitions[1].leader}")
-        assert "watermark" not in text_of(board, "broker")
+        text = text_of(board, "broker")
+        assert not re.search(r"watermark \d", text)
+        assert re.search(r"p1 .*no leader +\d+ +\d+ +c1", text), "The row has an end and a lag, but no watermark."
 
 
 def test_what_a_dead_leader_has_committed_stays_committed_even_if_a_rule_is_switched_off():
