@@ -7,7 +7,7 @@ not depend on their choice.
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator, Mapping
+from collections.abc import Collection, Container, Iterator, Mapping
 
 from algorithms.machine import Failed
 from playground.io.errors import BadInput
@@ -29,14 +29,19 @@ from playground.session.plugin.running import Done
 from playground.session.session import Session
 
 
-def carry_out(session: Session, command: str | Command, where: str, names: Mapping[str, Group]) -> Done:
-    """As `Session.do`, but under the rules of scripts a command about a node concerns all its services."""
+def carry_out(
+    session: Session, command: str | Command, where: str, names: Mapping[str, Group], leaving: Collection[str] = ()
+) -> Done:
+    """As `Session.do`, but under the rules of scripts a command about a node concerns all its services.
+
+    The nodes that are `leaving` too get nothing from one that is removed.
+    """
     if not (session.spec.script_rules and isinstance(command, Ask) and command.service is None):
         return session.do(command, where, names)
     if adds_node(command):
         return add_everywhere(session, command, where, names)
     done = session.do(whole_shutdown(command) or command, where, names)
-    for line in after_removal(session, done) if removes_node(command) else ():
+    for line in after_removal(session, done, leaving) if removes_node(command) else ():
         session.do(line, where)
     return done
 
@@ -105,10 +110,11 @@ def changes_nodes(command: Command | None) -> bool:
     return bool(whole_shutdown(command)) or removes_node(command) or (command.service is None and adds_node(command))
 
 
-def after_removal(session: Session, done: Done) -> list[str]:
+def after_removal(session: Session, done: Done, leaving: Collection[str] = ()) -> list[str]:
     """The commands that take the node from the other services, after one of them has been asked to remove it."""
     first = session.spec.services[0].name
-    lines = (line for node in names_in(done.nodes) for each in farewells(session, node) for line in each.commands)
+    found = (each for node in names_in(done.nodes) for each in farewells(session, node, leaving))
+    lines = (line for each in found for line in each.commands)
     return [in_view(session, line, first) for line in lines if not _repeats(line, done)]
 
 
@@ -129,9 +135,9 @@ def removed_nodes(session: Session) -> list[str]:
     return list(removed)
 
 
-def farewells(session: Session, node: str) -> list[Farewell]:
-    """How the services do without a node that has been removed."""
-    removed = removed_nodes(session)
+def farewells(session: Session, node: str, leaving: Collection[str] = ()) -> list[Farewell]:
+    """How the services do without a node that has been removed, and without those that are `leaving` next."""
+    removed = [*removed_nodes(session), *leaving]
     services = (each.name for each in session.spec.services)
     found = (session.system(each).inspection.farewell(session.world, each, node, removed) for each in services)
     return list(filter(None, found))

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 
 from msgspec.structs import replace
 
-from algorithms.machine import counted
+from algorithms.machine import Failed, Record, Unknown, counted
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
@@ -34,11 +34,10 @@ def one_by_one(session: Session, command: Command) -> tuple[Command, ...]:
     session.run_until(session.world.now)  # The count must see what earlier commands of this instant have done.
     resolve(command, session.world, session.spec, RandomStream(session.seed, "dry run"))
 
-    several = command.request
-    if verb_of(several) != REMOVE_NODE:
-        return repetitions(command)
-    leaving = _last_nodes(session, several.count)
-    return tuple(replace(command, request=with_nodes(several.request, (Named(name),))) for name in leaving)
+    if leaving := leaving_nodes(session, command):
+        single = command.request.request
+        return tuple(replace(command, request=with_nodes(single, (Named(name),))) for name in leaving)
+    return repetitions(command)
 
 
 def at_an_operators_pace(session: Callable[[], Session], command: Command) -> Iterator[Command | int]:
@@ -70,14 +69,23 @@ def _until_done(session: Callable[[], Session], asked_before: int, healthy_befor
         if session().world.now >= deadline:
             raise BadInput(f"the other nodes were left as they are, since {reason} after {lasting(longest)}")
         yield session().world.now + GRID
+    for request, outcome in _requests_since(session(), asked_before):
+        if isinstance(outcome, Failed | Unknown):
+            raise BadInput(f'the other nodes were left as they are, since "{request}" did not succeed')
+
+
+def _requests_since(session: Session, asked_before: int) -> list[tuple[str, Record | None]]:
+    """The text and the outcome of each request after the first `asked_before`."""
+    answers = session.answers
+    answers.look(session.world)
+    latest = list(answers.requests.items())[asked_before:]
+    return [(write(replace(ask, client=None)), answers.outcome(number)) for number, ask in latest]
 
 
 def _why_unfinished(session: Session, asked_before: int, healthy_before: list[str]) -> str:
-    answers = session.answers
-    answers.look(session.world)
-    for number, ask in list(answers.requests.items())[asked_before:]:
-        if answers.outcome(number) is None:
-            return f'"{write(replace(ask, client=None))}" had no answer'
+    for request, outcome in _requests_since(session, asked_before):
+        if outcome is None:
+            return f'"{request}" had no answer'
     healthy = _healthy_services(session)
     for name in healthy_before:
         if name not in healthy:
@@ -85,8 +93,12 @@ def _why_unfinished(session: Session, asked_before: int, healthy_before: list[st
     return ""
 
 
-def _last_nodes(session: Session, count: int) -> list[str]:
-    """The servers that a cluster loses when it is scaled down, the newest first."""
+def leaving_nodes(session: Session, command: Command) -> list[str]:
+    """The servers that `remove 2 nodes` means now, the newest first; none for any other command. Raises BadInput."""
+    several = command.request if isinstance(command, Ask) else None
+    if not isinstance(several, Several) or verb_of(several) != REMOVE_NODE:
+        return []
+    count = several.count
     others = (*session.spec.clients, *removed_nodes(session))
     members = [name for name in reversed(session.world.names) if name not in others]
     if count >= len(members):

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from algorithms.machine import Failed, Record, Unknown, counted
 from nodes.faults import Fault
+from playground.io.errors import BadInput
 from playground.runs.advice.situation import Situation, capital, sentence
 from playground.runs.commands.add_and_remove_nodes import (
     adds_node,
@@ -22,7 +23,7 @@ from playground.runs.commands.add_and_remove_nodes import (
 )
 from playground.runs.commands.implied_targets import in_view, read
 from playground.runs.commands.no_effect import worth_telling
-from playground.runs.commands.several import at_an_operators_pace
+from playground.runs.commands.several import at_an_operators_pace, leaving_nodes
 from playground.runs.commands.shortfalls import NOT_ADDED, Shortfall, Shortfalls, Strikes, kept_by
 from playground.runs.narration.captions.commands import command_clause
 from playground.runs.narration.captions.naming import Naming
@@ -83,10 +84,16 @@ def answer_to(situation: Situation, line: str, do: Do, run_to: RunTo | None = No
 
     `run_to` lets time pass between the parts of `add 2 nodes` in production. By default, the session does.
     """
-    session = situation.session
     given = read(situation.session, line)
     if given and is_several(given):
-        return _several(situation, given, do, run_to or session.run_until)
+        return _several(situation, given, do, run_to or situation.session.run_until)
+    return _single(situation, line, do)
+
+
+def _single(situation: Situation, line: str, do: Do, leaving: Sequence[str] = ()) -> Answer:
+    """The answer to a line without a count. The nodes that are `leaving` too get nothing from one that is removed."""
+    session = situation.session
+    given = read(session, line)
     if isinstance(given, Ask) and given.service is None and adds_node(given):
         return Answer("\n".join(_addition(situation, given, do)))
     if given and session.spec.services[1:] and (whole := whole_shutdown(given)):
@@ -101,9 +108,11 @@ def answer_to(situation: Situation, line: str, do: Do, run_to: RunTo | None = No
     typed = read(session, aimed) or done
     if isinstance(done, Ask) and is_left_to_cluster(session.spec, done) and not adds_node(done):
         (node,) = names_in(result.nodes)
-        return Answer("\n".join((f"Removed {node}; its process keeps running.", *_removal(situation, result, do))))
+        return Answer(
+            "\n".join((f"Removed {node}; its process keeps running.", *_removal(situation, result, do, leaving)))
+        )
     if isinstance(done, Ask) and removes_node(given) and session.spec.services[1:]:
-        return Answer("\n".join((_request(situation, done), *_removal(situation, result, do))))
+        return Answer("\n".join((_request(situation, done), *_removal(situation, result, do, leaving))))
     if isinstance(done, Ask):
         return Answer("\n".join((_request(situation, done), *_about_request(situation, typed, done, before))))
     text = " ".join((_fault(situation, typed, done, before, strikes.void), *_side_effects(strikes)))
@@ -205,16 +214,22 @@ def _request(situation: Situation, done: Ask) -> str:
 def _several(situation: Situation, command: Command, do: Do, run_to: RunTo) -> Answer:
     """The answers to each single request, with the waits between them."""
     session = situation.session
-    lines = []
+    leaving = leaving_nodes(session, command)
+    lines: list[str] = []
     given_at = session.world.now
-    for part in at_an_operators_pace(lambda: session, command):
-        if isinstance(part, int):
-            run_to(part)
-            continue
-        if waited := session.world.now - given_at:
-            lines.append(f"That was done after {lasting(waited)}; operators change one member at a time.")
-        given_at = session.world.now
-        lines.append(answer_to(situation, write(part), do).text)
+    try:
+        for part in at_an_operators_pace(lambda: session, command):
+            if isinstance(part, int):
+                run_to(part)
+                continue
+            if waited := session.world.now - given_at:
+                lines.append(f"That was done after {lasting(waited)}; operators change one member at a time.")
+            given_at = session.world.now
+            lines.append(_single(situation, write(part), do, leaving).text)
+    except BadInput as obstacle:
+        if not lines:
+            raise
+        lines.append(sentence(str(obstacle)))  # An error alone would hide that a part has been done.
     return Answer("\n".join(lines))
 
 
@@ -256,11 +271,11 @@ def _sent(situation: Situation, commands: Sequence[Command], purpose: str) -> It
         yield f"Sent to {situation.title(service)}: {counted(count, 'request')} {purpose}."
 
 
-def _removal(situation: Situation, removed: Done, do: Do) -> Iterator[str]:
+def _removal(situation: Situation, removed: Done, do: Do, leaving: Sequence[str]) -> Iterator[str]:
     """Take the node from the other services too, and say what it still is to them."""
     session = situation.session
     (node,) = names_in(removed.nodes)
-    asked = [parse(do(line).text) for line in after_removal(session, removed)]
+    asked = [parse(do(line).text) for line in after_removal(session, removed, leaving)]
     yield from _sent(situation, asked, f"to move data away from {node}")
     yield from (_remark(situation, each) for each in kept_by(session, node))
 

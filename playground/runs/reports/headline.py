@@ -33,18 +33,20 @@ def headline(result: RunResult) -> str:
     overview = result.overview
     lasting_part = lasting_harm(result)
     harm = f"{_overload(result)} {lasting_part}".lstrip() if lasting_part else ""
-    ending = harm or (_recovery(overview) if overview and not overview.is_sparse else "")
     moved = _changes_of_hands(list(result.figures.values()))
+    ending = f"{harm} {moved}".strip()
+    if not harm and overview and not overview.is_sparse:
+        ending = _recovery_and_moves(overview, moved)
     if result.outcome != "pass" or result.interrupted:
-        return f"{ending} {moved}".strip()
+        return ending
     stale = _stale_reads(result)
     if broken := broken_checks(result):
         verb = "expects" if any(check.expected == "fail" for check in broken) else "allows"
         sentences = [harm, stale, moved, f"A guarantee was broken, as the scenario {verb}."]
     elif result.excused:
-        sentences = [ending, moved, _nothing_lost(result), f"The run passes: {_allowed(result)} by design."]
-    elif ending or stale or moved:
-        sentences = [harm, stale, "" if harm else ending, moved, "No guarantee was broken."]
+        sentences = [ending, _nothing_lost(result), f"The run passes: {_allowed(result)} by design."]
+    elif ending or stale:
+        sentences = [harm, stale, moved if harm else ending, "No guarantee was broken."]
     else:
         sentences = []
     return " ".join(filter(None, sentences))
@@ -53,7 +55,20 @@ def headline(result: RunResult) -> str:
 def headline_so_far(overview: Overview) -> str:
     """The same for a run that goes on, and so has no verdict yet."""
     services = list(overview.figures.values())
-    return f"{_harm(services) or _recovery(overview)} {_changes_of_hands(services)}".strip()
+    moved = _changes_of_hands(services)
+    if harm := _harm(services):
+        return f"{harm} {moved}".strip()
+    return _recovery_and_moves(overview, moved)
+
+
+def _recovery_and_moves(overview: Overview, moved: str) -> str:
+    """If clients have noticed nothing, what has moved is the news of the run, and so it comes first."""
+    sentences = [_recovery(overview), moved]
+    services = [each for each in overview.figures.values() if each.requests]
+    had_outage = any(each.longest_outage or _had_unasked_outage(each) for each in services)
+    if not had_outage and not _further_harm(services, 0):
+        sentences.reverse()
+    return " ".join(filter(None, sentences))
 
 
 def _changes_of_hands(services: Sequence[ServiceFigures]) -> str:
@@ -232,6 +247,14 @@ def _recovery(overview: Overview) -> str:
     else:
         text = "No request met an outage" if any(map(_had_unasked_outage, services)) else "No system had an outage"
         text += when
+    others = _further_harm(services, longest)
+    if not others:
+        return f"{text}."
+    return f"{text}. Also, {together(others)}." if longest else f"{text}, but {together(others)}."
+
+
+def _further_harm(services: Sequence[ServiceFigures], longest: int) -> list[str]:
+    """A clause for each harm beside the `longest` outage."""
     others = []
     if clients := sorted({client for each in services for client in each.cut_off}):
         own = [period for each in services for period in each.periods if period.client]
@@ -243,14 +266,12 @@ def _recovery(overview: Overview) -> str:
         others.append(f"{counted(failed, 'request')} failed")
     if waiting := sum(each.waiting for each in services):
         others.append(f"{counted(waiting, 'request')} had no answer yet")
-    unread = max(each.unread_for or 0 for each in services)
+    unread = max((each.unread_for or 0 for each in services), default=0)
     if unread - longest >= LONG_UNREAD:
         others.append(f"records lay unread for {lasting(unread)}")
     if any(shortage.is_open for each in services for shortage in each.shortages):
         others.append("some data still lacks a copy")
-    if not others:
-        return f"{text}."
-    return f"{text}. Also, {together(others)}." if longest else f"{text}, but {together(others)}."
+    return others
 
 
 def _longest_outage(overview: Overview, service: str) -> tuple[int, str]:

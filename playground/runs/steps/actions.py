@@ -16,7 +16,7 @@ be elected, and for a request to be answered.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from contextlib import nullcontext
 from typing import TYPE_CHECKING
 
@@ -26,7 +26,7 @@ from algorithms.units import SECOND
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down
-from playground.runs.commands.several import at_an_operators_pace
+from playground.runs.commands.several import at_an_operators_pace, leaving_nodes
 from playground.runs.commands.standing_faults import Standing, restarting_halted
 from playground.runs.steps.claims import claim
 from playground.runs.steps.line import Line
@@ -124,11 +124,12 @@ def _act_several_times(
 ) -> Thread:
     """Carry out a command such as `add 2 nodes`. Afterwards, `it` means all of its nodes."""
     concerned: list[Who] = []
+    leaving = leaving_nodes(script.session, action.command)
     for command in at_an_operators_pace(lambda: script.session, action.command):
         if isinstance(command, int):
             yield command
             continue
-        done, _ = _carry_out(script, replace(action, command=command), names, source_line)
+        done, _ = _carry_out(script, replace(action, command=command), names, source_line, leaving)
         if line is not None:
             _track_outcome(script, line, action, done)
         concerned += done.nodes
@@ -140,18 +141,22 @@ def _act_several_times(
 
 
 def _carry_out(
-    script: ScriptState, action: StepAction, names: Mapping[str, Group], line: Line | None
+    script: ScriptState,
+    action: StepAction,
+    names: Mapping[str, Group],
+    line: Line | None,
+    leaving: Collection[str] = (),
 ) -> tuple[Done, Thread | None]:
     """Give one command to the session. Returns what was done and, if it has a duration, the thread that undoes it."""
     session = script.session
     has_duration = bool(action.lasts)
     if not script.follows_faults and not has_duration:
-        return carry_out(session, action.command, script.where, names), None
+        return carry_out(session, action.command, script.where, names, leaving), None
 
     line_number = 0 if line is None else line.number
     reports_shortfalls = line is not None and session.spec.script_rules
     with script.shortfalls.watching(line_number) if reports_shortfalls else nullcontext():
-        done = carry_out(session, action.command, script.where, names)
+        done = carry_out(session, action.command, script.where, names, leaving)
         # The recorded text of a fault names the nodes that its selectors have chosen.
         resolved = parse(done.text) if done.client is None else action.command
         standing = script.standing.add(resolved, session.world.names, script.now, line_number, is_timed=has_duration)

@@ -2,20 +2,25 @@
 
 import re
 from collections import Counter
+from functools import cache
 
 import pytest
+from helpers import measured
 from helpers.tiers import cases
 
 from algorithms.units import SECOND
 from playground.io.errors import BadInput
 from playground.runs.advice.for_the_console import advise
 from playground.runs.advice.situation import Situation
+from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.narration.captions.steps import captions
 from playground.runs.narration.console import carry_out
+from playground.runs.reports.headline import headline
 from playground.runs.scenarios.chaos_script import read_script
 from playground.runs.steps.script import Script
 from playground.session.default_cluster import named_cluster, showcase
-from playground.session.language import complete, parse, parse_step, write, write_step
+from playground.session.language import complete, parse, parse_step, verb_of, write, write_step
+from playground.session.language.values import names_in
 from playground.session.session import Session, replay
 from playground.session.variation import varied
 from playground.systems.broker import lookup
@@ -38,9 +43,15 @@ def recorded(session):
     return [(each.at, each.text) for each in session.interventions]
 
 
-def console(spec):
+@cache
+def started(spec):
     session = Session(spec, 1)
     session.run_until(SECOND)
+    return session
+
+
+def console(spec):
+    session = started(spec).fork()
     services = [each.name for each in spec.services]
     return Situation(session, services[0], session.world.names, services)
 
@@ -49,12 +60,12 @@ def type_in(situation, line):
     return carry_out(situation, line, situation.session.do)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("guess", "spelt_out"),
     [
         ("add 2 nodes", "add node then add node"),
         ("add two more brokers then kill it", "add node n6 then add node n7 then kill n6 n7"),
-        ("remove 2 nodes", "remove node n5 then remove node n4"),
         ("remove node n5 then remove 1 node", "remove node n5 then remove node n4"),
         ("remove broker n3", "remove node n3"),
         ("add 3 consumers", "add consumer c3 then add consumer c4 then add consumer c5"),
@@ -72,6 +83,21 @@ def test_a_first_guess_records_what_its_long_form_does(guess, spelt_out):
     session, failures = played(BROKER, guess)
     assert not failures
     assert recorded(session) == recorded(played(BROKER, spelt_out)[0])
+
+
+@pytest.mark.slow
+def test_nodes_that_leave_together_give_each_other_nothing():
+    session, failures = played(BROKER, "remove 2 nodes", then="wait 4s")
+    assert not failures
+    assert removed_nodes(session) == ["n5", "n4"]
+    untouched = played(BROKER, "load 1")[0]
+    before = lookup.newest_image(untouched.world, "broker").partitions
+    for ask in session.answers.requests.values():
+        if verb_of(ask.request) == "reassign":
+            gained = set(names_in(ask.request.replicas)) - set(before[ask.request.partition].replicas)
+            assert gained <= {"n1", "n2", "n3"}
+    after = lookup.newest_image(session.world, "broker").partitions
+    assert {name for record in after.values() for name in record.replicas} == {"n1", "n2", "n3"}
 
 
 @pytest.mark.parametrize("line", ["add 1 node", "ring: remove 2 nodes", "add 3 consumers", "add 2 partitions orders"])
@@ -196,6 +222,7 @@ def test_only_the_range_assignor_leaves_consumers_of_two_topics_idle(assignor, s
 # ---------------------------------------------------------------- the console, and production
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["load 1", "partition n1 n2 | n3 n4 n5"])
 def test_the_console_adds_nodes_as_a_script_does(fault):
     services = 'set services=["ring","broker"]'
@@ -218,3 +245,27 @@ def test_in_production_a_node_waits_until_the_one_before_is_done(verb, service):
     answered = [session.world.answered_at.get(requests[place], 0) for place in range(first, second)]
     assert max(answered) <= session.interventions[second].at
     assert recorded(replay(session.recording())) == recorded(session)
+
+
+@pytest.mark.slow
+def test_an_operator_adds_no_second_node_after_etcd_has_refused_the_first():
+    etcd = ("use production", 'set services=["raft"]', "set nodes=3")
+    session, failures = played(*etcd, "kill n2", "wait 1s", "add 2 nodes")
+    assert "the other nodes were left as they are" in failures[-1]
+    assert "n5" not in session.world.names
+
+    situation = console(session.spec)
+    type_in(situation, "kill n2")
+    situation.session.run_until(2 * SECOND)
+    answer = type_in(situation, "add 2 nodes")
+    assert "n4" in answer
+    assert "The other nodes were left as they are" in answer
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("script", "begins"), [("add node", "moved"), ("add node\nwait 2s\nkill n1 for 2s", "outage")])
+def test_a_headline_begins_with_what_has_moved_only_if_nothing_was_harmed(script, begins):
+    _, result = measured.script(f"{BROKER}\n{script}\nwait 4s")
+    first, *later = headline(result).split(". ")
+    assert begins in first
+    assert "moved" in " ".join((first, *later))
