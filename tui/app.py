@@ -19,6 +19,7 @@ from textual.app import App
 from textual.dom import DOMNode
 from textual.driver import Driver
 from textual.theme import BUILTIN_THEMES
+from textual.timer import Timer
 from textual.worker import WorkerFailed
 
 from playground.checks.verdict import CheckResult
@@ -67,6 +68,9 @@ STORY_SPEED = 0.02
 START = 0.5
 """Real seconds after which the first frame is painted, and the garbage collector may run if it was paused for that."""
 
+SECOND_PRESS = 3.0
+"""Real seconds within which a second Ctrl+C quits."""
+
 STEADY = Config(speed=STORY_SPEED, hurry=1.0)
 """The defaults for a cluster that is shown when it is ready. Time never hurries, so a timer can be watched."""
 
@@ -93,6 +97,8 @@ class PlaygroundApp(App[int]):
         self.earlier: deque[Shown] = deque(maxlen=MOST_EARLIER)
         """The runs that others have replaced, oldest first. They are closed."""
         self._before_lesson: Shown | None = None
+        self._second_press: Timer | None = None
+        """Runs while another Ctrl+C quits."""
         self._until_closed = ExitStack()
         self.set_class(main.config.glyphs == "ascii", "plain")
         for theme in themes():
@@ -242,8 +248,18 @@ class PlaygroundApp(App[int]):
         await self._open_main(main, event.words)
 
     def action_help_quit(self) -> None:
-        """Ctrl-C copies where there is something to copy; elsewhere, say how to leave."""
-        self.notify("q leaves the playground; ctrl+q does so from everywhere.")
+        """Ctrl+C copies where there is something to copy. Elsewhere it quits, if it is pressed twice in a row.
+
+        Once would end the run of whoever meant to copy, and had selected nothing.
+        """
+        if self._second_press is not None:
+            self.exit(0)
+            return
+        self.notify("Press ctrl+c again to quit.", timeout=SECOND_PRESS)
+        self._second_press = self.set_timer(SECOND_PRESS, self._forget_first_press)
+
+    def _forget_first_press(self) -> None:
+        self._second_press = None
 
     def get_driver_class(self) -> type[Driver]:
         return own_driver() or super().get_driver_class()

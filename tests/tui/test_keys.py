@@ -140,3 +140,22 @@ async def test_keys_work_in_any_layout_or_say_why_not_and_typed_text_stays_as_it
         app.post_message(events.Key("fullwidth_colon", "："))
         await press(pilot, "f2", "ч", "X")
         assert app.main.console.widget.prompt.value == "чX"
+
+
+@pytest.mark.parametrize("opener", cases(slow=["f2", "colon", "p"], long=["question_mark", "L"]))
+async def test_ctrl_c_says_how_to_quit_and_quits_at_the_second_press(opener):
+    app = without_frames(newcomer())
+    async with app.run_test(size=(80, 24)) as pilot:
+        await press(pilot, "escape", opener, "ctrl+c")
+        assert [each.message for each in app._notifications] == ["Press ctrl+c again to quit."]
+        assert app.return_value is None
+        await pilot.press("ctrl+c")
+    assert app.return_value == 0
+
+
+@pytest.mark.slow
+async def test_ctrl_c_copies_what_is_selected_however_often_it_is_pressed():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(80, 24)) as pilot:
+        await press(pilot, "escape", "colon", "h", "e", "shift+left", "ctrl+c", "ctrl+c")
+        assert (app.clipboard, app.return_value) == ("e", None)

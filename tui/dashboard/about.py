@@ -11,15 +11,17 @@ from nodes.draws import typical
 from playground.runs.narration.captions.answers import step_answer
 from playground.runs.narration.captions.progress import captions_so_far
 from playground.runs.scenarios.scenario import Scenario
+from playground.runs.steps.script import Script
 from playground.session.default_cluster import SCREEN
 from playground.session.language import verb_of
-from playground.session.language.steps import WaitUntil
+from playground.session.language.steps import Wait, WaitUntil
 from playground.session.plugin.followed import Tone
 from playground.session.session import Session
 from playground.status.values import Health, Line
 from playground.status.words import lasting, they
 from tui.dashboard.followed import SIGNS
 from tui.dashboard.picture import Picture, draw_box, draw_hint, tone_color
+from tui.dashboard.start_cue import waits_to_start
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
 from tui.drawing.paper import clip
@@ -69,14 +71,11 @@ def rows_of_description(description: str, width: int) -> int:
 
 def draw_description(canvas: Canvas, picture: Picture) -> None:
     """Draw the description in its box."""
-    keys = picture.view.keys
     draw_box(canvas, "scenario", canvas.colors.gold)
     inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 2)
     rows = paragraphs(picture.view.description, inner.width)
     for y, text in enumerate(rows):
         inner.text(0, y, text, canvas.colors.bright)
-    if keys:
-        draw_hint(canvas, 0, f"{keys['pause']}: start")
 
 
 def draw_about(canvas: Canvas, picture: Picture) -> None:
@@ -142,6 +141,8 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     if scenario is None or script is None:
         return [_Entry(0, "This branch has left the scenario. The cluster is yours.", True)]
     ended = [at for at in script.ended_at if at <= run.now] if run.now else []
+    if waits_to_start(run):  # A scenario opens a microsecond before its first action, when the wait is as good as over.
+        ended += _wait_that_ends(script, run.now + 1)
     outcomes = _outcomes(run.monitor.story) if most_outcomes and scenario.chaos is None else []
     entries = [_Entry(0, each, True) for each in _background(scenario)]
     number = 0
@@ -176,6 +177,12 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     if way_back := _way_to_result(picture):
         entries.append(_Entry(0, way_back, True))
     return entries or [_Entry(0, "The scenario has no more steps. The cluster is yours.", True)]
+
+
+def _wait_that_ends(script: Script, at: int) -> list[int]:
+    """`[at]` if the script is in a wait that lasts no longer than that; otherwise empty."""
+    step = script.left[0].step if script.left else None
+    return [at] if isinstance(step, Wait) and script.since + step.duration <= at else []
 
 
 def _outcomes(story: Sequence[Line]) -> list[tuple[int, Line]]:

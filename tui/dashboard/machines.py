@@ -31,6 +31,9 @@ PADDED = 3
 WORDY = 100
 """From so many columns on, the strip has room for a longer note."""
 
+GAP = 2
+"""Columns between the words below two servers. With a single one, they read as one phrase."""
+
 TITLE = " nodes "
 
 
@@ -98,7 +101,8 @@ def draw_machines(canvas: Canvas, picture: Picture) -> None:
     for name in (name for group in groups for name in group.ailing):
         _caption(canvas, columns[name], fault_of(picture, name), COMFORTABLE, canvas.colors.vermilion, room)
     for name, place in servers.items():
-        _caption(canvas, place, role_of(picture, name), max(spacing.slot, COMFORTABLE) - 1, canvas.colors.dim, room)
+        most = max(spacing.slot, COMFORTABLE) - 1
+        _caption(canvas, place, role_of(picture, name), most, canvas.colors.dim, room, gap=GAP)
     if not topology.is_split and room.has(1, len(TITLE), ABOVE):
         canvas.text(1, ABOVE, TITLE, canvas.colors.bright, bold=True)
 
@@ -268,21 +272,32 @@ def _faults(canvas: Canvas, picture: Picture, servers: Mapping[str, range], slot
     faults = {name: fault_of(picture, name) for name in servers}
     hindrances = {name: hindrance_of(picture, name) for name in servers if not faults[name]}
     captioned = [name for name in servers if faults[name] or hindrances[name]]
+    with_roles = [name for name in servers if role_of(picture, name) and name not in captioned]
+
+    def room_beside(name: str, others: list[str]) -> int:
+        distances = (abs(servers[other].start - servers[name].start) for other in others if other != name)
+        return min(distances, default=canvas.width) - GAP
+
     for name in captioned:
-        place = servers[name]
-        if faults[name]:
-            distances = (abs(servers[other].start - place.start) for other in captioned if other != name)
-            _caption(
-                canvas, place, faults[name], min(distances, default=canvas.width) - 1, canvas.colors.vermilion, room
-            )
-        else:
-            _caption(canvas, place, hindrances[name], slot - 1, canvas.colors.gold, room)
+        if not faults[name]:
+            _caption(canvas, servers[name], hindrances[name], slot - 1, canvas.colors.gold, room)
+            continue
+        # For a neighbour's role, a fault gives up its longest wording, but not its age.
+        longest, *shorter = faults[name]
+        is_role_near = len(longest) > room_beside(name, with_roles)
+        wordings = tuple(shorter) if is_role_near else faults[name]
+        _caption(canvas, servers[name], wordings, room_beside(name, captioned), canvas.colors.vermilion, room)
 
 
-def _caption(canvas: Canvas, place: range, wordings: tuple[str, ...], most: int, color: str, room: Room) -> None:
-    """Write the first of the wordings that has at most so many letters, and touches nothing."""
+def _caption(
+    canvas: Canvas, place: range, wordings: tuple[str, ...], most: int, color: str, room: Room, gap: int = 1
+) -> None:
+    """Write the first of the wordings that has at most so many letters, and `gap` free columns on each side."""
     for words in wordings:
         start = max(2, (place.start + place.stop - len(words) + 1) // 2)
-        if len(words) <= most and room.has(start - 1, len(words) + 2, BELOW):
+        left = max(1, start - gap)
+        right = min(canvas.width - 1, start + len(words) + gap)
+        is_inside = start + len(words) < right
+        if len(words) <= most and is_inside and room.has(left, right - left, BELOW):
             canvas.text(start, BELOW, words, color, bold=color == canvas.colors.vermilion)
             return

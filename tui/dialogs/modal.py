@@ -12,8 +12,9 @@ from typing import ClassVar, TypeVar
 from rich.segment import Segment
 from rich.style import Style
 from textual import events
+from textual.actions import SkipAction
 from textual.await_complete import AwaitComplete
-from textual.binding import BindingType
+from textual.binding import Binding, BindingType
 from textual.color import Color
 from textual.filter import ANSIToTruecolor
 from textual.geometry import Region
@@ -31,7 +32,11 @@ T = TypeVar("T")
 class Modal(ModalScreen[T], SteadyScreen[T]):
     """The base of every menu and list."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [BY_ACTION["app.suspend_process"].binding()]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        BY_ACTION["app.suspend_process"].binding(),
+        Binding("ctrl+c", "copy_or_quit", show=False),
+    ]
+    """A modal screen hides the app's own keys."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -60,6 +65,13 @@ class Modal(ModalScreen[T], SteadyScreen[T]):
         """A click beside the window is Esc, for those who have no keyboard."""
         if self.on_top and self.get_widget_at(event.screen_x, event.screen_y)[0] is self:
             await self.app._check_bindings("escape", priority=True)
+
+    def action_copy_or_quit(self) -> None:
+        """Ctrl+C does here what it does on the main screen."""
+        try:
+            self.action_copy_text()
+        except SkipAction:
+            self.app.action_help_quit()
 
     @property
     def on_top(self) -> bool:

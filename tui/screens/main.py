@@ -24,6 +24,7 @@ from tui.config import Config
 from tui.control.controls import Controls, deliver
 from tui.control.touring import is_newcomer
 from tui.dashboard.layout import NODE, TILE
+from tui.dashboard.start_cue import waits_to_start
 from tui.dialogs.steady import SteadyScreen
 from tui.input.actions import takes_consumers
 from tui.input.keys import BY_ACTION, FOOTER, KEYS, LONGEST_LABELS, OPTIONAL, SHORT_LABELS
@@ -35,7 +36,7 @@ from tui.screens.inquiry import Inquiry
 from tui.screens.restarting import Restarting, Shown
 from tui.screens.tools import Tools
 from tui.views.dashboard import DashboardView
-from tui.widgets.keybar import ONE_ROW, Button, KeyBar
+from tui.widgets.keybar import AIRY, ONE_ROW, Button, KeyBar
 from tui.widgets.part import Part
 
 NARROW = (100, 30)
@@ -49,13 +50,18 @@ def _is_narrow(size: Size) -> bool:
     return size.width < NARROW[0] or size.height < NARROW[1]
 
 
-def _with_diagram(partition: Button, heal: Button, key: str, columns: int) -> dict[str, Button]:
-    """Puts the diagram in the place of healing. Its neighbour gives up some columns, so that no other key moves."""
-    if columns < ONE_ROW:  # The neighbour may stand in another row.
-        return {"heal": Button(key, "Draw", "diagram")}
+def _share_with_diagram(buttons: dict[str, Button], key: str, columns: int, is_offered: bool) -> None:
+    """Let the diagram take the place of healing while it `is_offered`, so that no other key moves or is renamed.
+
+    Its label is the longer one. A full row has no columns to keep free for that, so there it also covers the links.
+    """
     diagram = Button(key, BY_ACTION["diagram"].label, "diagram")
-    room = len(partition.label) + heal.width - diagram.width
-    return {"partition": partition._replace(label="Split", room=room), "heal": diagram}
+    is_tight = ONE_ROW <= columns < AIRY and "links" in buttons
+    if not is_tight:
+        buttons["heal"] = diagram if is_offered else buttons["heal"]._replace(room=len(diagram.label))
+    elif is_offered:
+        spare = buttons.pop("links").width + buttons["heal"].width - diagram.width
+        buttons["heal"] = diagram._replace(room=len(diagram.label) + spare)
 
 
 class MainScreen(SteadyScreen[None]):
@@ -198,8 +204,9 @@ class MainScreen(SteadyScreen[None]):
             for action in FOOTER
             if action in names and labels[action]
         }
-        if "heal" in useless and "diagram" not in useless and {"diagram", "heal", "partition"} <= names.keys():
-            buttons |= _with_diagram(buttons["partition"], buttons["heal"], names["diagram"], self.app.size.width)
+        if "diagram" in names and "heal" in buttons:
+            is_offered = "heal" in useless and "diagram" not in useless
+            _share_with_diagram(buttons, names["diagram"], self.app.size.width, is_offered)
         return tuple(buttons.values())
 
     def translated(self, label: str) -> str:
@@ -225,6 +232,8 @@ class MainScreen(SteadyScreen[None]):
         labels["zoom"] = self._zoom_label()
         if run.standing:
             labels["pause"] = "Resume" if run.following is None or run.following.is_over else "Next"
+        if waits_to_start(run):
+            labels["pause"] = "Start"
         if not run.session.world.node(self.selection.node).up:
             labels["kill"] = "Restart"
         return labels

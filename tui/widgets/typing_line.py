@@ -34,6 +34,8 @@ class TypingLine(Input):
 
     async def _on_key(self, event: events.Key) -> None:
         """Run editing keys at once."""
+        if event.key == "ctrl+c" and not self.selected_text:  # With nothing to copy, it is the app's key.
+            return
         if bindings := EDITING.get(event.key):
             event.stop()
             event.prevent_default()

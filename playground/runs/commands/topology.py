@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import NamedTuple
@@ -10,6 +9,7 @@ from typing import NamedTuple
 from nodes.world import World
 from playground.session.session import Session
 from playground.status.state import ServiceState
+from playground.status.words import listed
 
 Names = tuple[str, ...]
 
@@ -65,7 +65,7 @@ def voting(session: Session, services: Iterable[str]) -> ServiceState:
 
 
 class SideLabel(NamedTuple):
-    """`majority` and `3 of 5`; `minority` and `2 of 5 Raft voters, 1 down`."""
+    """`majority` and `3 of 5`; `minority` and `2 of 5 Raft voters without n4`."""
 
     word: str
     voters: str
@@ -85,11 +85,12 @@ def side_label(state: ServiceState, servers: Names, is_planned: bool = False) ->
     has_quorum = state.has_quorum({*here} - {*missing}) if state.voters else word == "majority"
     if has_quorum != (word == "majority"):  # Flexible or joint quorums.
         word = "quorum" if has_quorum else "no quorum"
-    troubles = Counter(map(state.servers.trouble, missing))
+    troubles = set(map(state.servers.trouble, missing))
     is_its_own = state.voters and (len(voters) < len(state.servers) or "stopped" in troubles)
     whose = f" {state.title.removeprefix('the ') or state.service} voters" if is_its_own else ""
-    counts = (f"{count} of {len(voters)}{whose}", *(f"{number} {trouble}" for trouble, number in troubles.items()))
-    return SideLabel(word, ", ".join(counts), has_quorum)
+    # The label stands over all servers of the side, so it names those that its count leaves out.
+    without = f" without {listed(missing)}" if missing else ""
+    return SideLabel(word, f"{count} of {len(voters)}{whose}{without}", has_quorum)
 
 
 def topology_of(world: World, servers: Names, clients: Names, first_servers: Names = ()) -> Topology:

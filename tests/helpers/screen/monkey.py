@@ -32,11 +32,11 @@ from tui.live.pace import AUTOMATIC, LADDER, Pace
 from tui.live.runs import fresh, staged
 from tui.screens.main import MainScreen
 
-LEAVING = ("q", "ctrl+q", "ctrl+z")
+LEAVING = ("q", "ctrl+q", "ctrl+c", "ctrl+z")
 """Keys that would end the program."""
 
 OTHERS = (*"bdfhmrwyABXZ0123456789!\"#$%&'()*,;<>@\\^_`{|}~ä漢", "backspace", "delete", "home", "end", "pageup",
-          "pagedown", "ctrl+a", "ctrl+w", "ctrl+c", "ctrl+v", "ctrl+d", "insert", "f2")  # fmt: skip
+          "pagedown", "ctrl+a", "ctrl+w", "ctrl+e", "ctrl+v", "ctrl+d", "insert", "f2")  # fmt: skip
 
 LINES = (
     *(each.example for each in FORMS if each.verb not in ("save", "export", "quit", "exit")),

@@ -29,7 +29,7 @@ async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, t
         of_broker = ("producer", "topic", "consumer") if size == (200, 60) else ("partition", "leader", "reader")
         assert all(words in screen for words in (" Hash ring ", " Raft ", " Broker ", *of_broker))
         footer = screen.splitlines()[-1]
-        assert all(words in footer for words in ("x Restart", "l Link", "p Split", "d Diagram", "? Help", "q Quit"))
+        assert all(words in footer for words in ("x Restart", "p Partition", "d Diagram", "? Help", "q Quit"))
 
 
 @pytest.mark.slow

@@ -221,7 +221,7 @@ def test_a_side_with_a_dead_voter_is_no_majority(board):
     board.do(f"kill {dead}", then=3 * SECOND)
     board.do(f"partition {dead} {one} {other} | rest", then=10 * MS)
     strip = board.text("machines", (120, 4))
-    assert ("minority: 2 of 5, 1 down" in strip, "majority" in strip, "clients can cross" in strip) == (
+    assert (f"minority: 2 of 5 without {dead}" in strip, "majority" in strip, "clients can cross" in strip) == (
         True,
         False,
         True,

@@ -35,6 +35,13 @@ PLACES = {
     "znode-owner": "the owner of {}",
     "server-of": "the server of {}",
 }
+BARE_SELECTORS = {
+    "leader": "the leader",
+    "follower": "a follower",
+    "controller": "the controller",
+    "coordinator": "the group's coordinator",
+}
+"""Selectors without an argument, which the language keeps as names."""
 MOST_NAMES = 6
 
 
@@ -54,7 +61,9 @@ class Naming:
 
     def name(self, name: str) -> str:
         """A node's name, or what a name from `let` stands for."""
-        return (self.it or name) if name == IT else self.meanings.get(name, name)
+        if name == IT:
+            return self.it or name
+        return self.meanings.get(name) or BARE_SELECTORS.get(name, name)
 
     def group(self, group: Group) -> str:
         """`n1, n2 and the leader`. A node that also has a name from `let` is listed once."""
