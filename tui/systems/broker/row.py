@@ -76,7 +76,8 @@ class Row:
         # A group that has neither offsets nor a coordinator does not tell which topics it reads.
         self._is_subscribed = found is not None or partition.key in group.positions or not group.positions
         self._lag = group.lags.get(partition.key, 0)
-        self._has_backlog = self._lag >= (SOME_LAG if self.reader else 1)
+        self._is_read = bool(self.reader) and self._reaches_leader(self.reader)
+        self._has_backlog = self._lag >= (SOME_LAG if self._is_read else 1)
         self._news = list(self._find_news())
 
     @property
@@ -85,6 +86,10 @@ class Row:
         if self.partition.is_down:
             return 2
         return 1 if self._news else 0
+
+    def _reaches_leader(self, reader: str) -> bool:
+        """A real client is no node of the world, so nothing is known to be in its way."""
+        return reader not in self._state.world.nodes or self._state.servers.talk(reader, self.partition.record.leader)
 
     # ------------------------------------------------------------ news
 
@@ -126,27 +131,33 @@ class Row:
         line.target(0, 0, line.width, "item", partition.name)
         self._draw_label(line, label, is_chosen)
         draw_leader(line, columns.leader, 0, partition)
-        x = columns.followers
-        for name in partition.followers if columns.followers < columns.wire else ():
-            x = draw_follower(line.part(0, 0, columns.wire_end, 1), x, 0, partition, name) + 1
         self._draw_figures(line, columns)
         end = min(columns.wire_end, self._draw_reader(line, columns))
-        start = max(x, columns.wire)
+        followers = partition.followers if columns.followers < columns.wire else []
+        # A partition that is being moved has more followers than the others, and its wire begins later.
+        start = max(columns.wire, columns.followers + sum(len(name) + 2 for name in followers))
         wire = line.part(start, 0, end - start, 1)
         below = canvas.part(0, 1, canvas.width, 1)
-        if not self._news:
-            self._draw_wire(wire, columns)
-        elif first_fit(self._news[0].wordings, wire.width) or not partition.trouble:
-            _draw_news(wire, self._news[0])
-            self._draw_second_line(below, columns)
-        elif below.height:
+        lacks_room = bool(partition.trouble) and not first_fit(partition.trouble, wire.width)
+        if lacks_room and not below.height:
+            _draw_over_followers(line, columns, end, self._news[0])
+            return
+        x = columns.followers
+        for name in followers:
+            x = draw_follower(line.part(0, 0, end, 1), x, 0, partition, name) + 1
+        if lacks_room:
             self._draw_wire(wire, columns)
             _draw_below(below, columns, self._news[0])
+        elif self._news:
+            _draw_news(wire, self._news[0])
+            self._draw_second_line(below, columns)
         else:
-            _draw_over_followers(line, columns, end, self._news[0])
+            self._draw_wire(wire, columns)
 
     def _draw_second_line(self, line: Canvas, columns: Columns) -> None:
         """What the first piece of news has displaced."""
+        if not line.height:
+            return
         if len(self._news) > 1:
             _draw_below(line, columns, self._news[1])
         elif self._has_backlog and "lag" not in columns.figures:
@@ -217,8 +228,8 @@ class Row:
             wire.text(0, 0, pile + words, colors.gold)
         elif self.reader and self.partition.trouble:
             wire.text(0, 0, "╌" * wire.width, colors.faint)
-        elif self.reader and not self._state.servers.talk(self.reader, self.partition.record.leader):
-            wire.text(0, 0, "╌" * wire.width, colors.vermilion if self.reader in wire.machines else colors.faint)
+        elif self.reader and not self._is_read:
+            wire.text(0, 0, "╌" * wire.width, colors.vermilion)
         elif self.reader and wire.width > 1:
             wire.text(0, 0, "─" * wire.width, colors.faint)
             if (share := self._flight()) < 1:

@@ -51,7 +51,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     width, height = canvas.width, canvas.height
     count, graph = scene.lately(canvas, lambda: _take(canvas, scene))
     left = min(64, width - PANEL - 3, width * 2 // 5 - 3)
-    above = min(height - count - LOGS - 2, height // 3 + 2)
+    above = min(height - count - LOGS - 2, height * 2 // 5 + 2)
     if scene.moment.aim.is_staged and not count and fits(scene, width, height):
         draw_graph(canvas, scene, graph)
         return

@@ -45,7 +45,7 @@ def _share(state: BrokerState, count: int, one: str, several: str) -> tuple[str,
     total = len(state.partitions)
     predicate = one if count == 1 else several
     if total == 1:
-        return f"the partition {predicate}", f"it {predicate}"
+        return f"the partition {predicate}", f"{state.listed(state.partitions)} {predicate}"
     if count == total:
         return f"all {total} partitions {predicate}", f"all {total} {predicate}"
     return f"{count} of {total} partitions {predicate}", f"{count} of {total} {predicate}"

@@ -305,6 +305,13 @@ def test_the_bar_of_a_new_replica_is_as_full_as_its_log():
         assert len(shares) > 1
 
 
+def test_even_one_unread_record_is_shown_while_its_reader_stands_still():
+    with alone("broker") as board:
+        board.do("kill app1 app2", then=300 * MS)
+        board.do("pause c1", "produce orders k v --partition 0 on c3", then=100 * MS)
+        assert "1 unread" in rows_of(board)[0].words
+
+
 # ---------------------------------------------------------------- other sizes and looks
 
 
@@ -314,6 +321,19 @@ def test_every_size_says_why_each_partition_is_stuck(size):
         board.do("kill n3", then=20 * MS)
         text = drawn(board, "broker", size, is_calm=size[0] < 40).page.plain()
         assert (text.count("waits for n3"), text.count("no leader")) == (3, 1), "n3 leads one, and follows in three."
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [USUAL, SMALL])
+def test_the_key_explains_no_sign_that_the_rows_lack(size):
+    with alone("broker") as board:
+        board.do("partition n3 n5 | n1 n2 n4")
+        for _ in range(4):
+            board.do(then=300 * MS)
+            text = drawn(board, "broker", size, is_calm=True).page.plain()
+            rows = "".join(line for line in text.splitlines() if ROW.match(line) or line.startswith("   "))
+            explained = re.findall(r"([!●○▮]) (?:away|in sync|out of|unread)", text)
+            assert all(sign in rows for sign in explained), text
 
 
 def test_without_colours_or_unicode_the_states_of_followers_and_partitions_still_differ():
