@@ -28,7 +28,8 @@ FORMS = Forms(
         Form(
             "add",
             "[SERVICE:] add node [NAME] [--weight W]",
-            "make this node join the ring; it is created if it does not exist, by default with the next free name",
+            "make this node join the ring, and in production etcd's voters; "
+            "it is created if it does not exist, by default with the next free name",
             "add node n6",
             grammar='"add" "node" [NAME] [WEIGHT_FLAG number] -> add_node',
         ),
@@ -42,7 +43,7 @@ FORMS = Forms(
         Form(
             "remove",
             "[SERVICE:] remove node NODE [--force]",
-            "make this node leave the ring; its process keeps running; "
+            "make this node leave the ring, and in production etcd's voters; its process keeps running; "
             "--force does not wait until its keys are copied, and may lose writes",
             "remove node n2",
             grammar='"remove" "node" node [FORCE_FLAG] -> remove_node',
