@@ -11,6 +11,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import Counter, deque
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import takewhile
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
@@ -241,11 +242,23 @@ class Measurement:
             return self._held
         return self._snapshot(now)
 
+    def recent_experience(self, now: int, since: int) -> Experience:
+        """Return only what the steps from the instant `since` on need. Its cost does not grow with the run."""
+        log = self.meter.final_log(now, since)
+        recent = takewhile(lambda request: request.ended >= since, reversed(self._requests))
+        return self._without_strips(self.meter.recent_figures(log), log, reversed(list(recent)))
+
     def _snapshot(self, now: int) -> Experience:
+        log = self.meter.final_log(now)
+        return self._without_strips(self.meter.figures(now), log, self._requests)._replace(
+            history=self._service_history(log),
+            client_histories={client: self._client_history(client, log) for client in log.of_clients},
+        )
+
+    def _without_strips(self, figures: ServiceFigures, log: OutageLog, ended: Iterable[Request]) -> Experience:
         meter = self.meter
-        figures = meter.figures(now)
-        log = meter.final_log(now)
-        requests = sorted((*self._requests, *meter.overdue(now)), key=lambda request: request.began)
+        now = log.until
+        requests = sorted((*ended, *meter.overdue(now)), key=lambda request: request.began)
         unread = meter.backlog.waits(now) if meter.backlog else ()
         is_full = len(self._requests) == self._requests.maxlen
         forgotten_until = self._requests[0].ended if is_full else 0
@@ -259,8 +272,6 @@ class Measurement:
             has_read=meter.has_read,
             stale_at=tuple(self._stale_at),
             elected=meter.later_leaders,
-            history=self._service_history(log),
-            client_histories={client: self._client_history(client, log) for client in log.of_clients},
             forgotten_until=forgotten_until,
         )
 

@@ -380,11 +380,7 @@ class ServiceMeter:
         # Imported late, so that the screen starts without these modules.
         from playground.figures.explain.periods import lasting_shards
 
-        if not any(
-            interval.is_open for intervals in self.outages.measured(now, now - SILENCE) for interval in intervals
-        ):
-            return frozenset()
-        return lasting_shards(self.final_log(now))
+        return lasting_shards(self.final_log(now, since=now - SILENCE))
 
     def log(self, now: int, since: int = 0) -> OutageLog:
         """Return the outages of the service and of single clients that last beyond the instant `since`."""
@@ -412,12 +408,12 @@ class ServiceMeter:
             last_failed=self._tally.last_failed,
         )
 
-    def final_log(self, now: int) -> OutageLog:
+    def final_log(self, now: int, since: int = 0) -> OutageLog:
         """Return the `log` for a report, checked against a fresh diagnosis of the servers.
 
         A script often ends just as a leader is elected, before the next routine diagnosis has seen the recovery.
         """
-        log = self.log(now)
+        log = self.log(now, since)
         if not any(interval.is_open for interval in log.unasked):
             return log
 
@@ -474,6 +470,12 @@ class ServiceMeter:
             came_back=tuple(self._servers.stoppages.ended),
         )
         return explained(figures, log)
+
+    def recent_figures(self, log: OutageLog) -> ServiceFigures:
+        """Return those `figures` that the steps of a timeline read, for a `log` that lacks the earlier outages."""
+        figures = self._figures_since(self.mark(log.until), log)
+        figures = with_consumer_lag(figures, self.backlog, log.until)
+        return replace(figures, title=self.title, further_stoppages=tuple(self.further_stoppages(log)))
 
     def _figures_since(self, mark: Mark, log: OutageLog) -> ServiceFigures:
         """Count the outages since the `mark`, and the requests that have ended since then."""

@@ -153,7 +153,7 @@ class Board:
             sentence=run.readings.of(service).status.sentence,
             before=watched.account.before,
             stale_read=watched.harm.example_since(run.monitor.episode.since or 0),
-            down=run.readings.of(service).down,
+            down=run.readings.of(service).outcome.down,
         )
 
     def _all_flights(self, run: LiveRun, service: str) -> list[Flight]:

@@ -26,6 +26,8 @@ MOST_ROWS = 5
 
 STAYS = 0.5
 """Seconds of screen time for which the rows are used again while time runs, unless an outage begins or ends."""
+LEAST_PROGRESS = 20_000
+"""In slow motion they also stay until so much virtual time has passed (us)."""
 
 
 class CostRow(NamedTuple):
@@ -55,7 +57,8 @@ class CostRows:
         self._run = run
         self._time = time
         self._rows: list[CostRow] = []
-        self._made_at = 0.0
+        self._made_at = 0.0, 0
+        """The screen time and the instant at which the rows were made."""
         self._made_for: Hashable = None
         self._progress: tuple[int, ...] = ()
         self._counts: Hashable = None
@@ -67,11 +70,11 @@ class CostRows:
             return []
 
         # The tiles name what is down in every frame, and the table must not contradict them.
-        down = [run.readings.of(service).down for service in services]
+        down = [run.readings.of(service).outcome.down for service in services]
         wanted = (services, len(run.session.interventions), *down)
         if wanted != self._made_for or self._is_outdated(services):
             self._rows = rows_so_far(run, services)
-            self._made_at = self._time.seconds
+            self._made_at = self._time.seconds, run.now
             self._made_for = wanted
             self._progress = progress_of(run.session)
             self._counts = _counts(run, services)
@@ -80,7 +83,8 @@ class CostRows:
     def _is_outdated(self, services: Sequence[str]) -> bool:
         if self._time.is_still:
             return self._progress != progress_of(self._run.session)
-        if self._time.seconds - self._made_at < STAYS:
+        shown_at, instant = self._made_at
+        if self._time.seconds - shown_at < STAYS or self._run.now - instant < LEAST_PROGRESS:
             return False
         facts = (fact for row in self._rows for cell in row.cells.values() for fact in cell)
         return any(fact.is_open for fact in facts) or self._counts != _counts(self._run, services)
@@ -98,13 +102,9 @@ def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:
 def rows_so_far(run: LiveRun, services: Sequence[str]) -> list[CostRow]:
     """Make the latest rows for this instant, oldest first."""
     # The first screen needs nothing of the reports.
-    from playground.runs.reports.incident import steps_of
-    from playground.runs.reports.so_far import overview_so_far
+    from playground.runs.reports.so_far import latest_steps
 
-    overview = overview_so_far(run.session, run.monitor, services)
-    # A wiped disk loses its writes in the very instant of the command, which would count as before it.
-    lost_at = {service: [at + 1 for at in run.monitor.services[service].losses.found_at] for service in services}
-    steps = [step for step in steps_of(overview, lost_at=lost_at, latest=MOST_ROWS) if not step.is_start]
+    steps = [step for step in latest_steps(run.session, run.monitor, services, MOST_ROWS) if not step.is_start]
     if not steps:
         return []
 

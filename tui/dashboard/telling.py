@@ -14,6 +14,7 @@ from tui.dashboard.followed import draw_followed
 from tui.dashboard.layout import OPENING, REQUEST, RESULT
 from tui.dashboard.picture import Picture, Viewpoint, draw_hint
 from tui.dashboard.result import draw_result, rows_of_result
+from tui.dashboard.start_cue import draw_start_cue, waits_to_start
 from tui.dashboard.story import draw_message, draw_story
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
@@ -25,7 +26,6 @@ STEPS_ROWS = 9
 
 def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> None:
     """Set the fields of the view that decide the layout. A user who selects lines of the story gets the story."""
-    finale = run.finale
     view.actions = run.monitor.episode.actions
     view.telling = ""
     view.telling_rows = 0
@@ -34,13 +34,7 @@ def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> No
     if run.following is not None and run.following.shown:
         view.telling = REQUEST
         view.telling_rows = min(STEPS_ROWS, max(3, height // 4 + 1))
-    elif (
-        finale is not None
-        and run.now == finale.opening.at
-        and run.paused
-        and view.description
-        and not _is_bare_script(run)
-    ):
+    elif waits_to_start(run) and view.description and not _is_bare_script(run):
         view.telling = OPENING
     elif run.is_at_the_end:
         view.telling = RESULT
@@ -69,6 +63,7 @@ def draw_telling(canvas: Canvas, picture: Picture) -> None:
         _draw_in_part(canvas, picture.view, rows, lambda box: draw_result(box, picture, finale))
     else:
         draw_story(canvas, picture)
+    draw_start_cue(canvas, picture)
     draw_message(canvas, picture.view)
     color_names(canvas.page, picture.servers, canvas.look)
 

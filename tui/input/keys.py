@@ -210,7 +210,7 @@ FIRST_PAGE = {
 """What help shows before any search: groups of actions, each in a few words. It must fit into 80 by 24 cells."""
 
 FOOTER = (
-    "forth", "kill", "links", "partition", "heal", "calm", "grow", "add_consumer", "zoom", "repeat", "what_if",
+    "forth", "kill", "partition", "links", "heal", "calm", "grow", "add_consumer", "zoom", "repeat", "what_if",
     "overview", "jump_back", "library", "follow_write", "slower", "faster", "pause", "help", "leave",
 )  # fmt: skip
 """The actions that the footer can show, in its order."""

@@ -35,10 +35,6 @@ class Reading:
         return self._watched.outcome()
 
     @cached_property
-    def down(self) -> frozenset[str]:
-        return self._watched.shards_down()
-
-    @cached_property
     def history(self) -> RequestHistory:
         return self._watched.measurement.history(self._world.now)
 

@@ -9,25 +9,63 @@ from msgspec.structs import replace
 from playground.runs.commands.fault_spans import fault_spans, repair_spans, testing_times, with_events
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.playing.overview import Overview
+from playground.runs.reports.incident import Step, steps_of
+from playground.runs.reports.step_times import boundaries_of
 from playground.session.session import Session
+from playground.status.patience import SILENCE
 
 
 def overview_so_far(session: Session, monitor: Monitor, services: Sequence[str]) -> Overview:
     """The overview of these services, without the losses and the recovery that show only after the healing."""
-    now = session.world.now
-    halts = monitor.halts.found if monitor.halts else ()
-    faults = fault_spans(session.interventions, now, monitor.first_nodes, halts)
+    overview = _actions_so_far(session, monitor)
+    faults = [span for span in overview.faults if span.is_command]
     experiences = {}
     figures = {}
     for name in services:
         watched = monitor.services[name]
-        experience = watched.measurement.experience(now)
+        experience = watched.measurement.experience(overview.until)
         times = testing_times(faults, has_workload=bool(session.spec.work(name)))
         if times and not experience.was_asked_in(times):
             experience = experience.untested()
         experiences[name] = experience
         own = monitor.balance[name].added_to(watched.with_harm(experience.figures))
         figures[name] = replace(own, recovery=monitor.recovery[name].counts())
+    return replace(overview, experiences=experiences, figures=figures)
+
+
+def latest_steps(session: Session, monitor: Monitor, services: Sequence[str], most: int) -> list[Step]:
+    """The last steps of the `overview_so_far`, at a cost that hardly grows with the run.
+
+    A lost write stands in the step in which it became known, since only the final checks can tell when it was written.
+    """
+    overview = _actions_so_far(session, monitor)
+    boundaries = boundaries_of(overview)
+    # The first fault may split an outage of the start, for which a step needs the figures of the whole run.
+    if len(boundaries) <= most + 1:
+        overview = overview_so_far(session, monitor, services)
+    else:
+        since = boundaries[-most].at - SILENCE  # Requests are under way when a fault strikes.
+        overview = _with_recent_experiences(overview, monitor, services, since)
+
+    # A wiped disk loses its writes in the very instant of the command, which would count as before it.
+    lost_at = {name: [at + 1 for at in monitor.services[name].losses.found_at] for name in services}
+    return steps_of(overview, lost_at=lost_at, latest=most)
+
+
+def _actions_so_far(session: Session, monitor: Monitor) -> Overview:
+    """An overview that has the faults, the repairs and the cluster's own events, and no service yet."""
+    now = session.world.now
+    halts = monitor.halts.found if monitor.halts else ()
+    faults = fault_spans(session.interventions, now, monitor.first_nodes, halts)
     spans = with_events(faults, halts, monitor.recovery, now)
     repairs = repair_spans(session.interventions, monitor.first_nodes, halts)
-    return Overview(now, spans, experiences, figures, unloaded={}, repairs=repairs)
+    return Overview(now, spans, experiences={}, figures={}, unloaded={}, repairs=repairs)
+
+
+def _with_recent_experiences(overview: Overview, monitor: Monitor, services: Sequence[str], since: int) -> Overview:
+    experiences = {}
+    figures = {}
+    for name in services:
+        experiences[name] = monitor.services[name].measurement.recent_experience(overview.until, since)
+        figures[name] = monitor.balance[name].added_to(experiences[name].figures)
+    return replace(overview, experiences=experiences, figures=figures)

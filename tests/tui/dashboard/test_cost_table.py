@@ -3,9 +3,11 @@
 import random
 import re
 from contextlib import closing
+from itertools import product
 
 import pytest
 from helpers.measured import scenario_of
+from helpers.play import random_play
 from helpers.screen.boards import LOOK, Watched, alone
 from helpers.screen.costs import count_in, latest_cell, read_table, table_of
 from helpers.screen.hunting import MS, spec_of
@@ -133,6 +135,20 @@ def test_an_outage_that_is_repeated_under_a_later_action_is_noticed(monkeypatch)
 
     monkeypatch.setattr(cost_cells, "_harms", with_earlier_outages)
     assert any(disagreements(seed) for seed in range(1, 9))
+
+
+@pytest.mark.parametrize(("service", "seed"), cases(slow=[("broker", 1)], long=product(SYSTEMS, range(2, 12))))
+def test_the_latest_rows_are_the_same_without_the_earlier_time(service, seed, monkeypatch):
+    recording = random_play(spec_of(service, ()), seed, moves=12)
+    with closing(Watched(run=fresh(recording.spec, seed, AUTOMATIC, paused=True))) as board:
+        for command in recording.interventions:
+            board.run.run_to(command.at)
+            cheap = cost_rows.rows_so_far(board.run, [service])
+            with monkeypatch.context() as patch:
+                patch.setattr(cost_rows, "MOST_ROWS", 100)
+                every_row = cost_rows.rows_so_far(board.run, [service])
+            assert cheap == every_row[-cost_rows.MOST_ROWS :]
+            board.do(command.text)
 
 
 # ---------------------------------------------------------------- the cells

@@ -57,9 +57,9 @@ def assert_same_on_tiles(run, overview):
         assert watched.totals().failed == figures.failed
         assert (watched.totals().stale or 0) == (figures.stale_reads or 0)
         periods = [period for period in figures.periods if period.lasts and not period.client]
-        assert bool(watched.shards_down()) == bool(periods)
+        assert bool(watched.outcome().down) == bool(periods)
         if periods and all(period.shards for period in periods):
-            assert watched.shards_down() == {shard for period in periods for shard in period.shards}
+            assert watched.outcome().down == {shard for period in periods for shard in period.shards}
 
 
 def assert_same_in_what_if(run, overview):

@@ -128,7 +128,7 @@ async def test_lost_writes_stay_red_when_the_cluster_runs_on_and_not_before_they
     app = PlaygroundApp(MainScreen(presented(scenario, 1, Pace(UNLIMITED)), Config(), scenario.title))
     async with app.run_test(size=(120, 36)) as pilot:
         await pilot.pause()
-        assert "space: start" in shown(app)
+        assert "Press space to start" in shown(app)
         play(app.main.run)
         await press(pilot, "2")
         assert "✕ see the result" in shown(app).splitlines()[0]

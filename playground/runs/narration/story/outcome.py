@@ -51,8 +51,10 @@ class Outcome(Record, frozen=True):
     is_down: bool = False
     harm: str = ""
     """What the service has lost or falsified in this run, in a few words."""
-    shards_down: tuple[str, ...] = ()
-    """How many of its shards the meter counts as down, in wordings from long to short; none if there are none."""
+    down: frozenset[str] = frozenset()
+    """The shards that the meter counts as down, and `WHOLE` for a service without shards."""
+    count_down: tuple[str, ...] = ()
+    """How many of its shards those are, in wordings from long to short; none without shards."""
     waiting: tuple[str, ...] = ()
     """Who waits although the servers have done their part, in wordings from long to short."""
 
@@ -74,8 +76,8 @@ class Outcome(Record, frozen=True):
     def wordings(self) -> tuple[str, ...]:
         """The line beside the `sign`, from long to short. What the clients suffer outranks the servers' own view."""
         of_servers = self.response.wordings
-        if self.shards_down:
-            present = self.shards_down
+        if self.count_down:
+            present = self.count_down
         elif self.waiting:
             present = (*(f"{wording}, but {self.waiting[0]}" for wording in of_servers), *self.waiting)
         else:

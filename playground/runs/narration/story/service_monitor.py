@@ -262,7 +262,8 @@ class ServiceMonitor:
             is_unserved=is_unserved,
             is_down=status.health is Health.DOWN,
             harm=self.harm_words(),
-            shards_down=self._count_of_shards(down),
+            down=down,
+            count_down=self._count_of_shards(down),
             waiting=waiting,
         )
 
