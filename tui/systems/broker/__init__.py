@@ -5,8 +5,8 @@ Start with `display`, which is all that the rest of the screen knows, then read 
 | to                  | modules                                                                                     |
 | ------------------- | ------------------------------------------------------------------------------------------- |
 | read the machines   | `partitions`, `readers`, and `hand_overs` for who has just taken over                       |
-| draw at every size  | the `table` with a `row` for each partition, and the `replica_signs` in it                  |
-| add to large tiles  | the `notes` on groups and transactions, and the `replica_logs` of one partition             |
+| draw at every size  | the `table` with a `row` for each partition, its `replica_signs`, and the `key` to them     |
+| add to large tiles  | the `graph` of brokers, `notes` on groups and transactions, one partition's `replica_logs`  |
 | spell out records   | `lesson_topic` and `lesson_partition`, for lessons that hide the brokers or the table       |
 | label messages      | `messages` has their signs, and `words` their texts                                         |
 """

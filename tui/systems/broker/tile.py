@@ -10,18 +10,17 @@ from playground.io.escaping import visible
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
-from tui.frame.scene import Flight, Scene
+from tui.frame.scene import Scene
+from tui.systems.broker.graph import graph_of
 from tui.systems.broker.key import draw_key
 from tui.systems.broker.lesson_partition import draw_partition
 from tui.systems.broker.lesson_topic import TopicPicture, topic_fits
 from tui.systems.broker.notes import draw_notes, rows_of_members, waiting_of
 from tui.systems.broker.partitions import Partition, partitions_of
-from tui.systems.broker.readers import NOBODY, Group, clients_of, groups_of, is_joining
+from tui.systems.broker.readers import NOBODY, Group, groups_of
 from tui.systems.broker.replica_logs import draw_logs, rows_of_logs
 from tui.systems.broker.table import Table
-from tui.systems.broker.words import brief_words
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits, rows_of_strip
-from tui.tiles.member import Member
 from tui.tiles.replicas import DETAILED
 
 PANEL = 66
@@ -99,47 +98,8 @@ def _state(scene: Scene) -> BrokerState:
 def _take(canvas: Canvas, scene: Scene) -> tuple[int, Graph]:
     """The number of partitions, and the graph."""
     state = _state(scene)
-    clients = []
-    for name, view in clients_of(scene).items():
-        if view.consumer_state:
-            clients.append(Member(name, "consumer" if view.consumed else "joins" if is_joining(view) else "idle"))
-        elif view.produced_records or view.in_flight or view.buffered:
-            clients.append(Member(name, "producer"))
-    members = [_member(canvas, state, name) for name in scene.moment.servers]
     count = len(state.image.partitions if scene.everything else state.partitions)
-    return count, Graph(members, wording=_words, clients=clients, has_mesh=True)
-
-
-def _words(flight: Flight) -> str:
-    """Another service's flight has no message, and the name of its service for words."""
-    return visible(flight.words if flight.message is None else brief_words(flight.message))
-
-
-def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
-    if name not in state.states:
-        return Member(name, "stopped" if canvas.is_up(name) else "down")
-    broker = state.states[name]
-    known = state.image.brokers.get(name)
-    led = [each.partition for each in state.partitions if each.leader == name and state.acts_as_leader(each)]
-    is_brief = len(led) <= 2 and len({key.topic for key in state.shard_leaders}) == 1
-    which = " ".join(f"p{key.partition}" for key in led) if is_brief else f"{len(led)} of {len(state.partitions)}"
-    member = Member(name, f"leads {which}" if led else "")
-    if broker.is_shut_down:
-        member = Member(name, "shut down")
-    elif not broker.is_broker:
-        member = Member(name, "standby")
-    elif known is None or known.is_fenced:
-        member = Member(name, "fenced" if known else "starting", ill=known is not None)
-    elif known.is_shutting_down:
-        member = Member(name, "hands over", loud=True)
-    if any(each.node == name for each in state.leaders):
-        caption = "old controller" if state.leader and name != state.leader else "controller"
-        if name != state.leader and state.servers.runs(name):
-            caption = "no quorum"
-        sign = canvas.look.glyphs.landed
-        meaning = "the controller, which chooses the partitions' leaders"
-        return Member(name, caption, sign, meaning, loud=True, ill=name != state.leader)
-    return member._replace(remark="campaigns", tone="waiting") if broker.raft.role == "candidate" else member
+    return count, graph_of(canvas, scene, state)
 
 
 def _panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
@@ -163,7 +123,7 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
         chosen = shown.name if shown and room.logs else scene.chosen
         table = Table(scene, state, listed, groups[0] if groups else NOBODY)
         y = table.draw(canvas.part(0, 0, width, room.table), chosen)
-    y += draw_notes(canvas.part(0, y, width, height - y - room.logs), scene, state, partitions, groups) if y else 0
+        y += draw_notes(canvas.part(0, y, width, height - y - room.logs), scene, state, partitions, groups)
     if shown is not None and room.logs:
         if y and height - y > room.logs + 1:
             y += 1
