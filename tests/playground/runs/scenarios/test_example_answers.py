@@ -75,7 +75,7 @@ def test_a_file_survives_a_node_with_two_copies_and_not_with_one(seed):
 
 def test_a_dead_member_is_replaced_without_an_outage_only_after_its_removal(seed):
     result = result_of("replace-member", seed)
-    assert [each.text.split()[1] for each in result.not_done] == ["add"]
+    assert ["unhealthy cluster" in each.reason for each in result.not_done] == [True]
     assert not result.figures["raft"].longest_outage
 
 

@@ -86,6 +86,17 @@ def test_the_dashboards_key_gives_a_vote_too(services):
 
 
 @pytest.mark.slow
+@pytest.mark.cluster("production", services=["raft"], nodes=3)
+async def test_a_trio_program_gets_etcds_answers(cluster):
+    await cluster.kill("n3")
+    await cluster.sleep(3)
+    assert UNHEALTHY in (await cluster.do("add node")).reason
+    await cluster.do("remove node n3")
+    await cluster.do("add node n4")
+    assert voters(cluster.session) == "n1 n2 n4"
+
+
+@pytest.mark.slow
 def test_a_removed_leader_hands_nothing_over_so_the_others_wait_for_their_election_timeout():
     run = passed("set workload.raft.rate=20; let old = leader; remove node old; wait 3s; expect leader(raft) != old")
     assert 0.8 * SECOND < figures(run).longest_outage < 2.5 * SECOND
