@@ -17,6 +17,10 @@ class TurnedAway(Failed, frozen=True):
     """Every try was refused, if only for the moment, and the network has duplicated none."""
 
 
+class Declined(Unknown, frozen=True):
+    """A server has refused a change of members. Only a duplicate, or a try without an answer, could still make it."""
+
+
 class Hindsight:
     """The accounts of a client's latest requests. The world looks for them in a machine's attribute `hindsight`."""
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from algorithms.client import Client
 from algorithms.connections import Disconnected
-from algorithms.hindsight import TurnedAway
+from algorithms.hindsight import Declined, TurnedAway
 from algorithms.lives import Life, next_life
 from algorithms.machine import (
     Answer,
@@ -336,6 +336,8 @@ class RingClient(Client, WallClock):
                 rests_on_ring = False
         is_uncertain = rests_on_ring or self._is_uncertain(request)
         self._keep_account(request, reason)
+        if is_uncertain and type(request.message) is ChangeRequest and not request.perhaps_done:
+            self.hindsight.keep(request.request_id, Declined(reason))
         self._end(request, Unknown(reason) if is_uncertain else Failed(reason))
 
     def _try_later(self, request: Request, source: str, reason: str, perhaps_done: bool) -> None:

@@ -69,6 +69,8 @@ class Shares(Record, frozen=True):
     """What the `imbalance` of a ring would be with very many keys."""
     placed_by_hand: bool = False
     """Whether some tokens of a ring come from its settings, and not from a hash."""
+    widest_topic: int = 0
+    """If a group's assignor divides each of several topics by itself: the most partitions that one of them has."""
 
     @property
     def name(self) -> tuple[Held, str]:
@@ -173,6 +175,8 @@ class Move(Record, frozen=True):
     by_modulo: int | None = None
     """How many copies hash mod n would move, if the members of a ring have changed."""
     is_open: bool = False
+    leaving: tuple[str, ...] = ()
+    """The members of a ring that will hold nothing when this open move ends."""
 
     @property
     def kind(self) -> Held:
@@ -194,7 +198,7 @@ class Move(Record, frozen=True):
 
     @property
     def left(self) -> list[str]:
-        return [name for name in self.before.counts if name not in self.after.counts]
+        return [name for name in self.before.counts if name not in self.after.counts or name in self.leaving]
 
 
 class Shortage(Record, frozen=True):
@@ -212,6 +216,10 @@ class Shortage(Record, frozen=True):
     is_open: bool = False
     replaced_after: int = 0
     """For how long a node must count as dead until the service replaces its copies; 0 if it never does."""
+    copies: tuple[int, int] | None = None
+    """If too few members are left: how many copies of each item they can hold, and how many it should have."""
+    shrunk_at: int = 0
+    """Since when so few are left."""
 
     @property
     def length(self) -> int:
@@ -245,8 +253,15 @@ class Holders:
         return None
 
     def lacking(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
-        """Each item, of these or of all, with each holder whose copy is out of reach or has not caught up."""
+        """Each item, of these or of all, with each holder whose copy is out of reach or has not caught up.
+
+        The holder is empty for a copy that no member is left to hold.
+        """
         return iter(())
+
+    def too_few_copies(self) -> tuple[int, int] | None:
+        """See `Shortage.copies`."""
+        return None
 
     def suspects(self, lacked: Sequence[str]) -> Collection[str] | None:
         """The items to examine at a routine look, which are those that have `lacked` a copy if there are any.

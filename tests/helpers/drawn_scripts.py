@@ -88,3 +88,29 @@ def slowing_script(seed):
         lines.append(f"at {at}ms {fault}")
         at += chance.choice((300, 700))
     return "\n".join((*lines, "wait 1s\n"))
+
+
+CHANGES = (
+    *["add node"] * 4, *["remove node {node}"] * 3, "add consumer", "kill {node}", "kill {node} for 1s",
+    "pause {node} for 500ms", "isolate {node} for 1s",
+)  # fmt: skip
+
+
+def members_script(seed):
+    """Two to four steps that add and remove members, often before the last move has ended, with a few faults."""
+    chance = Random(f"members {seed}")
+    servers = [f"n{number}" for number in range(1, chance.choice((3, 5, 5, 7)) + 1)]
+    lines = [f"seed {seed}", f"set nodes={len(servers)}"]
+    newest = len(servers)
+    at = 1_000
+    for number in range(chance.randint(2, 4)):
+        form = chance.choice(CHANGES if number else CHANGES[:7])
+        node = chance.choice(servers)
+        lines.append(f"at {at}ms {form.format(node=node)}")
+        if form == "add node":
+            newest += 1
+            servers.append(f"n{newest}")
+        elif form.startswith("remove") and len(servers) > 1:
+            servers.remove(node)
+        at += chance.choice((200, 600, 2_000))
+    return "\n".join((*lines, f"wait {chance.choice((300, 3_000, 3_000))}ms\n"))

@@ -28,7 +28,7 @@ from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run, played
 from playground.runs.reports.figure_table import as_texts, run_rows, sweep_rows
 from playground.runs.reports.headline import headline, own_words
-from playground.runs.reports.holdings_table import developments, holdings_tables, token_notes
+from playground.runs.reports.holdings_table import developments, holdings_tables, idle_notes, token_notes
 from playground.runs.reports.sentences import (
     caveat,
     check_lines,
@@ -114,7 +114,7 @@ def chapter(
         plot=latency_plot,
         holdings=list(holdings_tables(changed, WIDEST)),
         holdings_plot=moves_plot,
-        token_notes=token_notes(changed),
+        token_notes=[*idle_notes(changed), *token_notes(changed)],
         story=running.scenario.story,
         summary=summary_lines(replace(result, drawn=())),
         checks=checks,

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from itertools import chain
 
 from msgspec.structs import replace
 
@@ -13,7 +14,9 @@ from playground.status.holdings import HandOver, Held, Holders, Holding, Move, P
 class MoveFinder:
     """Follows one kind of holding. `take` returns its successor, so that a mere reading changes nothing."""
 
-    def __init__(self, holding: Holding, last_holders: Placed, before: Shares, since: int | None) -> None:
+    def __init__(
+        self, holding: Holding, last_holders: Placed, before: Shares, since: int | None, added: Collection[str] = ()
+    ) -> None:
         self.holding = holding
         self._last_holders = last_holders
         """An item without a holder keeps its last one here. It has not moved if that one gets it back."""
@@ -21,6 +24,8 @@ class MoveFinder:
         """The shares without what the move under way has brought."""
         self._since = since
         """When that move began."""
+        self._added = added
+        """The partitions that were added while a group was reading, and have had no reader yet."""
 
     @classmethod
     def starting_with(cls, holding: Holding, at: int) -> MoveFinder:
@@ -38,13 +43,22 @@ class MoveFinder:
         before = earlier._before if is_moving and not has_ended else now.shares
         is_another = has_ended and now.layout != self.holding.layout
         since = (at if is_another else move.since) if is_moving else None
-        return MoveFinder(now, last_holders, before, since), move if has_ended else None
+        added = [item for item in (*earlier._added, *earlier._newly_added(now)) if now.holders.get(item) == ()]
+        return MoveFinder(now, last_holders, before, since, added), move if has_ended else None
+
+    def _newly_added(self, now: Holding) -> list[str]:
+        """A group that starts also finds new partitions, but only with those that one of its members gets."""
+        if now.shares.kind is not Held.PARTITIONS:
+            return []
+        new = [item for item in now.holders if item not in self.holding.holders]
+        return [] if any(now.holders[item] for item in new) else new
 
     def under_way(self, at: int, source: Holders) -> Move | None:
         """The move that has not ended."""
         if self.holding.coming is None:
             return None
-        return replace(self._difference(self.holding, self.holding.coming, at, source), is_open=True)
+        move = self._difference(self.holding, self.holding.coming, at, source)
+        return replace(move, is_open=True, leaving=_leaving(self.holding))
 
     def _difference(self, now: Holding, holders: Placed, at: int, source: Holders) -> Move:
         gained = gains(self._last_holders, holders)
@@ -70,7 +84,7 @@ class MoveFinder:
         for item, nodes in holders.items():
             previous = self.holding.holders.get(item, ())
             last = self._last_holders.get(item, ())
-            if not last or nodes == previous:
+            if nodes == previous or not (last or item in self._added):
                 continue
             takers = [node for node in nodes if node not in previous]
             givers = [node for node in last if node not in nodes or not previous]
@@ -78,6 +92,15 @@ class MoveFinder:
                 old = "".join(givers[place : place + 1])
                 new = "".join(takers[place : place + 1])
                 yield HandOver(item, old, new, self.holding.belongings.get(item))
+
+
+def _leaving(holding: Holding) -> tuple[str, ...]:
+    """A broker may lose all its replicas and stay, so only a ring's members count."""
+    if holding.shares.kind is not Held.COPIES or holding.coming is None:
+        return ()
+    holders = set(chain.from_iterable(holding.holders.values()))
+    staying = set(chain.from_iterable(holding.coming.values()))
+    return tuple(name for name in holding.shares.counts if name in holders and name not in staying)
 
 
 def expired_sessions(moves: Iterable[Move]) -> list[HandOver]:
@@ -112,6 +135,7 @@ def added_up(moves: Sequence[Move]) -> Move:
         hand_overs=hand_overs,
         by_modulo=by_modulo,
         is_open=moves[-1].is_open,
+        leaving=moves[-1].leaving,
     )
 
 

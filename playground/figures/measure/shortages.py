@@ -59,8 +59,10 @@ class Shortages:
             since=since,
             until=now,
             count=len({item for item, _ in lacking}),
-            nodes=tuple(sorted({node for _, node in lacking}, key=lambda name: (len(name), name))),
+            nodes=tuple(sorted({node for _, node in lacking if node}, key=lambda name: (len(name), name))),
             widened_at=max(self._missed_since.get(node, since) for _, node in lacking),
             is_open=True,
             replaced_after=self._source.replaced_after,
+            copies=self._source.too_few_copies(),
+            shrunk_at=self._missed_since.get("", 0),
         )

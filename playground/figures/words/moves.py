@@ -13,28 +13,47 @@ from playground.figures.words.labels import value_of
 from playground.figures.words.outages import instant
 from playground.io import wording
 from playground.io.escaping import visible
-from playground.status.holdings import Belongings, Held, Move, Shortage
+from playground.status.holdings import Belongings, Held, Move, Shares, Shortage
 from playground.status.words import lasting, listed, they
 
 FEW = 3
 """So many items, or moves of one step, are told one by one."""
 AT_ONCE = 300_000
 """A move that begins so soon after its step needs no time of its own."""
+REASSIGNMENT = "reassignment"
+"""The topic of the assumption that says who moves Kafka's replicas."""
 
 
 def move_sentences(
-    figures: ServiceFigures, of_step: Sequence[Move], time: range, verbose: bool = False
+    figures: ServiceFigures,
+    of_step: Sequence[Move],
+    time: range,
+    verbose: bool = False,
+    is_reassignment_known: bool = False,
 ) -> Iterator[str]:
     """A step's moves, and the shortages of its time. Only `verbose` has shortages that merely pass."""
     for moves in by_holding(of_step):
-        if words := _BY_KIND.get(moves[0].kind):
+        if moves[0].kind is Held.REPLICAS:
+            yield from map(visible, _replicas(moves, time, is_explained=not is_reassignment_known))
+        elif words := _BY_KIND.get(moves[0].kind):
             yield from map(visible, words(moves, time))
         name = moves[-1].after.name
         if moves[-1] is next(move for move in reversed(figures.moves) if move.after.name == name):
-            yield from map(visible, _left_uneven(moves[-1], any(each.is_open for each in figures.shortages)))
-    shortages = [each for each in figures.shortages if (each.widened_at if each.is_open else each.since) in time]
+            yield from map(visible, _left_uneven(moves[-1], figures))
+    for shortage in figures.shortages:
+        if shortage.copies and shortage.shrunk_at in time:
+            yield _too_few_copies(shortage, *shortage.copies)
+
+    of_nodes = (each for each in figures.shortages if each.nodes)
+    shortages = [each for each in of_nodes if (each.widened_at if each.is_open else each.since) in time]
     told = [each for each in shortages if verbose or each.is_open or _has_ended_by_move(each, figures.moves)]
     yield from (_shortage(each, figures) for each in told[-FEW:])
+
+
+def has_reassignment(of_step: Sequence[Move]) -> bool:
+    """Whether the sentences on these moves can say that Kafka moves no replica by itself."""
+    moves = [move for move in of_step if move.kind is Held.REPLICAS]
+    return any(move.gained for move in moves) and not moves[-1].is_open
 
 
 def _has_ended_by_move(shortage: Shortage, moves: Iterable[Move]) -> bool:
@@ -47,6 +66,10 @@ def _one_of(names: Sequence[str]) -> str:
 
 
 def _shortage(shortage: Shortage, figures: ServiceFigures) -> str:
+    if shortage.copies and not shortage.nodes:
+        return _too_few_copies(shortage, *shortage.copies)
+    if shortage.copies:  # Its count is of all keys, and not of those that the nodes lack.
+        return f"Keys also lack their copy on {_one_of(shortage.nodes)}."
     item, copy = ("key", "copy") if shortage.kind is Held.COPIES else ("partition", "replica")
     subject = counted(shortage.count, item)
     nodes = shortage.nodes
@@ -63,6 +86,13 @@ def _shortage(shortage: Shortage, figures: ServiceFigures) -> str:
     if shortage.kind is Held.REPLICAS:
         return f"{text}: Kafka replaces none."
     return f"{text}; none is replaced unless you remove the node."
+
+
+def _too_few_copies(shortage: Shortage, held: int, wanted: int) -> str:
+    share = f"only {held} of its {wanted} copies"
+    if shortage.is_open:
+        return f"Each key now has {share}."
+    return f"Each key has {share}; all have {wanted} again by {instant(shortage.until)}."
 
 
 def moved_sentence(services: Iterable[ServiceFigures]) -> str:
@@ -123,13 +153,19 @@ def _copies(moves: Sequence[Move], time: range) -> Iterator[str]:
             yield from (f"{clause}, and no copy has to move." for clause in _members(move))
             continue
         beside = [*_least(move), *([f"hash mod n would move {move.by_modulo:,}"] if move.by_modulo else [])]
-        yield f"{_transfer(move, time)} ({'; '.join(beside)})." if beside else f"{_transfer(move, time)}."
+        text = _transfer(move, time)
+        if len(move.joined) + len(move.left) > 1:  # A second change has come before the first move ended.
+            changes = ((move.left, "leaves", "leave"), (move.joined, "joins", "join"))
+            clauses = [they(names, one, several) for names, one, several in changes if names]
+            text = f"{' and '.join(clauses)} in one move: {text}"
+        yield f"{text} ({'; '.join(beside)})." if beside else f"{text}."
 
 
-def _replicas(moves: Sequence[Move], time: range) -> Iterator[str]:
+def _replicas(moves: Sequence[Move], time: range, is_explained: bool = False) -> Iterator[str]:
     move = added_up(moves)
     if move.gained:
-        yield f"{_transfer(move, time)}{'' if move.is_open else ', by reassignment: Kafka moves none by itself'}."
+        how = ", by reassignment: Kafka moves none by itself" if is_explained and not move.is_open else ""
+        yield f"{_transfer(move, time)}{how}."
     elif move.hand_overs and not move.is_open:
         yield f"A reassignment drops {counted(len(move.hand_overs), 'replica')}."
 
@@ -149,6 +185,8 @@ def _transfer(move: Move, time: range) -> str:
 
 
 def _when(move: Move, time: range) -> str:
+    if move.since < time.start:  # It has begun under an earlier step, when it had another goal.
+        return f"by {instant(move.until)}"
     if move.until > move.since and move.since - time.start < AT_ONCE:
         return f"in {lasting(move.until - move.since)}"
     since = instant(move.since)
@@ -226,22 +264,33 @@ def _longest_stop(moves: Sequence[Move]) -> int:
     return longest
 
 
-def _left_uneven(last: Move, lacks_replicas: bool) -> Iterator[str]:
+def _left_uneven(last: Move, figures: ServiceFigures) -> Iterator[str]:
     """What the last move of a holding has left undone. Missing replicas say already that leaders are amiss."""
-    shares = last.after
+    lacks_replicas = any(shortage.is_open for shortage in figures.shortages)
+    shares = next((holding for holding in figures.holdings if holding.name == last.after.name), last.after)
     unused = [name for name in last.joined if name in shares.idle]
     if shares.kind is Held.LEADERS and shares.unpreferred and not lacks_replicas:
         lack = "lacks its" if shares.unpreferred == 1 else "lack their"
         idle = f"; {they(shares.idle, 'leads', 'lead')} none" if shares.idle else ""
         yield f"{counted(shares.unpreferred, 'partition')} still {lack} preferred leader{idle}."
     elif shares.kind is Held.REPLICAS and not last.is_open and unused:
-        yield f"{they(unused, 'gets', 'get')} no replica: Kafka moves none by itself."
+        yield f"{they(unused, 'gets', 'get')} no replica."
     elif shares.kind is Held.PARTITIONS and shares.unheld and shares.counts:
         count = len(shares.unheld)
         yield f"At the end, {counted(count, 'partition')} {'is' if count == 1 else 'are'} not being read."
     elif shares.kind is Held.PARTITIONS and shares.idle:
-        sizes = f"{counted(len(shares.counts) - len(shares.down), 'consumer')} for {counted(shares.total, 'partition')}"
-        yield f"At the end, {they(shares.idle, 'is', 'are')} idle, with {sizes}."
+        yield f"At the end, {idle_words(shares)}."
+
+
+def idle_words(group: Shares) -> str:
+    """A clause on the consumers that read no partition, with the reason if the assignor is to blame."""
+    running = len(group.counts) - len(group.down)
+    sizes = f"{counted(running, 'consumer')} for {counted(group.total, 'partition')}"
+    text = f"{they(group.idle, 'is', 'are')} idle, with {sizes}"
+    if 0 < group.widest_topic < running and running - len(group.idle) < group.total:
+        limit = counted(group.widest_topic, "partition")
+        text += f": the range assignor divides each topic by itself, and none has more than {limit}"
+    return text
 
 
 def _sessions(moves: Sequence[Move], time: range) -> Iterator[str]:

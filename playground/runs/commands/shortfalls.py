@@ -11,16 +11,18 @@ from enum import StrEnum
 
 from msgspec.structs import replace
 
-from algorithms.machine import Record
+from algorithms.hindsight import Declined
+from algorithms.machine import Failed, Record
 from nodes.faults import Fault, Skew
 from nodes.node import Node
 from nodes.observation import Crashed, Injected, Observation
 from nodes.world import World
-from playground.runs.commands.add_and_remove_nodes import farewells, removed_nodes, removes_node
+from playground.runs.commands.add_and_remove_nodes import removed_nodes, removes_node
 from playground.runs.commands.no_effect import ends_partition, why_clock_is_unread, why_void
 from playground.runs.commands.standing_faults import Standing, StandingFaults
 from playground.session.language import Ask, Command, parse, write
-from playground.session.language.requests import nodes_of
+from playground.session.language.requests import nodes_of, verb_of
+from playground.session.language.validity import REMOVE_NODE
 from playground.session.language.values import Choice, HealAll, Named, OnLinks, OnNodes, Partition, Some, names_in
 from playground.session.load import busy_clients
 from playground.session.session import Session
@@ -30,6 +32,8 @@ from playground.status.words import listed, they
 MOST_NAMED = 12
 NOT_ADDED = "not added"
 """The kind of remark on a new node that a service does not use."""
+NOT_REMOVED = "not removed"
+"""The kind of remark on a removed node that a service still uses."""
 
 # The kinds of remark that qualify a run's answer, and so stand beside it.
 ASSUMED = "assumed"
@@ -65,7 +69,9 @@ class Shortfall(Record, frozen=True):
     topic: str = ""
     """Which assumption it is."""
     service: str = ""
-    """The service that has left an added node outside."""
+    """The service that has left an added node outside, or has kept a removed one."""
+    nodes: tuple[str, ...] = ()
+    """The nodes that were added or removed."""
 
     @property
     def is_assumption(self) -> bool:
@@ -239,31 +245,64 @@ class Shortfalls:
         now = self.session.world.now
         blocked = ((name, text) for name in session.timelines for text in session.state(name).blocked_moves())
         moves = (Shortfall(0, now, "blocked move", f"{name}, at the last step: {text}") for name, text in blocked)
-        kept = (found for node in removed_nodes(session) if node in self._removed for found in kept_by(session, node))
-        return [*self.so_far(with_standing=True), *moves, *dict.fromkeys(kept), *_left_outside(session)]
+        outside = list(_left_outside(session))
+        return [*self.so_far(with_standing=True), *moves, *self._kept(outside), *outside]
+
+    def _kept(self, outside: Sequence[Shortfall]) -> Iterator[Shortfall]:
+        """What the removed nodes still are. A service gets one advice, which its remark in `outside` may have."""
+        by_text: dict[str, Shortfall] = {}
+        for node in _really_removed(self.session):
+            if node in self._removed:
+                by_text.update((remark.text, remark) for remark in kept_by(self.session, node))
+
+        advised = {remark.service for remark in outside}
+        for remark in by_text.values():
+            if remark.service in advised:
+                yield replace(remark, purpose="", remedy="")
+            else:
+                yield remark
+            if remark.remedy:
+                advised.add(remark.service)
+
+
+def _really_removed(session: Session) -> list[str]:
+    """The removed nodes, without those whose latest removal a service has refused."""
+    is_declined: dict[str, bool] = {}
+    for number, ask in session.answers.requests.items():
+        if verb_of(ask.request) == REMOVE_NODE:
+            # The session collects the outcomes only when a step asks for one.
+            outcome = session.world.outcomes.get(number, session.answers.outcome(number))
+            is_declined |= dict.fromkeys(names_in(nodes_of(ask.request)), isinstance(outcome, Declined | Failed))
+    return [node for node in removed_nodes(session) if not is_declined.get(node)]
 
 
 def _left_outside(session: Session) -> Iterator[Shortfall]:
-    """What the added nodes have not become to each service."""
-    removed = removed_nodes(session)
+    """What the added nodes have not become to each service. Its remedy also takes the removed nodes out."""
+    removed = _really_removed(session)
     others = (*session.spec.nodes, *session.spec.clients, *removed)
-    added = [name for name in session.world.names if name not in others]
+    added = tuple(name for name in session.world.names if name not in others)
+    now = session.world.now
     for service in session.spec.services if added else ():
         inspection = session.system(service.name).inspection
         text, remedy = inspection.left_outside(session.world, service.name, added, removed)
         if text:
             kind = ASSUMED if session.spec.production else NOT_ADDED
             purpose = 'change that, put after the last "add node"'
-            yield Shortfall(0, session.world.now, kind, text, purpose, remedy, topic="no-vote", service=service.name)
+            yield Shortfall(0, now, kind, text, purpose, remedy, topic="no-vote", service=service.name, nodes=added)
 
 
 def kept_by(session: Session, node: str) -> Iterator[Shortfall]:
     """What a node still is to the services from which `remove node` cannot take it."""
-    for farewell in farewells(session, node):
+    removed = _really_removed(session)
+    for service in session.spec.services:
+        farewell = session.system(service.name).inspection.farewell(session.world, service.name, node, removed)
+        if farewell is None:
+            continue
+        remark = Shortfall(0, session.world.now, NOT_REMOVED, "", service=service.name, nodes=(node,))
         if farewell.remains:
-            yield Shortfall(0, session.world.now, "not removed", farewell.remains, "change that", farewell.remedy)
+            yield replace(remark, text=farewell.remains, purpose="change that", remedy=farewell.remedy)
         if farewell.fixed_role:
-            yield Shortfall(0, session.world.now, "not removed", farewell.fixed_role)
+            yield replace(remark, text=farewell.fixed_role)
 
 
 def _awaits_packets(standing: Standing) -> bool:

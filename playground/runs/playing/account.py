@@ -53,6 +53,8 @@ class Reply(NamedTuple):
     took: int = 0
     is_late: bool = False
     """Whether it came only after the last step, when all faults were healed."""
+    service: str = ""
+    """The one that was asked."""
 
     @property
     def words(self) -> str:
@@ -75,6 +77,8 @@ class Moment(NamedTuple):
     sender: tuple[str | None, ...] = ()
     """The client and the service of a request."""
     reply: Reply | None = None
+    further_failures: Sequence[Reply] = ()
+    """If a change of members has failed in more services than that of the `reply`: one reply for each."""
 
 
 class Account(NamedTuple):
@@ -120,13 +124,16 @@ def _commands(script: Script, commands: Sequence[Given], end: int, is_random: bo
         at = given.recorded.at
         # `add node` is a request to each service, and any of them may refuse it.
         places = range(given.place, given.place + 1 + len(given.further))
-        replies = (_reply(session, ids[place], at, end) for place in places if place in ids)
+        replies = [_reply(session, ids[place], at, end) for place in places if place in ids]
         reply = min(replies, key=lambda each: each.is_success, default=None)
         if has_span(given):
             span = span_of(given, end)
             is_own = not is_random or ids.get(given.place) in typed
             verb = verb_of(ask.request) if isinstance(ask := asks.get(given), Ask) else ""
-            yield given.place, Moment(at, Kind.FAULT, span.command, span, verb, reply=reply if is_own else None)
+            moment = Moment(at, Kind.FAULT, span.command, span, verb)
+            if is_own:
+                moment = moment._replace(reply=reply, further_failures=_first_failures(replies)[1:])
+            yield given.place, moment
         elif is_random and ids.get(given.place) not in typed:
             continue
         elif isinstance(ask := asks.get(given), Ask):
@@ -140,14 +147,23 @@ def _commands(script: Script, commands: Sequence[Given], end: int, is_random: bo
             yield given.place, Moment(at, Kind.REPAIR, given.recorded.text)
 
 
+def _first_failures(replies: Sequence[Reply]) -> list[Reply]:
+    """The first reply of each service that is no success."""
+    by_service: dict[str, Reply] = {}
+    for reply in replies:
+        if not reply.is_success:
+            by_service.setdefault(reply.service, reply)
+    return list(by_service.values())
+
+
 def _reply(session: Session, request_id: int, at: int, end: int) -> Reply:
     ask = session.answers.requests[request_id]
     outcome = session.answers.outcome(request_id)
     if outcome is None:
-        return Reply(AnswerCaption("no answer"), is_success=False)
+        return Reply(AnswerCaption("no answer"), is_success=False, service=ask.service or "")
     answered_at = session.world.answered_at.get(request_id, at)
     caption = answer_caption(ask, outcome, session.system(ask.service or ""))
-    reply = Reply(caption, took=answered_at - at, is_late=answered_at > end)
+    reply = Reply(caption, took=answered_at - at, is_late=answered_at > end, service=ask.service or "")
     if isinstance(outcome, Failed | Unknown):
         return reply._replace(is_success=False, error=outcome.reason)
     row = request_of(type(ask.request))

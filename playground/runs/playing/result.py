@@ -104,6 +104,10 @@ class RunResult(Record, frozen=True):
     account: Account | None = None
     """What a report tells of the steps; see `Run.with_overview`. Programs and real clients have none."""
 
+    def is_summed_up(self, block: ReportBlock) -> bool:
+        """Whether the timeline has a line in place of this table."""
+        return bool(block.summary) and self.account is not None
+
     @property
     def assumptions(self) -> list[Shortfall]:
         """The remarks that stand beside the verdict."""

@@ -6,11 +6,16 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from playground.figures.record import ServiceFigures
+from playground.figures.words.moves import idle_words
 from playground.io.escaping import visible
 from playground.status.holdings import Held, Move, Shares
 
 HEADING = "who holds what"
 GAP = 2
+MOST_ROWS = 12
+"""A table of more nodes has only the extremes."""
+FEW_POINTS = 5
+"""By so many points the imbalance of a ring's keys must differ from that of its ranges for a note."""
 
 
 class Development(NamedTuple):
@@ -42,6 +47,11 @@ class Development(NamedTuple):
     def has_changed(self) -> bool:
         return self.before.counts != self.after.counts or self.after.kind is Held.JOBS
 
+    @property
+    def has_idle_consumers(self) -> bool:
+        """A group with unread partitions has not finished its rebalance, so it is too early to tell."""
+        return self.after.kind is Held.PARTITIONS and bool(self.after.idle) and not self.after.unheld
+
 
 def developments(services: Mapping[str, ServiceFigures], only_changed: bool = True) -> list[Development]:
     """The holdings that a table or a plot can show."""
@@ -51,18 +61,30 @@ def developments(services: Mapping[str, ServiceFigures], only_changed: bool = Tr
         for shares in figures.holdings
         if shares.is_worth_a_row
     )
-    return [each for each in found if each.has_changed or not only_changed]
+    return [each for each in found if each.has_changed or each.has_idle_consumers or not only_changed]
 
 
 def holdings_tables(found: Sequence[Development], width: int) -> Iterator[list[tuple[str, ...]]]:
-    """One for the servers and one for the consumers, each with its headings. Too many nodes give only the extremes."""
+    """One for the servers and one for the consumers, each with its headings.
+
+    The nodes are its columns if they fit, or else its rows. Too many nodes give only the extremes.
+    """
     servers = [each for each in found if not each.after.group]
     consumers = [each for each in found if each.after.group]
     for own, heading in ((servers, HEADING), (consumers, "who reads what")):
         if own:
-            rows = _by_node(own, heading)
-            needed = sum(max(map(len, column)) + GAP for column in zip(*rows, strict=True)) - GAP
-            yield rows if needed <= width else _extremes(own, heading)
+            yield _fitting_table(own, heading, width)
+
+
+def _fitting_table(found: Sequence[Development], heading: str, width: int) -> list[tuple[str, ...]]:
+    rows = _by_node(found, heading)
+    columns = list(zip(*rows, strict=True))
+    needed = sum(max(map(len, column)) + GAP for column in columns) - GAP
+    if needed <= width:
+        return rows
+    if len({name for each in found for name in each.nodes}) > MOST_ROWS:
+        return _extremes(found, heading)
+    return [column for column in columns if any(column)]
 
 
 def _by_node(found: Sequence[Development], heading: str) -> list[tuple[str, ...]]:
@@ -103,8 +125,22 @@ def _change(before: int, after: int) -> str:
     return f"{after:,}" if before == after else f"{before:,}→{after:,}"
 
 
+def idle_notes(found: Iterable[Development]) -> list[str]:
+    """A sentence on each group that has had idle consumers from the start. Otherwise its last move has one."""
+    unmoved = (each.after for each in found if each.has_idle_consumers and not each.moves)
+    return [visible(f'In the group "{group.group}", {idle_words(group)}.') for group in unmoved]
+
+
 def token_notes(found: Iterable[Development]) -> list[str]:
-    return [by_hand_words(each.service) for each in found if each.after.placed_by_hand]
+    """Where a ring's balance comes from, if not from its rule for tokens: from the settings, or from its few keys."""
+    notes = []
+    for each in found:
+        of_ranges = each.after.range_imbalance
+        if each.after.placed_by_hand:
+            notes.append(by_hand_words(each.service))
+        elif of_ranges and abs((each.after.imbalance or of_ranges) - of_ranges) >= FEW_POINTS:
+            notes.append(f"With very many keys, max/mean of {each.service} would end at {of_ranges}%.")
+    return notes
 
 
 def by_hand_words(service: str, where: str = "") -> str:

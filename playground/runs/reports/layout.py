@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import zip_longest
 from textwrap import wrap
 
@@ -16,7 +16,7 @@ from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.scoreboard import traffic_rows
 from playground.runs.reports.figure_table import GLUE, Row, run_rows, table_lines
-from playground.runs.reports.holdings_table import developments, holdings_tables, token_notes
+from playground.runs.reports.holdings_table import developments, holdings_tables, idle_notes, token_notes
 from playground.runs.reports.sentences import design_lines, idle_lines, shortfall_lines, why_lines
 from playground.runs.reports.strips import LONGEST_NAME, Strips
 from playground.runs.reports.timeline import Timeline, timeline_of_run, unused_nodes
@@ -36,7 +36,7 @@ def middle_of(result: RunResult, overview: Overview, width: int, verbose: bool) 
         yield from (*Strips(overview, width).lines(), Text())
     if timeline := list(timeline_lines(timeline_of_run(result, verbose), width)):
         yield from (*timeline, Text())
-    if holdings := list(holdings_lines(overview, width, verbose)):
+    if holdings := list(holdings_lines(overview, width, verbose, _shown_at_end(result, overview))):
         yield from (*holdings, Text())
     if overview.has_load or traffic_rows(result.shown):
         with_busiest = verbose or any(block.is_of_holdings for block in result.shown)
@@ -45,11 +45,26 @@ def middle_of(result: RunResult, overview: Overview, width: int, verbose: bool) 
     yield from remarks_of(result, width, verbose)
 
 
-def holdings_lines(overview: Overview, width: int, verbose: bool = False) -> Iterator[Text]:
-    """The tables of who holds what. Without `verbose`, they have only what has changed."""
-    found = developments(overview.figures, only_changed=not verbose)
+def _shown_at_end(result: RunResult, overview: Overview) -> list[str]:
+    """The services for which `show holdings` has printed a table after their last move."""
+    tables = (block for block in result.shown if block.service and not result.is_summed_up(block))
+    return [table.service for table in tables if table.at >= _last_move_end(overview, table.service)]
+
+
+def _last_move_end(overview: Overview, service: str) -> int:
+    moves = overview.figures[service].moves if service in overview.figures else ()
+    return max((move.until for move in moves), default=0)
+
+
+def holdings_lines(
+    overview: Overview, width: int, verbose: bool = False, without: Collection[str] = ()
+) -> Iterator[Text]:
+    """The tables of who holds what, `without` some services. Unless `verbose`, they have only what has changed."""
+    services = {name: figures for name, figures in overview.figures.items() if name not in without}
+    found = developments(services, only_changed=not verbose)
     for rows in holdings_tables(found, width):
         yield from headed_table(rows, width)
+    yield from (Text(line) for note in idle_notes(found) for line in wrapped(note, width))
     yield from (Text(line, "dim") for note in token_notes(found) for line in wrapped(note, width))
 
 

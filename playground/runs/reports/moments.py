@@ -57,8 +57,13 @@ def asides(moments: Sequence[Moment], told: Collection[int], verbose: bool) -> I
 
 
 def refusal(change: Moment) -> str:
-    """The answer to a change of the cluster, unless it has succeeded."""
-    return _answer(change.reply) if change.reply and not change.reply.is_success else ""
+    """The answer to a change of the cluster, unless it has succeeded. Of several services, it names each."""
+    reply = change.reply
+    if reply is None or reply.is_success:
+        return ""
+    if change.span and len(change.span.services) > 1:
+        return "; ".join(f"{failure.service}: {_answer(failure)}" for failure in (reply, *change.further_failures))
+    return _answer(reply)
 
 
 def _confirmations(moments: Sequence[Moment]) -> list[str]:

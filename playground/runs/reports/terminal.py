@@ -311,6 +311,8 @@ class _ReportPrinter:
                 self._print_walkthrough(block)
             elif block.columns == COLUMNS:
                 self._print_scoreboard_notes(block)
+            elif result.is_summed_up(block) and not self._verbose:
+                continue
             elif block.columns:
                 self._print_table(block)
             elif result.account is None:  # Otherwise the timeline has the single values.

@@ -21,7 +21,7 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.figures.measure.witness import SEVERAL
 from playground.figures.record import Period
-from playground.figures.words.moves import move_sentences
+from playground.figures.words.moves import REASSIGNMENT, has_reassignment, move_sentences
 from playground.figures.words.outages import instant, main_phases, of_period, told_phases
 from playground.figures.words.sentences import (
     LONGEST_ERROR,
@@ -32,14 +32,14 @@ from playground.figures.words.sentences import (
 )
 from playground.io.escaping import brief, visible
 from playground.runs.commands.fault_spans import FaultSpan
-from playground.runs.commands.shortfalls import NOT_ADDED, Shortfall
+from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.playing.account import Kind, Moment
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.weaknesses import HARMS, LOST
 from playground.runs.reports.incident import Reaction, Step, steps_of
+from playground.runs.reports.member_remarks import MemberRemark, member_remarks, place_of
 from playground.runs.reports.moments import asides, refusal
-from playground.session.language.validity import ADD_NODE
 from playground.status.causes import Cause, Reason
 from playground.status.patience import PATIENCE, SILENCE
 from playground.status.words import lasting, listed
@@ -100,7 +100,8 @@ def timeline_of_run(result: RunResult, verbose: bool) -> Timeline:
     if result.overview is None:
         return Timeline(())
     moments = result.account.moments if result.account else ()
-    return timeline_of(result.overview, verbose, moments, _lost_writes(result), unused_nodes(result))
+    assumed = [assumption.topic for assumption in result.assumptions]
+    return timeline_of(result.overview, verbose, moments, _lost_writes(result), unused_nodes(result), assumed)
 
 
 def _lost_writes(result: RunResult) -> dict[str, Sequence[int]]:
@@ -118,10 +119,10 @@ def _lost_writes(result: RunResult) -> dict[str, Sequence[int]]:
 
 
 def unused_nodes(result: RunResult) -> list[Shortfall]:
-    """Return the remarks that stand under the last `add node`, or none if the timeline may leave that step out."""
+    """Return the remarks that stand under an `add node` or a `remove node`; none if the timeline may omit steps."""
     if result.overview is None or result.account is None or len(result.overview.faults) > MOST_STEPS:
         return []
-    return [shortfall for shortfall in result.shortfalls if shortfall.kind == NOT_ADDED]
+    return [remark for remark in result.shortfalls if place_of(remark, result.account.moments) is not None]
 
 
 def timeline_of(
@@ -130,13 +131,15 @@ def timeline_of(
     moments: Sequence[Moment] = (),
     lost_at: Mapping[str, Sequence[int]] | None = None,
     unused: Sequence[Shortfall] = (),
+    assumed: Collection[str] = (),
 ) -> Timeline:
     """Build the timeline from a run's steps, with the other `moments` as asides between them.
 
     `lost_at` says, by service, when lost writes were acknowledged. `unused` are the remarks of `unused_nodes`.
+    `assumed` are the topics of the assumptions that the report states above the timeline.
     """
     steps = steps_of(overview, set(_faults_after_asides(moments)), lost_at)
-    writer = _StepWriter(overview, steps, verbose=verbose)
+    writer = _StepWriter(overview, steps, assumed, verbose=verbose)
 
     is_quiet_start = steps[0].is_start and not _is_eventful(steps[0])
     if is_quiet_start and (overview.faults or not overview.has_load):
@@ -191,21 +194,16 @@ def _step_entries(
     steps: Sequence[Step], writer: _StepWriter, moments: Sequence[Moment], unused: Sequence[Shortfall]
 ) -> tuple[list[_PlacedEntry], set[int]]:
     """Word the steps. Returns their entries, and the indices of the moments that these cover."""
-    add_node_indices = [index for index, moment in enumerate(moments) if moment.verb == ADD_NODE]
-    last_add_node = max(add_node_indices, default=None)
-
+    remarks = member_remarks(unused, moments)
     placed = []
     covered: set[int] = set()
     for step in steps:
         indices = list(_moment_indices(step, moments, covered))
-        entry = writer.entry(step, [moments[index] for index in indices])
+        own_remarks = [remark for remark in remarks if remark.place in indices]
+        entry = writer.entry(step, [moments[index] for index in indices], own_remarks)
         if step.is_repair and not entry.lines:
             continue  # The heading of its fault, or an aside, says all.
         covered.update(indices)
-
-        if last_add_node in indices:
-            remarks = [(remark.service, f"{remark.text}. To change that: {remark.remedy}") for remark in unused]
-            entry = entry._replace(lines=[*entry.lines, *remarks])
 
         is_empty_start = step.is_start and not entry.lines and not entry.outcome
         if not is_empty_start:
@@ -247,7 +245,7 @@ def _aside_entries(moments: Sequence[Moment], covered: Collection[int], *, verbo
 class _StepWriter:
     """Words steps in their order, and remembers enough to leave out what earlier entries have said."""
 
-    def __init__(self, overview: Overview, steps: Sequence[Step], *, verbose: bool) -> None:
+    def __init__(self, overview: Overview, steps: Sequence[Step], assumed: Collection[str], *, verbose: bool) -> None:
         self._overview = overview
         self._verbose = verbose
         self._dated_losses: Counter[str] = Counter()
@@ -262,26 +260,31 @@ class _StepWriter:
         """By service: when its previous reaction ended."""
         self._named_timeouts: set[tuple[str, str]] = set()
         """Each service with each timeout setting that has been named for it."""
+        self._is_reassignment_known = REASSIGNMENT in assumed
+        """Whether the reader has been told that Kafka moves no replica by itself."""
+        self._troubled: set[str] = set()
+        """The services whose latest reaction has some harm."""
 
-    def entry(self, step: Step, commands: Sequence[Moment]) -> Entry:
-        """Word the next step. Only the services to which something happens get a line."""
+    def entry(self, step: Step, commands: Sequence[Moment], remarks: Sequence[MemberRemark]) -> Entry:
+        """Word the next step. Only the services to which something happens, or that have a remark, get a line."""
         run_end = self._overview.until
         lines = [("", sentence) for sentence in _event_sentences(step.events, run_end)]
         has_harm = bool(lines)
 
         for service, reaction in step.reactions.items():
-            if not reaction.is_touched:
-                continue
-            time = reaction.time
-            sentences = list(self._harm_sentences(service, reaction, time))
-            if sentences:
-                has_harm = True
-            if step.is_repair and self._overview.has_load:
-                sentences = [*self._return_sentences(service, reaction), *sentences]
-            sentences += move_sentences(self._overview.figures[service], reaction.moves, time, self._verbose)
-            lines += _labelled(service, sentences)
-            self._previous_causes[service] = _main_causes(reaction.figures.periods)
-            self._previous_end[service] = time.stop
+            sentences: list[str] = []
+            if reaction.is_touched:
+                harm = list(self._harm_sentences(service, reaction, reaction.time))
+                has_harm |= bool(harm)
+                if step.is_repair and self._overview.has_load:
+                    sentences += self._return_sentences(service, reaction)
+                sentences += [*harm, *self._move_sentences(service, reaction)]
+                self._remember(service, reaction, has_harm=bool(harm))
+
+            own_remarks = [remark.sentence for remark in remarks if remark.service == service]
+            if own_remarks and not sentences and not self._moves_from(service, step):
+                own_remarks[0] = f"Nothing changes: {own_remarks[0]}"
+            lines += _labelled(service, [*sentences, *own_remarks])
 
         heading = _heading(step, run_end)
         refusals = [refusal(command) for command in commands]
@@ -289,8 +292,26 @@ class _StepWriter:
         if has_harm:
             heading += _still_in_force(_unrepaired(step))
         elif self._overview.has_load and not outcome and not step.is_repair:
-            outcome = _harmless_outcome(step)
+            outcome = _harmless_outcome(step, self._troubled)
         return Entry(instant(step.time.start), heading, lines, outcome)
+
+    def _remember(self, service: str, reaction: Reaction, *, has_harm: bool) -> None:
+        self._previous_causes[service] = _main_causes(reaction.figures.periods)
+        self._previous_end[service] = reaction.time.stop
+        self._is_reassignment_known |= has_reassignment(reaction.moves)
+        if has_harm or reaction.is_harmed_already:
+            self._troubled.add(service)
+        else:
+            self._troubled.discard(service)
+
+    def _moves_from(self, service: str, step: Step) -> bool:
+        """Return whether data moves in the service from this step on, if only under a later one."""
+        moves = self._overview.figures[service].moves
+        return any(move.kind.is_data and move.gained and move.until >= step.time.start for move in moves)
+
+    def _move_sentences(self, service: str, reaction: Reaction) -> Iterator[str]:
+        figures = self._overview.figures[service]
+        return move_sentences(figures, reaction.moves, reaction.time, self._verbose, self._is_reassignment_known)
 
     def _return_sentences(self, service: str, reaction: Reaction) -> Iterator[str]:
         """Yield how soon after a repair the outages end, unless their own sentence says when."""
@@ -431,7 +452,7 @@ def _heading(step: Step, run_end: int) -> str:
     actions = [(fault.until, f"the end of {visible(fault.command)}") for fault in timed_out]
     actions += [(repair.since, visible(repair.command)) for repair in step.repairs]
     for fault in step.faults:
-        text = visible(fault.command)
+        text = _as_typed(fault)
         if fault.since < fault.until < run_end:
             text += f" for {lasting(fault.until - fault.since)}"
         actions.append((fault.since, text))
@@ -441,6 +462,13 @@ def _heading(step: Step, run_end: int) -> str:
         unnamed = len(faults) - MOST_NAMED
         faults = [*faults[:MOST_NAMED], f"{unnamed:,} more faults"]
     return "; ".join(faults)
+
+
+def _as_typed(fault: FaultSpan) -> str:
+    """Return the command. One that went to several services is recorded under the first, which would mislead here."""
+    if len(fault.services) > 1:
+        return visible(fault.command.removeprefix(f"{fault.services[0]}: "))
+    return visible(fault.command)
 
 
 def _unrepaired(step: Step) -> list[FaultSpan]:
@@ -459,7 +487,7 @@ def _still_in_force(earlier_faults: Sequence[FaultSpan]) -> str:
     return f" (still in force: {commands})"
 
 
-def _harmless_outcome(step: Step) -> str:
+def _harmless_outcome(step: Step, troubled: Collection[str]) -> str:
     """Say what can be said of a step without new harm. That is nothing if it is too short to show any."""
     duration = len(step.time)
     if duration < PATIENCE:
@@ -467,7 +495,7 @@ def _harmless_outcome(step: Step) -> str:
 
     touched = {service: reaction for service, reaction in step.reactions.items() if reaction.is_touched}
     outcome = _calm_words(list(touched.values()), duration)
-    if outcome and len(touched) < len(step.reactions):  # The others may suffer from an earlier fault meanwhile.
+    if outcome and any(service not in touched for service in troubled):  # Those suffer from an earlier step.
         return f"{listed(list(touched))}: {outcome}" if touched else ""
     return outcome
 

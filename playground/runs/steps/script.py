@@ -243,7 +243,9 @@ class Script(ScriptState):
         block = self.shown[-1]
         is_table = bool(block.columns)
         is_sentence = GAP in step.label
-        if not is_table and not is_sentence:
+        if block.summary:
+            self.note_reading(line, shown=block.summary)
+        elif not is_table and not is_sentence:
             text = f"{block.label}: {block.answer}" if block.answer else block.lines[0]
             self.note_reading(line, shown=text)
 

@@ -3,7 +3,7 @@ that time."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -40,6 +40,10 @@ class ReportBlock(Record, frozen=True, tag="Shown"):
     number: float | None = None
     """The same value, if it is a number."""
     is_of_holdings: bool = False
+    service: str = ""
+    """The one whose holdings the table has."""
+    summary: str = ""
+    """A line for the timeline, which takes the place of a table of holdings in a brief report."""
 
     @property
     def answers(self) -> list[str]:
@@ -81,11 +85,13 @@ class Showing:
             if found is not None:
                 self._before[name] = found
                 title = f"{name}: {label}" if label and are_several else label or f"holdings of {name}"
-                shown.append(ReportBlock(at, title, found.columns, found.rows, found.lines, is_of_holdings=True))
-            else:
+                block = ReportBlock(at, title, found.columns, found.rows, found.lines, is_of_holdings=True)
+                shown.append(replace(block, service=name))
+            elif not system_of(service.kind).inspection.is_sharded:
                 others += self._shares(name)
         if shown:
             shown[-1] = replace(shown[-1], lines=(*shown[-1].lines, *others))
+            shown = self._with_summary(shown, label, others)
         elif others:
             line = f"{label or HOLDINGS}: {'; '.join(others)}"
             shown.append(ReportBlock(at, label or HOLDINGS, (), (), (line,), is_of_holdings=True))
@@ -94,10 +100,18 @@ class Showing:
             raise BadInput(f"there are no holdings to show: no {kinds} has a server that is up")
         return shown
 
+    def _with_summary(self, tables: list[ReportBlock], label: str, others: Sequence[str]) -> list[ReportBlock]:
+        """A workload's values are all about the same size, so their bytes would only repeat the counts of copies."""
+        if not all(self.session.spec.work(table.service) for table in tables):
+            return tables
+        clauses = [clause for table in tables for clause in self._shares(table.service)]
+        summary = f"{label or HOLDINGS}: {'; '.join([*clauses, *others])}"
+        return [replace(table, summary=summary) for table in tables]
+
     def _shares(self, service: str) -> Iterator[str]:
-        """A clause for each holding of a service that has no table of its own."""
+        """A clause for each holding of a service."""
         inspection = self.session.system(service).inspection
-        for holding in () if inspection.is_sharded else inspection.holders(self.session, service).holdings():
+        for holding in inspection.holders(self.session, service).holdings():
             if holding.shares.is_worth_a_row or holding.shares.kind is Held.VOTES:
                 counts = ", ".join(f"{node} {count:,}" for node, count in holding.shares.counts.items())
                 yield f"{holding.shares.label_in(service)}: {counts}"

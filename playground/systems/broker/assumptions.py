@@ -6,6 +6,7 @@ Kafka's defaults are from `ReplicationConfigs`, `ServerLogConfigs` and `GroupCoo
 from __future__ import annotations
 
 from algorithms.broker.commands import AlterTopic, CreateTopic
+from playground.figures.words.moves import REASSIGNMENT
 from playground.session.language.faults import LOSSY
 from playground.session.plugin.assumptions import STARTS, Assumption, Circumstances, data_size
 from playground.session.plugin.faults import write_list
@@ -114,7 +115,7 @@ ASSUMPTIONS = (
         values=_with_separate_controllers,
     ),
     Assumption(
-        "reassignment",
+        REASSIGNMENT,
         "Assumes that you reassign partitions when a broker is added or removed. Kafka moves none by itself",
         lambda run: run.of_kind("add node", "remove node") and run.of_kind("reassign"),
     ),

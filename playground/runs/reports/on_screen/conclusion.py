@@ -77,7 +77,8 @@ class Conclusion:
         # The sections describe the servers after the final healing, which the picture does not show.
         yield from _paragraphs(brief_lines(replace(result, sections=()), with_faults=False), width)
         for block in result.shown:
-            if block.columns or result.account is None:  # The timeline has single values.
+            is_table = bool(block.columns) and not result.is_summed_up(block)
+            if is_table or result.account is None:  # The timeline has single values.
                 yield from _shown(block, width)
 
 

@@ -122,10 +122,18 @@ def farewell(world: World, service: str, node: str, removed: Collection[str]) ->
         if heir := min(apart or free, key=load.__getitem__, default=""):
             plan[partition] = tuple(heir if name == node else name for name in replicas)
             load[heir] += 1
-    remains = ""
-    if stuck := len(held) - len(plan):
-        remains = f"{node} is removed, but keeps {counted(stuck, 'partition')}, which no other broker is free to take"
+    remains = _still_held(node, len(held), len(plan))
     return Farewell(_commands(world, service, plan), remains, fixed_role=_as_controller(world, service, node, removed))
+
+
+def _still_held(node: str, held: int, movable: int) -> str:
+    """A clause on the partitions that a removed broker keeps. Some are `movable` if a broker has become free since."""
+    if not held:
+        return ""
+    keeps = f"{node} is removed, but keeps {counted(held, 'partition')}"
+    if movable:
+        return f'{keeps}; another "remove node {node}" would move {movable:,}'
+    return f"{keeps}, which no other broker is free to take"
 
 
 def _as_controller(world: World, service: str, node: str, removed: Collection[str]) -> str:

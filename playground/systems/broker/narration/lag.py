@@ -19,6 +19,8 @@ CLAUSES = {
     LagReason.ASSIGNMENT_UNREPLICATED: "{so}the group waits until its new assignment is replicated",
     LagReason.INITIAL_DELAY: "the empty group waits for more members",
     LagReason.REBALANCE: "the group is rebalancing",
+    LagReason.UNKNOWN_PARTITION: "the consumers learn of a new partition only when they refresh their metadata",
+    LagReason.UNOWNED: "no member reads the partition",
     LagReason.LEADER_OUT_OF_REACH: "{faults}, the leader",
     LagReason.OLD_LEADER: "{faults_and}{client} still takes {awaited} for the leader",
     LagReason.OLD_LEADER_GONE: "{faults_and}{client} still takes it for the leader",

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from algorithms.broker.client.consumer import Consumer
@@ -96,7 +97,23 @@ class BrokerHolders(Holders):
             if wanted:
                 holders = {item: readers.get(key, ()) for item, key in wanted.items()}
                 names = [name for name in self._servers.clients if name in members or name in down]
-                yield Holding.of(Held.PARTITIONS, names, holders, group=group, down=down)
+                widest = self._widest_topic(members, wanted.values())
+                yield Holding.of(Held.PARTITIONS, names, holders, group=group, down=down, widest_topic=widest)
+
+    def _widest_topic(self, members: Collection[str], partitions: Iterable[TopicPartition]) -> int:
+        """See `Shares.widest_topic`."""
+        sizes = Counter(partition.topic for partition in partitions)
+        if len(sizes) < 2 or not all(map(self._asks_for_ranges, members)):
+            return 0
+        return max(sizes.values())
+
+    def _asks_for_ranges(self, member: str) -> bool:
+        client = client_of(self._servers.world, member, self._servers.service)
+        assert client is not None, "A member of a group runs a client."
+        settings = client.session.settings
+        if settings.group_protocol == "consumer":
+            return settings.group_remote_assignor == "range"
+        return settings.partition_assignment_strategy == "range"
 
     def lacking(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
         """Unlike Kafka's metric, this does not wait until the controller has noticed that a broker is gone."""
@@ -119,9 +136,8 @@ def _replicas(records: Records, brokers: Sequence[str], down: tuple[str, ...]) -
     if not any(each.adding or each.removing for each in records.values()):
         return holding
     coming = {item: _without(each, each.removing) for item, each in records.items()}
-    absent = {
-        (item, name) for item, each in records.items() for name in each.adding if name not in each.in_sync_replicas
-    }
+    # A replica that has caught up is still not a holder while its reassignment waits for another one.
+    absent = {(item, name) for item, each in records.items() for name in each.adding}
     return holding._replace(coming=coming, absent=absent)
 
 

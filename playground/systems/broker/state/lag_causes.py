@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.groups.group import REBALANCING
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from playground.status.causes import Cause
@@ -34,6 +35,8 @@ class LagReason(Enum):
     ASSIGNMENT_UNREPLICATED = auto()
     INITIAL_DELAY = auto()
     REBALANCE = auto()
+    UNKNOWN_PARTITION = auto()
+    UNOWNED = auto()
     # Its owner does not keep up.
     LEADER_OUT_OF_REACH = auto()
     OLD_LEADER = auto()
@@ -89,10 +92,10 @@ def why_unread(state: BrokerState, members: Members, partition: TopicPartition) 
     for name in running:
         if partition in members.present[name].consumer.reading():
             return _why_slow(state, members, name, partition)
-    return _why_unowned(state, members, running[0])
+    return _why_unowned(state, members, running, partition)
 
 
-def _why_unowned(state: BrokerState, members: Members, member: str) -> LagCause:
+def _why_unowned(state: BrokerState, members: Members, running: Sequence[str], partition: TopicPartition) -> LagCause:
     servers = state.servers
     timeout = state.timeline.timeout
     known = state.groups.get(members.group)
@@ -106,7 +109,26 @@ def _why_unowned(state: BrokerState, members: Members, member: str) -> LagCause:
         return LagCause(LagReason.ASSIGNMENT_UNREPLICATED, faults, timeout=timeout("broker_session_timeout"))
     if known.group.join_opens > state.states[known.coordinator].now:
         return LagCause(LagReason.INITIAL_DELAY, timeout=timeout("group_initial_rebalance_delay"))
-    return LagCause(LagReason.REBALANCE, timeout=timeout(_pace_of_rebalance(members.present[member]), member))
+    clients = [members.present[name] for name in running]
+    if _is_rebalancing(known, clients):
+        return LagCause(LagReason.REBALANCE, timeout=timeout(_pace_of_rebalance(clients[0]), running[0]))
+    if _awaits_metadata(clients, partition):
+        return LagCause(LagReason.UNKNOWN_PARTITION, timeout=timeout("client.metadata_max_age", running[0]))
+    return LagCause(LagReason.UNOWNED)
+
+
+def _is_rebalancing(known: GroupState, clients: Sequence[BrokerClient]) -> bool:
+    """From the first member's wish to join until the last has found out where to read."""
+    if known.group.state in REBALANCING or known.is_telling or known.is_finding_offsets:
+        return True
+    return any(client.consumer.state_word != "stable" for client in clients)
+
+
+def _awaits_metadata(clients: Sequence[BrokerClient], partition: TopicPartition) -> bool:
+    """With the classic protocol a member assigns the partitions, so one that its metadata lack goes to nobody."""
+    classic = (client for client in clients if client.session.settings.group_protocol != "consumer")
+    known = (client.session.partitions(partition.topic) for client in classic)
+    return any(partitions and partition not in partitions for partitions in known)
 
 
 def _awaited_session(state: BrokerState, known: GroupState) -> LagCause | None:

@@ -178,7 +178,7 @@ def holdings(world: World, service: str, before: Holdings | None) -> RingHolding
     which = "all" if {*weights} <= {*nodes} else "the online"
     now.lines = (
         f"{which} copies of the {counted(len(places), 'key')} take {write_bytes(total)}; "
-        f"the fullest node holds {fullest:.2f} times the mean size",
+        f"the fullest node holds {fullest:.0%} of the mean size",
     )
     if isinstance(before, RingHoldings):
         _note_moved(before, now, state.settings)

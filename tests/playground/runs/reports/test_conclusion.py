@@ -51,7 +51,7 @@ def test_two_designs_stand_side_by_side_and_an_expected_loss_is_still_a_loss():
 @pytest.mark.parametrize(
     ("name", "words"),
     [
-        ("two-designs-ring-and-modulo", "%) moved to new owners"),
+        ("two-designs-ring-and-modulo", "data on six nodes: ring copies: n1 "),
         ("file-on-three-nodes", "came back whole, SHA-256"),
         ("raft-deposed-leader-read", "Clients got 1 stale read in Raft."),
         ("paxos-happy-path", "red"),

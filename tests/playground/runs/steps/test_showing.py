@@ -73,7 +73,8 @@ def test_the_json_report_has_what_was_shown() -> None:
     report = json.loads(as_json(run(scenario(GROWING)), 1.0))
     assert [each["label"] for each in report["shown"]][:2] == ["three nodes", "four nodes"]
     assert report["shown"][0]["rows"][0][0] == "A"
-    assert set(report["shown"][0]) == {"at", "label", "columns", "rows", "lines", "answer", "number", "is_of_holdings"}
+    released = {"at", "label", "columns", "rows", "lines", "answer", "number", "is_of_holdings"}
+    assert set(report["shown"][0]) == released | {"service", "summary"}
 
 
 def test_a_system_that_does_not_say_who_holds_what_has_no_holdings() -> None:
