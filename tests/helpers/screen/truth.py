@@ -239,17 +239,13 @@ class Truth:
 
     def check_ring(self, text):
         states = self.states("ring")
-        for count, names in re.findall(rf"keeps? (\d+) writes? for {NAMES}", outcome_of(text)):
-            targets = self.servers if names.endswith(" and ") else re.findall(r"n\d+", names)  # "and 3 more"
-            hints = (hint for state in states.values() for target in targets for hint in state.hints.of(target))
-            kept = {(hint.key, version.value) for hint in hints for version in hint.versions.siblings}
-            self.claim("count", int(count) <= len(kept), f"{count} writes")
-        if "Each key belongs" in text and health_of(text) == "✓":
+        said = outcome_of(text)
+        if re.search(r"(all \d+|both) keys have|of each key", said):
             members = max((state.ring for state in states.values()), key=lambda ring: ring.epoch).names
             self.claim("health", all(len(self.reach(name, members)) == len(members) for name in members), "ring")
-        for count, names in re.findall(rf"keep (\d+) hints?: writes for {NAMES}\.", text):
-            kept = sum(n for state in states.values() for target, n in state.hints.counts() if target in names)
-            self.claim("count", int(count) <= kept, f"{count} hints")
+        if found := re.search(r"(\d+) keys? ha(?:s|ve) [\d-]+ of \d+ copies", said):
+            keys = {key for state in states.values() for key in state.storage.keys}
+            self.claim("count", int(found[1]) <= len(keys), found[0])
 
     def check_broker(self, text):
         said = outcome_of(text)
