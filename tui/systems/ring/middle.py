@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from functools import lru_cache
 from itertools import product
 
 from rich.cells import cell_len
@@ -28,19 +29,25 @@ NUDGES = tuple(product((1, 0), (0, -1, 1, -2, 2), (0, 1, -1, 2, -2)))
 
 def draw_middle(canvas: Canvas, oval: Oval, labels: Labels, wordings: Wordings, color: str = "") -> bool:
     """Draw the first wording for which the band and the labels leave room. Returns whether one fits."""
-    for lines in wordings:
-        width = max(map(cell_len, lines))
-        for gap, drop, shift in NUDGES:
-            if width > _room(oval, len(lines) + 2 * abs(drop)):
-                continue
-            middle = canvas.width // 2 + shift
-            top = (canvas.height - len(lines) + 1) // 2 + drop
-            rows = [(canvas.start_of(middle, cell_len(text)), y, text) for y, text in enumerate(lines, top)]
-            if all(labels.is_free(x - gap, y, cell_len(text) + 2 * gap) for x, y, text in rows):
-                for x, y, text in rows:
-                    canvas.text(x, y, text, color or (canvas.colors.text if y == top else ""))
-                return True
-    return False
+    rows = _placed(oval, labels, wordings)
+    for number, (x, y, text) in enumerate(rows):
+        canvas.text(x, y, text, color or (canvas.colors.dim if number else canvas.colors.text))
+    return bool(rows)
+
+
+@lru_cache(maxsize=8)
+def _placed(oval: Oval, labels: Labels, wordings: Wordings) -> list[tuple[int, int, str]]:
+    """The column, row and text of each line. `labels` counts by identity, and is made anew when the ring changes."""
+    canvas = labels.canvas
+    for lines, (gap, drop, shift) in product(wordings, NUDGES):
+        if max(map(cell_len, lines)) > _room(oval, len(lines) + 2 * abs(drop)):
+            continue
+        middle = canvas.width // 2 + shift
+        top = (canvas.height - len(lines) + 1) // 2 + drop
+        rows = [(canvas.start_of(middle, cell_len(text)), y, text) for y, text in enumerate(lines, top)]
+        if all(labels.is_free(x - gap, y, cell_len(text) + 2 * gap) for x, y, text in rows):
+            return rows
+    return []
 
 
 def _room(oval: Oval, rows: int) -> int:

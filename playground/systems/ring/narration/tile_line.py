@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
+from functools import reduce
+from operator import or_
 from typing import NamedTuple
 
-from algorithms.machine import counted
+from algorithms.machine import Save, counted
+from algorithms.ring.storage import PREFIX
 from playground.status.response import Response, Stage, done, stuck, working
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
-from playground.systems.ring.lookup import live_keys
+from playground.systems.ring.lookup import live_keys, store_of
 from playground.systems.ring.movement import copies_of
 from playground.systems.ring.state import MOST_COPIES, RingState
 
@@ -45,10 +48,13 @@ def ring_line(state: RingState, status: Status) -> Response:
 
 def _census(state: RingState) -> Census | None:
     """None if the store is too large to count its keys at each look."""
-    stores = state.stores
-    if sum(len(store.keys) for store in stores.values()) > MOST_COPIES:
+    members = state.ring.everyone
+    if sum(len(server.storage) for server in state.states.values()) > MOST_COPIES:
         return None
-    keys = live_keys([stores[name] for name in state.ring.everyone], state.settings).keys()
+    stores = {name: store_of(state.world, state.service, name) for name in members if name in state.states}
+    keys = live_keys(stores.values(), state.settings).keys()
+    if any(_may_have_other_keys(state, name, keys) for name in members if name not in stores):
+        keys = live_keys([state.stores[name] for name in members], state.settings).keys()
     unreached = _unreached(state)
     if not (state.missing or state.keys_short_of_copies or unreached):
         return Census(len(keys), 0, Counter())  # A write that is under way is no trouble.
@@ -59,13 +65,19 @@ def _census(state: RingState) -> Census | None:
             counts.update(keys & stores[name].copies)
         return counts
 
-    best = Counter[str]()
-    for side in state.sides:
-        if not unreached.issuperset(side):
-            best |= copies_on(side)
+    by_side = [copies_on(side) for side in state.sides if not unreached.issuperset(side)]
+    best = reduce(or_, by_side)  # The union of counters has the larger count.
     wanted = _copies_wanted(state)
-    short = Counter(count for count in best.values() if count < wanted)
+    short = Counter({copies: count for copies, count in Counter(best.values()).items() if copies < wanted})
     return Census(len(keys), len(keys) - len(best), short)
+
+
+def _may_have_other_keys(state: RingState, node: str, keys: Collection[str]) -> bool:
+    """Whether the disk of a node that is down names a key besides these. Reading its values takes much longer."""
+    disk = state.world.node(node).disk
+    cells = [cell for service, cell in disk.durable.cells if service == state.service]
+    cells += [write.cell for service, write in disk.unsynced() if service == state.service and type(write) is Save]
+    return any(cell.startswith(PREFIX) and cell.removeprefix(PREFIX) not in keys for cell in cells)
 
 
 def _unreached(state: RingState) -> set[str]:
