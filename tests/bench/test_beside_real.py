@@ -18,7 +18,7 @@ from real_systems.drawing import FAULTS, draw
 from real_systems.experiment import SYSTEM_OF, experiments_in, read_experiment, written_list
 from real_systems.figures import Event, Timeline
 from real_systems.simulated import ClientLog, reported, simulate, timeline_of
-from real_systems.tables import score
+from real_systems.tables import medians, score
 from real_systems.zookeeper import ZooKeeper, sessions_expired
 
 from algorithms.broker.commands import Polled
@@ -116,6 +116,32 @@ def test_the_manual_has_the_accuracy_of_the_stored_predictions(folder):
         one for each in experiments for one in pairs_of(each, predicted[each.name], measured[each.name]["figures"])
     ]
     assert "\n".join(accuracy(experiments, pairs)) in MANUAL.read_text(encoding="utf-8")
+
+
+MEMBERS = BLIND.with_name("blind_members")
+
+
+def pairs_of_members(experiment, simulated):
+    return pairs_of(experiment, simulated, store.read(MEMBERS / store.MEASURED.name)[experiment.name]["figures"])
+
+
+@pytest.mark.slow
+def test_the_manual_has_the_predicted_and_real_changes_of_members():
+    predicted = prediction.read(MEMBERS)
+    pairs = [pair for each in experiments_in(MEMBERS) for pair in pairs_of_members(each, predicted[each.name])]
+    assert "\n".join(medians(pairs)) in MANUAL.read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize(
+    "name",
+    cases(
+        slow=["add-while-down", "remove-leader"],
+        long=["remove-follower", "remove-while-down", "replace-dead", "second-never-starts"],
+    ),
+)
+def test_changes_of_members_still_agree_with_real_etcd(name):
+    (experiment,) = (each for each in experiments_in(MEMBERS) if each.name == f"etcd-{name}")
+    assert all(pair.agrees for pair in pairs_of_members(experiment, simulate(experiment, [1])))
 
 
 # ---------------------------------------------------------------- drawing and predicting
