@@ -45,7 +45,7 @@ def change_request(state: State, source: str, message: ChangeRequest) -> None:
     refusal = _refusal(state, message.change)
     if not refusal:
         refusal = _why_it_cannot_join(state, message.change)
-    if refusal:
+    if refusal and not _was_proposed(state, message):
         _answer(state, source, message, "refused", refusal)
         return
 
@@ -59,6 +59,11 @@ def change_request(state: State, source: str, message: ChangeRequest) -> None:
 def _is_done(ring: Ring, request: ChangeRequest) -> bool:
     """Whether the ring already has the requested change, or once had it because of this request."""
     return _has_change(ring, request.change) or covers(ring.changes, _dot_of(request))
+
+
+def _was_proposed(state: State, request: ChangeRequest) -> bool:
+    """Whether an earlier try may still be chosen. It is then too late to refuse, whoever has failed or returned."""
+    return any(covers(changes, _dot_of(request)) for changes in state.transition.proposed)
 
 
 def _dot_of(request: ChangeRequest) -> Dot:
@@ -282,6 +287,7 @@ def adopt(state: State, ring: Ring) -> None:
     # Whatever this server was about to propose was meant for the old table.
     state.proposal = None
     state.cancel_timer("proposal")
+    state.transition.proposed = {}
     state.transition.held = {}
     state.transition.settling = False
     state.transition.plan = None
