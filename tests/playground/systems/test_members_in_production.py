@@ -103,7 +103,7 @@ def test_the_driver_has_the_servers_tokens_after_nodes_have_come_and_gone(zones)
     steps = "add node\nwait 3s\nremove node n2\nwait 3s\nadd node\nwait 3s"
     world = played(f"{CASSANDRA}set zones={zones}\n{steps}").session.world
     machine = world.machine("app1", "ring")
-    client = getattr(machine, "client", machine)
+    client = machine.client
     assert isinstance(client, driver.DriverPolicies)
     assert client._members == table(world, "ring").members
 
@@ -158,6 +158,5 @@ def drawn_changes(head, seed):
 @pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 40)))
 @pytest.mark.parametrize("head", [CASSANDRA, KAFKA], ids=["cassandra", "kafka"])
 def test_random_faults_during_joins_and_removals_raise_no_false_alarm(head, seed):
-    result = played(drawn_changes(head, seed)).result()
-    assert {check.name for check in result.checks if check.verdict == "fail"} <= set(result.excused)
+    result = passing(drawn_changes(head, seed))
     assert {figures.lost_writes for figures in result.figures.values()} == {0}
