@@ -79,8 +79,9 @@ async def test_a_longer_election_timeout_has_a_longer_bar():
     async with reading(sitting_at("raft-election", "start once more"), SIZES[0]) as reader:
         world = reader.screen.run.session.world
         timeouts = [world.timer(name, "raft", "election").due for name in ("n1", "n3", "n2")]  # As they are drawn.
-        bars = [len(each) for each in re.findall("━+", reader.screen.view.parts["tile-0"].plain)]
-    assert all(abs(bar - 10 * timeout / 300_000) < 1 for bar, timeout in zip(bars, timeouts, strict=True))
+        bars = re.findall("━[━╸─]+", reader.screen.view.parts["tile-0"].plain)
+    for bar, timeout in zip(bars, timeouts, strict=True):
+        assert abs(bar.count("━") - len(bar) * timeout / 300_000) < 1
 
 
 @pytest.mark.slow

@@ -40,6 +40,9 @@ LOW_CARD = 2
 
 SHARED_ROWS = 3
 """The most rows for logs that share their bars."""
+NARROWEST_GRID = 7
+"""In fewer columns, a log's last entries say less than its length."""
+
 WIDEST_LENGTHS = 48
 """Columns for the logs as bars."""
 
@@ -87,16 +90,18 @@ def _draw_with_lengths(canvas: Canvas, scene: Scene, graph: Graph, consensus: Co
         below = canvas.part((canvas.width - WIDEST_LENGTHS) // 2, above, WIDEST_LENGTHS, rows)
         scene.steady(below, "panel", lambda own: draw_lengths(own, consensus.logs(), servers))
         return
-    CardRows(canvas, scene, graph).draw(
-        lambda heading: heading.fitted(0, 0, "log"), lambda row, name: draw_length(row, consensus.logs(), name)
-    )
+    _draw_rows_with_lengths(CardRows(canvas, scene, graph), consensus)
+
+
+def _draw_rows_with_lengths(cards: CardRows, consensus: Consensus) -> None:
+    cards.draw(lambda heading: heading.fitted(0, 0, "log"), lambda row, name: draw_length(row, consensus.logs(), name))
 
 
 def _rows_for_lengths(canvas: Canvas, scene: Scene) -> int:
     """A row for each log, or else a few for those that differ, if that leaves the cards room. 0 if nothing does."""
     own_rows = len(scene.moment.servers)
     shared_rows = range(max(1, min(SHARED_ROWS, canvas.height // 6)), 0, -1)
-    choices = [(rows, USUAL_CARD) for rows in (own_rows, *shared_rows)]
+    choices: list[tuple[int, int]] = [(rows, USUAL_CARD) for rows in (own_rows, *shared_rows)]
     choices += [(rows, LOW_CARD) for rows in shared_rows]
     for rows, least in choices:
         if card_rows(scene, canvas.width, canvas.height - rows) >= least:
@@ -131,6 +136,9 @@ def _draw_with_table(canvas: Canvas, scene: Scene, graph: Graph, consensus: Cons
         if draw_with_graph(canvas, scene, graph, draw_panel, each, wanted, is_long=True, painter=CARDS):
             return
     cards = CardRows(canvas, scene, graph)
+    if cards.room < NARROWEST_GRID:
+        _draw_rows_with_lengths(cards, consensus)
+        return
     grid = LogGrid(scene, consensus.logs(), cards.room)
     used = cards.draw(grid.draw_header, grid.draw_row)
     grid.draw_key(Flow(canvas.part(0, max(used, canvas.height - 1), canvas.width, 1)))

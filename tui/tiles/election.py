@@ -11,7 +11,7 @@ from algorithms.wording import filled
 from playground.status.words import listed
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
-from tui.frame.moment import Bar
+from tui.frame.moment import Bar, Moment, timer_of
 from tui.frame.scene import Scene
 from tui.tiles.member import Member, Tally, candidate
 
@@ -92,6 +92,12 @@ def refusing(member: Member, refusals: Mapping[str, Refusal]) -> Member:
 def voting(member: Member, words: str, tally: Tally) -> Member:
     """The member with its vote, once the candidate has counted it. Any sooner, the picture would have two counts."""
     return member._replace(remark=words, tone="good", has_answered=True) if member.name in tally.granted else member
+
+
+def election_timer(moment: Moment, service: str, name: str) -> Bar | None:
+    """The server's election timer, if that is set. Its other timers must not pass for it."""
+    timer = timer_of(moment.world.now, moment.world.node(name), service, "election")
+    return timer if timer is not None and timer.name == "election" else None
 
 
 def campaigning(canvas: Canvas, name: str, tally: Tally, noun: str, timer: Bar | None) -> Member:

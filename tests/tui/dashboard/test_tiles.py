@@ -173,7 +173,7 @@ def test_what_happened_only_scrolls_and_the_tile_keeps_the_election(board):
         kept = [row for row in before if row in rows]
         assert kept == before[len(before) - len(kept) :] == rows[: len(kept)]
         before = rows
-    assert "was elected in n3's place" in board.text("raft")
+    assert "leads term 2" in board.text("raft")
 
 
 def test_a_paused_client_has_its_sign_among_the_machines(board):

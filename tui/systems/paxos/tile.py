@@ -18,10 +18,9 @@ from algorithms.paxos.messages import Proposal, Snapshot
 from algorithms.paxos.state import State
 from nodes.node import Node
 from tui.drawing.canvas import Canvas
-from tui.frame.moment import timer_of
 from tui.frame.scene import Flight, Scene
 from tui.systems.log_picture import Consensus, client_words, draw_consensus, payload_words, unsynced
-from tui.tiles.election import NO_VOTE, Campaign, Reasons, campaigning, refusals_of, refusing, voting
+from tui.tiles.election import NO_VOTE, Campaign, Reasons, campaigning, election_timer, refusals_of, refusing, voting
 from tui.tiles.graph import Graph, Spoke
 from tui.tiles.log_table import Column
 from tui.tiles.logs import Entry, Log, Logs, Terms
@@ -176,7 +175,7 @@ def _member(
         return Member(name, "stopped" if canvas.is_up(name) else "down")
     state = states[name]
     promised = states[name].acceptor.promised
-    timer = timer_of(scene.world.now, scene.world.node(name), scene.spec.name, "election")
+    timer = election_timer(scene.moment, scene.spec.name, name)
     if name in leading:
         member = leading[name]
     elif _is_preparing(state) and state.preparation is None and not scene.shows("pre-votes"):

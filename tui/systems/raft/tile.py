@@ -17,10 +17,19 @@ from nodes.node import Node
 from playground.systems.raft.state import backers
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
-from tui.frame.moment import timer_of
 from tui.frame.scene import Flight, Scene
 from tui.systems.log_picture import Consensus, client_words, draw_consensus, payload_words, unsynced
-from tui.tiles.election import LINGERS, NO_VOTE, Campaign, Reasons, campaigning, refusals_of, refusing, voting
+from tui.tiles.election import (
+    LINGERS,
+    NO_VOTE,
+    Campaign,
+    Reasons,
+    campaigning,
+    election_timer,
+    refusals_of,
+    refusing,
+    voting,
+)
 from tui.tiles.graph import Graph, Spoke
 from tui.tiles.log_table import Column
 from tui.tiles.logs import Entry, Log, Logs, Terms
@@ -204,7 +213,7 @@ def _member(
     elif state.role == "pre_candidate" and not scene.shows("pre-votes"):
         member = Member(name, "timed out")
     else:
-        timer = timer_of(scene.world.now, scene.world.node(name), scene.spec.name, "election")
+        timer = election_timer(scene.moment, scene.spec.name, name)
         member = campaigning(canvas, name, _tally(state), "votes", timer)
     return member.numbered("term", state.current_term)
 
@@ -228,7 +237,7 @@ def _follower(scene: Scene, states: Mapping[str, State], state: State) -> Member
     name = state.name
     if name in state.configuration.learners:
         return Member(name, "learner: no vote")
-    timer = timer_of(scene.world.now, scene.world.node(name), scene.spec.name, "election")
+    timer = election_timer(scene.moment, scene.spec.name, name)
     if timer is None or not is_voter(state.configuration, name):
         return Member(name, "follower" if is_voter(state.configuration, name) else NO_VOTE)
     # A vote stays on the disk after its election is over.

@@ -10,9 +10,10 @@ from rich.cells import cell_len
 from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import wrap
-from tui.frame.moment import Moment, timer_of
+from tui.frame.moment import Moment
 from tui.frame.scene import Scene
 from tui.tiles.cards.layout import LARGE
+from tui.tiles.election import election_timer
 from tui.tiles.member import Member, Tally, as_shown, draw_tally, draw_timer, fitting
 
 QUIET_TINT = 0.09
@@ -62,10 +63,9 @@ def _timers(moment: Moment, spec: ServiceSpec) -> dict[str, float]:
     All bars have one scale, the longest timeout, so the shortest bar is that of the next server to time out.
     """
     longest = getattr(spec.settings, "election_timeout_longest", 0)
-    world = moment.world
     shares = {}
     for name in moment.servers:
-        if timer := timer_of(world.now, world.node(name), spec.name, "election"):
+        if timer := election_timer(moment, spec.name, name):
             shares[name] = max(0, timer.left) / max(timer.whole, longest)
     return shares
 
@@ -146,8 +146,8 @@ def ground_of(canvas: Canvas, member: Member) -> str:
 
 
 def _draw_heading(card: Canvas, member: Member, badge: str) -> None:
-    """The name in the left corner, and the term in the right one."""
-    end = draw_name(card, member)
+    """The name in the left corner, and the term in the right one. A long name gives way to the term."""
+    end = draw_name(card.part(0, 0, card.width - cell_len(badge), 1), member)
     margin = int(card.width - end - cell_len(badge) >= 3)
     color = card.colors.bright if member.loud else card.colors.text
     card.text(card.width - margin - cell_len(badge), 0, badge, color, member.loud)

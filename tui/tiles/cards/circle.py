@@ -34,8 +34,8 @@ def draw_circle(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     canvas = canvas.part(0, (canvas.height - TALLEST) // 2, canvas.width, TALLEST)
     is_roomy = canvas.width >= WITH_CLIENTS[0] and canvas.height >= WITH_CLIENTS[1]
     clients = [as_shown(scene, each) for each in clients_shown(scene, graph, is_roomy)]
-    servers = cards_of(scene, graph.members)
     layout = _layout(canvas, scene, clients)
+    servers = cards_of(scene, [each for each in graph.members if each.name in layout.boxes])
     taken = {(x, y) for x in layout.walls for y in range(canvas.height)}
     traffic = Traffic(scene, layout.ports, layout.walls, taken)
     links = BrokenLinks(scene, layout.ports)

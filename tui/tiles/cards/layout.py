@@ -30,7 +30,12 @@ AIRY = 4
 LANE = 4
 """The columns that messages need beside cards that follow each other without a gap."""
 
+WIDEST_GAP = 8
+"""Rows between two cards. More would only lengthen the lines."""
+
 NARROWEST_CLIENT = 9
+HIGH = 15
+"""A picture with so many rows can spare one between the clients and the cards."""
 
 WALLS = (3, 1)
 """The columns between two sides: the wall with a margin, or else without."""
@@ -114,7 +119,8 @@ def _arrangements(
         orders = (sides, sides[::-1]) if may_swap else (sides,)
         for order, shown in product(orders, (clients, clients[::-1])):
             circle = _side_by_side(room, (Side(topology.servers),), [room.width], shown, shape)
-            yield circle and _cut_through(circle, *order)
+            if circle is not None:
+                yield _cut_through(circle, *order)
     for wall in WALLS:
         for widths in _widths(room.width - wall * (len(sides) - 1), sides, shape):
             yield _side_by_side(room, sides, widths, clients, shape, wall)
@@ -159,7 +165,8 @@ def _side_by_side(
             return None
         in_corners = _clients_in_a_row(Box(left, 0, width, CLIENT_ROWS), own, shape)
         boxes |= {**found.boxes, **in_corners}
-        ports |= {**found.ports, **{name: (box.middle + 0.5, 0.5) for name, box in in_corners.items()}}
+        ports.update(found.ports)
+        ports.update({name: (box.middle + 0.5, 0.5) for name, box in in_corners.items()})
         walls.append(left + width + wall // 2)
         left += width + wall
     return Layout(boxes, ports, tuple(walls[:-1]))
@@ -180,8 +187,8 @@ def _rows_for_clients(room: Box, sides: tuple[Side, ...], clients: Names, shape:
     """The rows above the cards. The top of a circle leaves its corners free for two clients."""
     has_corners = len(sides) == 1 and len(sides[0].servers) > 2 and room.width >= shape.width + 2 * NARROWEST_CLIENT + 2
     if has_corners and len(clients) <= 2:
-        return int(room.height > 15)
-    return CLIENT_ROWS + (room.height >= 15)
+        return int(room.height > HIGH)
+    return CLIENT_ROWS + (room.height >= HIGH)
 
 
 def _clients_in_a_row(row: Box, clients: Names, shape: Shape) -> dict[str, Box]:
@@ -253,7 +260,7 @@ def _rows(room: Box, levels: int, shape: Shape) -> list[int] | None:
     span = room.height - shape.height
     if span < (levels - 1) * shape.pitch:
         return None
-    used = min(span, (levels - 1) * (shape.height + 8))
+    used = min(span, (levels - 1) * (shape.height + WIDEST_GAP))
     top = room.y + (span - used) // 2
     # An odd row goes to the upper gaps, because the top card's lines are the shortest.
     return [top + math.ceil(used * level / max(1, levels - 1)) for level in range(levels)]
