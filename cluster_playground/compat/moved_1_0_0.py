@@ -55,7 +55,6 @@ OF_1_0_0 = {
     "playground.systems.ring.reaction": "playground.systems.ring.narration.fault_walkthrough",
     "playground.systems.ring.report": "playground.systems.ring.narration.report",
     "playground.systems.ring.replicas": "playground.systems.ring.narration.one_key",
-    "playground.systems.ring.response": "playground.systems.ring.narration.since_fault",
     "playground.systems.ring.beats": "playground.systems.ring.narration.member_change",
     "playground.systems.ring.blocked_move": "playground.systems.ring.narration.blocked_move",
     "playground.systems.ring.eviction": "playground.systems.ring.narration.eviction",
