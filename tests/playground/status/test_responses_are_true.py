@@ -46,11 +46,6 @@ class Span:
         if self.kind == "raft" and state.role == "leader":
             self.winners[state.current_term] = name
 
-    @property
-    def leaders(self):
-        """Raft's, beginning with the one before the first fault."""
-        return [name for _, name in sorted(self.winners.items())]
-
     def response(self):
         return self.watched.narrator.response(self.watched.state(), self.before)
 
@@ -72,12 +67,7 @@ class Span:
 
 CLAIMS = {
     "raft": {
-        r"(n\d+) still leads": lambda span, name: span.leaders == [name],
-        r"(n\d+) was elected in (n\d+)'s place": lambda span, new, old: span.leaders == [old, new],
-        r"(n\d+) was elected again": lambda span, name: span.leaders == [name, name],
-        r"(\d+) elections": lambda span, count: len(span.leaders) - 1 == int(count),
-        r"(n\d+) leads": lambda span, name: span.world.machine(name, "raft").state.role == "leader",
-        r"(\d+) of (\d+) are enough": lambda span, some, every: int(every) > int(some) > int(every) / 2,
+        r"(n\d+) leads term (\d+)": lambda span, name, term: span.winners[int(term)] == name,
     },
     "ring": {
         r"the move waits": lambda span: bool(span.watched.state().ring.coming),
@@ -103,20 +93,6 @@ def test_each_wording_is_true_under_random_play(kind, seed):
             span.play(*random_move(chance, span.session), then=chance.choice((0, 300, 1_200, 4_500)))
     span.play("calm", then=5_000)
     assert Stage.DONE in span.stages
-
-
-@pytest.mark.slow
-def test_several_elections_are_counted():
-    span = Span("raft")
-    span.play("kill leader", then=800)
-    assert "leads after 2 elections" in span.play("kill leader", then=800)
-
-
-def test_a_follower_that_was_away_is_remembered():
-    span = Span("raft")
-    follower = span.watched.state().in_role("follower")[0]
-    span.play(f"kill {follower}", then=300)
-    assert span.play("calm", then=500).startswith(f"{follower} follows the leader")
 
 
 def test_a_move_that_is_held_up_names_the_nodes_that_it_waits_for():

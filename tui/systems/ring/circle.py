@@ -245,6 +245,8 @@ class RingPicture:
             if labels.is_blank(int(x), int(y)):
                 dots.dot(x, y, self._key_look(canvas, name)[1])
         dots.draw(canvas)
+        dot = canvas.look.glyphs.thin
+        canvas.explain(dot, canvas.colors.dim, "a key, outside the ring. Once moved, it has its receiver's colour.")
 
     def _name_keys(self, labels: Labels) -> None:
         """A name points away from the ring, with its dot at the key's place. Without room, the dot stands alone."""
