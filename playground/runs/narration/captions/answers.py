@@ -5,9 +5,11 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
+from algorithms.hindsight import Declined
 from algorithms.machine import Failed, Record, Unknown
 from playground.runs.narration.captions.commands import is_operation
 from playground.session.language.requests import verb_of
+from playground.session.language.validity import ADD_NODE, REMOVE_NODE
 from playground.session.language.values import Ask
 from playground.session.plugin.followed import Tone
 from playground.session.plugin.following import shown
@@ -57,14 +59,16 @@ def answer_caption(ask: Ask, outcome: Record | None, system: System) -> AnswerCa
     """Words the outcome of a request. A refusal is a proper answer, and a result counts it as one."""
     if outcome is None:
         return AnswerCaption("no answer yet", tone="waiting")
+    if isinstance(outcome, Declined):
+        return AnswerCaption("refused", tone="waiting")
     if isinstance(outcome, Unknown):
         return AnswerCaption("outcome unknown", tone="waiting")
     if outcome == Failed(f"{ask.client} is down"):
         return AnswerCaption("not sent", f"since {ask.client} is down", "waiting")
-    if isinstance(outcome, Failed):
-        is_refusal = state_of(system).is_served("fail", outcome.reason)
-        return AnswerCaption("refused" if is_refusal else "it fails", tone="waiting")
     verb = verb_of(ask.request)
+    if isinstance(outcome, Failed):
+        is_refusal = verb in (ADD_NODE, REMOVE_NODE) or state_of(system).is_served("fail", outcome.reason)
+        return AnswerCaption("refused" if is_refusal else "it fails", tone="waiting")
     value = comparable(ask, outcome, system)
     if value is None:
         return AnswerCaption("nothing")
