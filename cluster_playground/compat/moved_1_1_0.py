@@ -22,4 +22,12 @@ OF_1_1_0 = {
     "tui.systems.broker.table:UNREAD": "tui.systems.broker.row",
     "tui.systems.broker.topic": "tui.systems.broker.lesson_topic",
     "tui.systems.broker.topic:NEWS": "tui.systems.broker.hand_overs",
+    "tui.systems.ring.boxes": "tui.systems.ring.lesson_boxes",
+    "tui.systems.ring.change": "tui.systems.ring.move tui.systems.ring.move_steps",
+    "tui.systems.ring.chunks": "tui.systems.ring.file_strip",
+    "tui.systems.ring.frame": "tui.systems.ring.values",
+    "tui.systems.ring.keys": "tui.systems.ring.key_on_disks",
+    "tui.systems.ring.replicas": "tui.systems.ring.key_panel",
+    "tui.systems.ring.transfer": "tui.systems.ring.move",
+    "tui.systems.ring.wheel": "tui.systems.ring.circle tui.tiles.labels",
 }

@@ -38,7 +38,8 @@ def grid_of(text):
     indexes = list(re.compile(r"\d+").finditer(lines[top], header.start()))
     grid = {}
     for line in lines[top + 1 :]:
-        name = re.search(r"\bn\d+", line[max(0, header.start() - 4) : header.start() + 3])
+        start = max(0, header.start() - 4) if header[1] == "index" else 0  # A card's row has its term before the timer.
+        name = re.search(r"\bn\d+", line[start : header.start() + 3])
         cells = {each.end(1): each[0] for each in re.finditer(r"≠?\b(\d+)\b┃?(?! behind)", line)}
         if name and name[0] not in grid:
             grid[name[0]] = {int(each[0]): cells[each.end()] for each in indexes if each.end() in cells}

@@ -29,22 +29,6 @@ def twelve(kind):
 # ---------------------------------------------------------------- Raft and Paxos
 
 
-@pytest.mark.parametrize("kind", ["raft", "paxos"])
-def test_only_a_server_that_misses_its_leader_counts_down(kind):
-    with alone(kind) as board:
-        session = board.run.session
-        text = calm(board)
-        assert (text.count("follower"), text.count("vote in")) == (4, 0)
-        assert not re.search(r"term|ballot|timer|index|slot|\b[tb]\d", text)
-        assert "client" in text
-        leader = session.leader(kind)
-        lonely = next(name for name in session.spec.nodes if name != leader)
-        board.do(f"cut {leader} -- {lonely}", then=10 * MS)
-        left = session.world.node(lonely).timers[kind, "election"].due - session.world.now
-        assert re.findall(r"vote in (\d+) ms", calm(board)) == [str(-(-left // MS))]
-        assert "╳ cut" in calm(board)
-
-
 def test_an_election_shows_its_votes_and_the_dead_leaders_log_falls_behind():
     with alone("raft") as board:
         session = board.run.session

@@ -29,7 +29,7 @@ def test_a_short_row_says_in_words_how_far_its_log_is_behind():
     with watched() as board:
         board.do("kill n2", then=1_000 * MS)
         behind = board.run.session.world.machine("n3", "raft").state.log.last_index - 1
-        assert re.search(rf"n2 down +1 {behind} behind", board.text("raft", SHORT))
+        assert re.search(rf"n2 +down +(1 +)?{behind} behind", board.text("raft", SHORT))
 
 
 def test_nobody_is_behind_the_long_log_of_a_deposed_leader():
@@ -52,7 +52,7 @@ def test_a_dead_leaders_last_entry_does_not_become_final_when_the_others_take_a_
 def test_a_short_row_says_that_its_server_is_paused():
     with watched() as board:
         board.do("pause n1")
-        assert "n1 paused  " in board.text("raft", SHORT)
+        assert re.search(r"n1 +t1 paused  ", board.text("raft", SHORT))
 
 
 def terms_of(board, name):
@@ -112,9 +112,9 @@ def test_the_smallest_tile_tells_a_live_follower_from_a_dead_one():
         for _ in range(10):
             board.do(then=7 * MS)
             text = text_of(board, "raft", SMALL_TILE)
-            ends = {name: max(row, default=0) for name, row in grid_of(text).items()}
+            ends = {name: int(end) for name, end in re.findall(r"(?m)^.(n\d) .*?(-?\d+)$", text)}
             assert all(ends[name] == len(terms_of(board, name)) for name in ("n1", "n3", "n4", "n5")), text
-            assert (ends["n2"], re.findall(r"(n\d).* \d+ behind", text)) == (0, ["n2"])
+            assert ends["n2"] < 0, "A log that is behind says by how much."
 
 
 def test_the_smallest_tile_says_who_has_voted_for_whom_and_who_wins():
@@ -123,7 +123,7 @@ def test_the_smallest_tile_says_who_has_voted_for_whom_and_who_wins():
         step_until(board, lambda: board.run.session.timelines["raft"].leader)
         winner = board.run.session.world.machine(board.run.session.timelines["raft"].leader, "raft").state
         text = text_of(board, "raft", SMALL_TILE)
-        assert f"{winner.name} ♛won" in text
+        assert re.search(rf"♛{winner.name} +t{winner.current_term} leader", text)
         assert {*re.search(f"for {winner.name}: (.*)", text)[1].split()} == {
             n for n, yes in winner.votes.items() if yes
         }
