@@ -89,6 +89,8 @@ def _all_rows(canvas: Canvas, member: Member) -> list[Row]:
         rows.append(Row(5 if member.timer is not None else 0, member.role, color, member.loud))
     if member.caption:
         rows.append(Row(2, member.caption, color, member.loud))
+    if tally is not None:
+        rows.append(Row(6, tally=tally))
     if is_paused and member.caption != "paused":
         rows.append(Row(1, "paused", colors.vermilion))
     rows += [Row(4, line, colors.text) for note in member.notes for line in wrap(note, canvas.width)]
@@ -96,13 +98,11 @@ def _all_rows(canvas: Canvas, member: Member) -> list[Row]:
         is_refusal = member.has_answered and member.tone == "bad"  # No fault, and red would look like one.
         tone = colors.gold if is_refusal else member.remark_color(canvas)
         rows.append(Row(3 if tally else 1, member.remark, tone, member.tone != "plain"))
-    if tally is not None:
-        rows.append(Row(6, tally=tally))
     return rows
 
 
-def draw_card(box: Canvas, scene: Scene, member: Member, badge: str | None) -> int:
-    """Draw the card from the top of its box, and return the rows that it fills. `badge` is None if no card has one.
+def draw_card(box: Canvas, scene: Scene, member: Member, badge: str) -> int:
+    """Draw the card from the top of its box, and return the rows that it fills.
 
     Most frames change no card, so each is painted again only once its words change or its bar loses half a cell.
     """
@@ -115,13 +115,10 @@ def draw_card(box: Canvas, scene: Scene, member: Member, badge: str | None) -> i
     return card.height
 
 
-def _painted(box: Canvas, member: Member, badge: str | None) -> Canvas:
+def _painted(box: Canvas, member: Member, badge: str) -> Canvas:
     rows = rows_of_card(box, member, box.height)
     card = Canvas.blank(box.width, 1 + len(rows), box.look, box.machines, ground_of(box, member))
-    if badge is None:
-        draw_name(card.part((card.width - len(member.name) - 2) // 2, 0, card.width, 1), member)
-    else:
-        _draw_heading(card, member, badge)
+    _draw_heading(card, member, badge)
     margin = _margin(card)
     for y, row in enumerate(rows, 1):
         if row.is_timer:
@@ -146,7 +143,10 @@ def ground_of(canvas: Canvas, member: Member) -> str:
 
 
 def _draw_heading(card: Canvas, member: Member, badge: str) -> None:
-    """The name in the left corner, and the term in the right one. A long name gives way to the term."""
+    """The name in the left corner, and the term in the right one. A long name gives way to the term.
+
+    The name stands at the edge even without a term, so that a lesson's arrow can point at it from outside.
+    """
     end = draw_name(card.part(0, 0, card.width - cell_len(badge), 1), member)
     margin = int(card.width - end - cell_len(badge) >= 3)
     color = card.colors.bright if member.loud else card.colors.text

@@ -52,7 +52,7 @@ def draw_circle(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     badges, key = badges_of(servers, layout.boxes[servers[0].name].width)
     for member in servers:
         box = layout.boxes[member.name]
-        rows = draw_card(canvas.part(*box), scene, member, badges.get(member.name, "") if badges else None)
+        rows = draw_card(canvas.part(*box), scene, member, badges.get(member.name, ""))
         taken.update(_cells(box._replace(height=rows)))
         if member.acts:
             _point_at(canvas, box, member.name, taken)
