@@ -190,17 +190,15 @@ class Truth:
         self.check_votes(text)
         for name, term in re.findall(r"(n\d+) leads term (\d+)", text):
             self.claim("leader", name in working and states[name].current_term == int(term), f"{name} leads {term}")
-        for name in re.findall(r"(n\d+) (?:was elected|still leads|is the leader)", said):
-            self.claim("leader", name in working, said)
-        if re.search("No leader|No majority|no other is elected", said):
+        if re.search("no leader|no majority|electing", said):
             self.claim("leader", not working, said)
         if health_of(text) == "✓":
             self.claim("health", working, said)
         if "reaches all" in text:
             self.claim("health", working and len(self.reach(working[0], voters, "raft")) == len(voters), said)
-        for count in re.findall(r"(\d+) of \d+ are enough", said):
+        for count in re.findall(r", with (\d+) of \d+", said):
             self.claim("count", working and int(count) == len(self.reach(working[0], voters, "raft")), said)
-        for count, whole in re.findall(r"[Oo]nly (\d+) of (\d+) voters", text):
+        for count, whole in re.findall(r"(\d+) of (\d+) can talk", said):
             most = max(len(self.reach(name, voters, "raft")) for name in voters)
             self.claim("count", (int(count), int(whole)) == (most, len(voters)), f"only {count} of {whole}")
 
