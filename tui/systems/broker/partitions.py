@@ -22,6 +22,12 @@ NO_LEADER = ("no leader",)
 UNANSWERED = ("writes get no answer", "writes wait")
 """For a partition that is down although its brokers lack nothing, as behind a slow link."""
 
+HELD_UP = {
+    Reason.BEHIND_STUCK_WRITE: ("queued behind a stuck write", "writes queue up", "writes queue"),
+    Reason.LEADER_UNKNOWN: ("a client seeks the leader", "seeking leader", "writes wait"),
+}
+"""For such a partition, if a producer's own state shows what holds its writes up."""
+
 LONGEST_TOPIC = 12
 """Characters of a topic's name in a partition's label."""
 
@@ -94,7 +100,8 @@ def _partition(state: BrokerState, record: PartitionRecord, is_down: bool) -> Pa
         present = list(filter(servers.runs, record.replicas))
     trouble = _trouble(state, record)
     if is_down and not trouble:
-        trouble = UNANSWERED
+        cause = state.held_up(state.timeline, state.contacts, state.causes[False]).get(place(key))
+        trouble = HELD_UP.get(cause.reason, UNANSWERED) if cause else UNANSWERED
     return Partition(
         record=record,
         log=log,

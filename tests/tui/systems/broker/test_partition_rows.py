@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from playground.io.errors import BadInput
 from playground.status.state import WHOLE
+from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
@@ -77,6 +78,10 @@ def is_awaited(f, record, name):
     return name in record.in_sync_replicas and not f.can_commit(record) and len(f.reach(name)) < len(f.servers)
 
 
+def clients(f):
+    return filter(None, (client_of(f.world, name, "broker") for name in f.session.spec.clients))
+
+
 REASONS = {
     r"no leader": lambda f, record: not f.is_led(record),
     r"no controller": lambda f, record: is_stuck(f, record) and not any(map(f.has_majority, f.up)),
@@ -87,6 +92,10 @@ REASONS = {
     r"leader (?:is )?paused": lambda f, record: f.world.node(record.leader).paused,
     r"leader (?:is )?cut off": lambda f, record: f.runs(record.leader) and not f.can_commit(record),
     r"leader (?:is )?shut down": lambda f, record: f.is_shut_down(record.leader),
+    r"seeks the leader|seeking leader": lambda f, record: any(
+        client.session.leader(record.partition) != record.leader for client in clients(f)
+    ),
+    r"queue": lambda f, record: not is_stuck(f, record) and any(is_stuck(f, each) for each in f.partitions()),
     r"disk is full": lambda f, record: f.is_out_of_space(record.leader),
     r"(n\d+) leads on": lambda f, record, name: leads_on(f, name, record),
 }
@@ -203,6 +212,11 @@ def test_partitions_that_are_stuck_for_different_reasons_each_give_their_own():
 
 def test_a_partition_that_only_a_controller_could_mend_says_that_there_is_none():
     assert check(given("kill n1 n2 n3"), waits=(20,))["no controller"]
+
+
+@pytest.mark.slow
+def test_a_partition_stays_down_while_a_producer_seeks_its_new_leader():
+    assert any("seek" in each for each in check(given("kill n3"), waits=(700, *[50] * 6)))
 
 
 def test_a_row_that_overlooks_a_dead_follower_is_noticed(monkeypatch):
