@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from enum import IntEnum, auto
 from typing import NamedTuple
 
 from rich.cells import cell_len
 
 from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas
+from tui.drawing.glyphs import Role
 from tui.drawing.wrapping import wrap
 from tui.frame.moment import Moment
 from tui.frame.scene import Scene
@@ -24,10 +26,23 @@ SLOW = 10_000
 """In a frame that covers less virtual time than this (us), a timer can be watched as it runs down."""
 
 
-class Row(NamedTuple):
-    """A row below the name: words, the timer's bar, or a box for each vote. A low card keeps the lowest `rank`s."""
+class Rank(IntEnum):
+    """What a card's rows say. A low card keeps the first of these."""
 
-    rank: int
+    LEADER = auto()
+    NEWS = auto()
+    CAPTION = auto()
+    TIMER = auto()
+    NOTE = auto()
+    CANDIDATE = auto()
+    """The word for the role, which the sign and the count of votes imply."""
+    BOXES = auto()
+
+
+class Row(NamedTuple):
+    """A row below the name: words, the timer's bar, or a box for each vote."""
+
+    rank: Rank
     words: str = ""
     color: str = ""
     is_bold: bool = False
@@ -84,20 +99,22 @@ def _all_rows(canvas: Canvas, member: Member) -> list[Row]:
     is_paused = canvas.is_paused(member.name)
     rows = []
     if member.timer is not None and not is_paused:
-        rows.append(Row(3, is_timer=True))
+        rows.append(Row(Rank.TIMER, is_timer=True))
     if member.role:
-        rows.append(Row(5 if member.timer is not None else 0, member.role, color, member.loud))
+        rank = Rank.LEADER if member.sign == canvas.look.glyphs.roles[Role.LEADER] else Rank.CANDIDATE
+        rows.append(Row(rank, member.role, color, member.loud))
     if member.caption:
-        rows.append(Row(2, member.caption, color, member.loud))
+        rows.append(Row(Rank.CAPTION, member.caption, color, member.loud))
     if tally is not None:
-        rows.append(Row(6, tally=tally))
+        rows.append(Row(Rank.BOXES, tally=tally))
     if is_paused and member.caption != "paused":
-        rows.append(Row(1, "paused", colors.vermilion))
-    rows += [Row(4, line, colors.text) for note in member.notes for line in wrap(note, canvas.width)]
+        rows.append(Row(Rank.NEWS, "paused", colors.vermilion))
+    rows += [Row(Rank.NOTE, line, colors.text) for note in member.notes for line in wrap(note, canvas.width)]
     if member.remark:
         is_refusal = member.has_answered and member.tone == "bad"  # No fault, and red would look like one.
         tone = colors.gold if is_refusal else member.remark_color(canvas)
-        rows.append(Row(3 if tally else 1, member.remark, tone, member.tone != "plain"))
+        rank = Rank.NEWS if tally is None else Rank.NOTE
+        rows.append(Row(rank, member.remark, tone, member.tone != "plain"))
     return rows
 
 
