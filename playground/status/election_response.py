@@ -5,7 +5,6 @@ from __future__ import annotations
 from playground.status.causes import Reason
 from playground.status.elections import ASKING, ELECTED, ElectionState
 from playground.status.response import Response, done, stuck, working
-from playground.status.values import Offer
 from playground.status.words import are_needed, listed, they
 
 LED = "it has a leader"
@@ -49,21 +48,8 @@ def _led(state: ElectionState) -> Response:
         return done(without, counted, leads, LED)
     if outsiders := state.outsiders:
         without_vote = f"{leads}; {they(outsiders, 'has', 'have', FEW)} no vote"
-        return done(without_vote, leads, LED, offer=_vote_offer(state))
+        return done(without_vote, leads, LED)
     return done(leads, LED)
-
-
-def _vote_offer(state: ElectionState) -> Offer | None:
-    """The key that makes a new server a voter."""
-    if not state.awaiting_vote:
-        return None
-    name = state.awaiting_vote[0]
-    shorter = (
-        f"Select {name} and press {{key}} to give it a vote.",
-        f"For a vote, select {name} and press {{key}}.",
-        f"{{key}} on {name} lets it vote.",
-    )
-    return Offer("voter", f"{name} has no vote yet. To give it one, {{press}}.", shorter)
 
 
 def _without_quorum(state: ElectionState) -> Response:

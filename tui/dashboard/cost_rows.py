@@ -10,6 +10,7 @@ from itertools import takewhile
 from typing import TYPE_CHECKING, NamedTuple
 
 from playground.debug.travel.keyframes import progress_of
+from playground.runs.narration.story.episode import MOST_ACTIONS
 from playground.status.patience import PATIENCE
 from playground.status.response import Stage
 from playground.status.values import Line
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
     from playground.runs.reports.cost_cells import Fact
     from playground.runs.reports.incident import Step
 
-MOST_ROWS = 5
+MOST_ROWS = MOST_ACTIONS
 
 STAYS = 0.5
 """Seconds of screen time for which the rows are used again while time runs, unless an outage begins or ends."""

@@ -169,7 +169,7 @@ class Viewpoint(Struct):
     rows_read: int = 0
     """Rows by which a scenario's description or result is scrolled."""
     actions: int = 0
-    """How many actions the run has had, for each of which the table of costs wants a row."""
+    """For how many actions the table of costs wants a row."""
     clicked_cell: tuple[int, str] | None = None
     """The instant of the action, and the service, of the cell that the user has clicked since the last command."""
     is_tile_chosen: bool = False
@@ -183,7 +183,7 @@ class Viewpoint(Struct):
     @property
     def costed(self) -> tuple[str, ...]:
         """The services that have a column in the table of costs: those whose tiles are in sight."""
-        return self.tiles if self.shows_several else (self.service,)
+        return self.tiles if self.shows_several or not self.service else (self.service,)
 
     @property
     def shows_several(self) -> bool:

@@ -96,7 +96,7 @@ def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
         history = run.readings.of(service).history
         losses = watched.losses.marks
     draw_strip(strip, history, 0, span, run.now)
-    for at in _instants_of_actions(picture):
+    for at in run.monitor.episode.actions:
         _mark_action(strip, at * strip.width // span)
     marks = [(at, "!", "data was lost or stale", row.colors.vermilion) for at in losses]
     if (parting := run.branches.diverges_at) is not None:
@@ -106,11 +106,6 @@ def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
     for at, sign, meaning, color in marks:
         strip.sign(at * strip.width // span, 0, sign, color, f"in the strip of requests: {meaning}")
     strip.target(0, 0, strip.width, "instant", str(span))
-
-
-def _instants_of_actions(picture: Picture) -> list[int]:
-    """Those of the actions that have a row in the table of costs. More marks would hide the strip."""
-    return [row.time.start for row in picture.costs()]
 
 
 def _mark_action(strip: Canvas, x: int) -> None:

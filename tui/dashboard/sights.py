@@ -50,7 +50,9 @@ def election(now: Situation) -> Sight | None:
     """After a kill, in the service that elects its leader."""
     leader = now.state.leader
     if not leader and now.state.status.episode:
-        return Sight(f"{now.title} has lost its leader. The other nodes notice the silence, and elect a new one.")
+        return Sight(
+            f"{now.title} has lost its leader. Without its heartbeats the timers run out, and a node calls a vote."
+        )
     if not leader:
         return None
     if leader != now.old_leader:

@@ -26,7 +26,7 @@ STEPS_ROWS = 9
 
 def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> None:
     """Set the fields of the view that decide the layout. A user who selects lines of the story gets the story."""
-    view.actions = run.monitor.episode.actions
+    view.actions = len(run.monitor.episode.actions)
     view.telling = ""
     view.telling_rows = 0
     if view.focus == layout.STORY:

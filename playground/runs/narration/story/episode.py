@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Sequence
 from typing import Protocol
 
@@ -10,6 +11,9 @@ from nodes.world import World
 from playground.runs.commands.no_effect import is_void
 from playground.runs.narration.story.outcome import Account
 from playground.status.patience import PATIENCE
+
+MOST_ACTIONS = 5
+"""So many actions have a row in the table of costs, and a mark in the strips. More marks would hide those."""
 
 REACTION = 300_000
 """So soon after an action, a service may look well only because it has not noticed yet (us)."""
@@ -36,9 +40,8 @@ class Episode:
         """When it was over; None while it goes on."""
         self.acted_at = 0
         """The instant of the latest action."""
-        self.actions = 0
-        """How many actions the run has had. Those that no request can tell apart count as one."""
-        self._counted_at = -PATIENCE
+        self.actions: deque[int] = deque(maxlen=MOST_ACTIONS)
+        """The instants of the run's latest actions. Those that no request can tell apart count as one."""
         self.recovers_from: int | None = None
         """That of the latest action after which the services get their time to recover anew. A further fault of a link
         is none, because it may never meet a packet."""
@@ -46,9 +49,8 @@ class Episode:
     def note_action(self, at: int, restarts_recovery: bool = True) -> None:
         """Begin an episode, unless one goes on. An action at time 0 begins one only if it leaves a fault in force."""
         self.acted_at = at
-        if at - self._counted_at >= PATIENCE:
-            self.actions += 1
-            self._counted_at = at
+        if not self.actions or at - self.actions[-1] >= PATIENCE:
+            self.actions.append(at)
         if restarts_recovery:
             self.recovers_from = at
         if at > 0 and (self.since is None or self.until is not None):
