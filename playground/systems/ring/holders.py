@@ -104,10 +104,17 @@ class RingHolders(Holders):
     def lacking(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
         keys = live_keys(self._stores().values(), self._settings) if among is None else among
         ring = placement(self._ring.members, self._settings)
+        if self.too_few_copies():
+            yield from ((key, "") for key in keys)
         away = self._servers.missing(self._ring.names)
         if away:
             yield from ((key, name) for key in keys for name in ring.homes(key, self._settings.n) if name in away)
         yield from self._behind(keys, ring, [name for name in self._ring.names if name not in away])
+
+    def too_few_copies(self) -> tuple[int, int] | None:
+        wanted = self._settings.n
+        member_count = len(self._ring.members)
+        return (member_count, wanted) if member_count < wanted else None
 
     def _behind(self, keys: Iterable[str], ring: HashRing, present: Iterable[str]) -> Iterator[tuple[str, str]]:
         """A replica to which a write is on its way is not behind yet."""
