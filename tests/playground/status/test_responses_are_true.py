@@ -1,4 +1,4 @@
-"""A tile's sentence is true of all that has happened since the first fault, however many faults and repairs follow."""
+"""A tile's sentence is true at every moment, however many faults and repairs have come before."""
 
 import random
 import re

@@ -180,7 +180,8 @@ def _at_rest(state: RingState, status: Status, census: Census | None) -> Respons
     if state.missing:
         return done(state.servers.absence(state.missing), status.headline)
     if state.servers.cuts(state.present):
-        return done(f"{state.servers.broken_link(state.present)}, but the store goes on", status.headline)
+        link = state.servers.broken_link(state.present)
+        return done(f"{link}, but the store goes on", link, status.headline)
     if state.owed:
         targets = state.targets(state.owed)
         return working(
@@ -189,10 +190,19 @@ def _at_rest(state: RingState, status: Status, census: Census | None) -> Respons
             "the nodes catch up",
         )
     if status.health is not Health.OK:
-        return working(status.headline) if status.episode else stuck(status.headline)
+        wordings = _as_phrase(state, status.sentence), status.headline
+        return working(*wordings) if status.episode else stuck(*wordings)
     if status.episode:
         return working("the members change")
     return Response(Stage.DONE, _all_well(state, census), status.offer)
+
+
+def _as_phrase(state: RingState, sentence: str) -> str:
+    """Without its full stop, and without its capital unless that belongs to a machine's name."""
+    phrase = sentence.removesuffix(".")
+    if phrase.partition(" ")[0] in state.world.names:
+        return phrase
+    return phrase[:1].lower() + phrase[1:]
 
 
 def _all_well(state: RingState, census: Census | None) -> tuple[str, ...]:
