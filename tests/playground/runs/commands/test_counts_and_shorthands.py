@@ -87,17 +87,21 @@ def test_a_first_guess_records_what_its_long_form_does(guess, spelt_out):
 
 @pytest.mark.slow
 def test_nodes_that_leave_together_give_each_other_nothing():
-    session, failures = played(BROKER, "remove 2 nodes", then="wait 4s")
+    """n4 has few replicas, and so would be the first choice for those of n5."""
+    cluster = (BROKER, "set partitions=2", "topic create audit --partitions 1", "wait 1s", "reassign audit/0 n5 n1 n2")
+    before, _ = played(*cluster, then="wait 1s")
+    session, failures = played(*cluster, "wait 1s", "remove 2 nodes", then="wait 3s")
     assert not failures
     assert removed_nodes(session) == ["n5", "n4"]
-    untouched = played(BROKER, "load 1")[0]
-    before = lookup.newest_image(untouched.world, "broker").partitions
-    for ask in session.answers.requests.values():
-        if verb_of(ask.request) == "reassign":
-            gained = set(names_in(ask.request.replicas)) - set(before[ask.request.partition].replicas)
-            assert gained <= {"n1", "n2", "n3"}
-    after = lookup.newest_image(session.world, "broker").partitions
-    assert {name for record in after.values() for name in record.replicas} == {"n1", "n2", "n3"}
+    assert not held_by(session, "n4") | held_by(session, "n5")
+
+    moves = [ask.request for ask in session.answers.requests.values() if verb_of(ask.request) == "reassign"]
+    assert {move.partition for move in moves if "n4" in names_in(move.replicas)} <= held_by(before, "n4")
+
+
+def held_by(session, node):
+    partitions = lookup.newest_image(session.world, "broker").partitions
+    return {partition for partition, record in partitions.items() if node in record.replicas}
 
 
 @pytest.mark.parametrize("line", ["add 1 node", "ring: remove 2 nodes", "add 3 consumers", "add 2 partitions orders"])
