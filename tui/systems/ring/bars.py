@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from itertools import accumulate, pairwise
+from math import ceil
 from typing import NamedTuple
 
 from algorithms.machine import counted
@@ -95,8 +96,8 @@ def draw_bars(canvas: Canvas, bars: Bars, is_detailed: bool = False) -> None:
     rows = canvas.height - 1 if has_heading else canvas.height
     if rows < 1:
         return
-    across = max(1, min(-(-count // rows), (canvas.width + 1) // (bars.least_width + 1)))
-    rows = min(rows, -(-count // across))
+    across = max(1, min(ceil(count / rows), (canvas.width + 1) // (bars.least_width + 1)))
+    rows = min(rows, ceil(count / across))
     gap = 2 if canvas.width >= across * (bars.least_width + 2) else 1
     width = min(WIDEST, (canvas.width + gap) // across - gap)
     columns = _columns(bars, width, has_heading)

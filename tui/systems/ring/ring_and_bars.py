@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from math import ceil
+
 from tui.drawing.canvas import Canvas
 from tui.frame.scene import Scene
 from tui.systems.ring.bars import WIDEST, bars_of, draw_bars
@@ -22,6 +24,10 @@ GOOD_RING = 10
 
 LOWEST_WALK = 8
 LOWEST_BUCKETS = 7
+"""The least rows for a ring with a key's walk, and for the buckets of hash mod n."""
+
+LOWEST_SPACED = 14
+"""A ring that is higher than this gives up a row, to stand clear of its bars."""
 
 STRETCH = 1.25
 """How much wider than high a ring may get to hold the bars."""
@@ -55,7 +61,7 @@ class RingAndBars:
         beside = 0
         if height >= count:
             beside = min(height, (width - self.bars.width_with_arrows - 2 * NAMES - 2) // 2)
-        half = -(-count // 2)
+        half = ceil(count / 2)
         has_two_columns = width > 2 * self.bars.width_with_arrows
         if above >= max(GOOD_RING, beside):
             self._draw_stacked(canvas, rows, is_detailed)
@@ -69,15 +75,16 @@ class RingAndBars:
             self._draw_cramped(canvas)
 
     def _draw_stacked(self, canvas: Canvas, rows: int, is_detailed: bool) -> None:
-        spare = max(0, canvas.height - rows - canvas.width // 2 + NAMES - 1)
-        top = spare // 2
-        ring = canvas.height - rows - spare
-        if not spare and ring > 14:
+        """The bars have `rows` below the ring. If the width limits the ring, both stand in the middle."""
+        room = canvas.height - rows
+        ring = min(room, canvas.width // 2 - NAMES + 1)
+        if ring == room and ring > LOWEST_SPACED:
             ring -= 1
-            spare = 1
+        gap = 1 if ring < room else 0
+        top = (room - ring) // 2
         self.draw_ring(canvas.part(0, top, canvas.width, ring))
         left = max(0, canvas.width - WIDEST) // 2
-        self.draw_bars(canvas.part(left, top + ring + min(1, spare), WIDEST, rows), is_detailed)
+        self.draw_bars(canvas.part(left, top + ring + gap, WIDEST, rows), is_detailed)
 
     def _draw_side_by_side(self, canvas: Canvas, ring_rows: int, is_detailed: bool) -> None:
         most = canvas.width - self.bars.least_width - 1
@@ -106,7 +113,7 @@ class RingAndBars:
         """The bars stand in several columns below a small ring, or in one beside it. Without room, the ring goes."""
         count = len(self.bars.holdings)
         across = max(1, (canvas.width + 1) // (self.bars.least_width + 1))
-        rows = -(-count // across)
+        rows = ceil(count / across)
         above = canvas.height - rows
         beside = min(canvas.height, (canvas.width - self.bars.least_width - 1) // 2)
         is_ring = self._spread.settings.placement == "ring"
