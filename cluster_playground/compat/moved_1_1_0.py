@@ -1,6 +1,7 @@
 """The import paths of release 1.1.0 that have moved. `moved` explains the entries."""
 
 OF_1_1_0 = {
+    "algorithms.broker.controller.topics:place": "algorithms.broker.controller.placement",
     "playground.cli.guessed_arguments:has_only_tests": "cluster_playground.compat.earlier_programs",
     "playground.figures.meter:MOST_ERRORS": "playground.figures.tally",
     "playground.figures.meter:START_LOOK": "playground.figures.startup",

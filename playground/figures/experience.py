@@ -64,13 +64,18 @@ class Experience(NamedTuple):
         """By client: the outages that it did not share with the service. Only clients that had any are listed."""
         return self.log.of_clients
 
-    def summary(self, since: int, until: int) -> ServiceFigures:
-        """Return the figures of a window of time, with the causes of its outages."""
+    def summary(self, since: int, until: int, counted_in: range | None = None) -> ServiceFigures:
+        """Return the figures of a window of time, with the causes of its outages.
+
+        Requests and stale reads can be `counted_in` another window.
+        """
         # Imported late, so that the screen starts without these modules.
         from playground.figures.explain.lateness import with_slow_shards
         from playground.figures.explain.periods import periods_in
 
-        requests = self._requests_in(since, until)
+        if counted_in is None:
+            counted_in = range(since, until)
+        requests = self._requests_in(counted_in.start, counted_in.stop)
         ends = Counter(request.end for request in requests)
         slow = sum(request.is_served and request.is_troubled(self.patience) for request in requests)
         errors = Counter(request.error for request in requests if request.error and not request.is_served)
@@ -78,7 +83,7 @@ class Experience(NamedTuple):
 
         stale_reads = None
         if self.has_read:
-            stale_reads = bisect_left(self.stale_at, until) - bisect_left(self.stale_at, since)
+            stale_reads = bisect_left(self.stale_at, counted_in.stop) - bisect_left(self.stale_at, counted_in.start)
 
         figures = summary(self.log, since, until, ends, slow)
         periods = periods_in(self.log, since, until)
