@@ -234,7 +234,6 @@ def _moved(kind: Held, moves: Sequence[Move]) -> Fact | None:
         return None
 
     items = counted(planned, *MOVED_NOUNS[kind])
-    if moved < planned:
-        wordings = (f"{moved:,} of {items} moved", f"{moved:,} of {planned:,} moved")
-        return Fact(Weight.CHANGE, wordings, moved, is_open=True)
+    if moved < planned:  # The tile counts them in every frame, so a count here would lag behind it.
+        return Fact(Weight.CHANGE, (f"moving {items}",), planned, is_open=True)
     return Fact(Weight.CHANGE, (f"{items} moved", f"{moved:,} moved"), moved)

@@ -129,7 +129,7 @@ def test_without_a_majority_the_line_counts_who_can_talk(kind):
     assert (line.stage, line.wordings[0]) == (Stage.STUCK, "no leader: 2 of 5 can talk, 3 are needed")
 
 
-def test_a_server_without_a_vote_is_named_and_offered_one():
+def test_a_server_without_a_vote_is_named():
     line = line_of(started("raft", settings=['raft.members=["n1", "n2", "n3", "n4"]']))
     assert line.wordings[0].endswith("; n5 has no vote")
-    assert (line.stage, line.offer.action) == (Stage.DONE, "voter")
+    assert line.stage is Stage.DONE

@@ -48,7 +48,7 @@ def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_
     assert 0 < held(board, "n6") < 122
     assert f"{held(board, 'n6')} of 122" in board.text("ring")
     board.do(then=3_000 * MS)
-    assert re.search("n6 .*[━╸─]+ 122 ", board.text("ring", (100, 30)))
+    assert re.search(r"n6 .*\++ +0 → 122 ", board.text("ring", (100, 30)))
     position = board.run.session.world.machine("n1", "ring").state.storage.position
     homes = [[{(position(f"k{key}") + step) % n for step in range(3)} for n in (5, 6)] for key in range(1, 241)]
     assert f"({sum(len(new - old) for old, new in homes)} if placed by hash mod 6" in board.text("story", (160, 20))
@@ -223,7 +223,7 @@ def test_a_file_that_takes_long_is_no_outage_unless_its_client_is_cut_off():
     with played("file-on-three-nodes-slowly") as board:
         board.do(then=1_300 * MS)
         assert health_of(board.text("ring")) == "✓"
-        assert "c1 writes a file" in board.text("ring")
+        assert "Writing: " in board.text("ring")
         board.do("partition c1 | A B C", then=1_500 * MS)
         assert "! c1 waits for a chunk" in board.text("ring")
 
