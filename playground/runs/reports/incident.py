@@ -158,6 +158,15 @@ def _windows(boundaries: Sequence[Boundary], times: Sequence[range]) -> list[ran
     return windows
 
 
+def _counting_windows(boundaries: Sequence[Boundary], windows: Sequence[range], patience: int) -> list[range]:
+    """The time whose requests each step gets. One that becomes slow just after a repair was sent under the fault."""
+    starts = []
+    for boundary, window in zip(boundaries, windows, strict=True):
+        is_repair = boundary.at > 0 and not boundary.faults
+        starts.append(min(window.start + patience, window.stop) if is_repair else window.start)
+    return list(map(range, starts, [*starts[1:], windows[-1].stop]))
+
+
 def _reactions_from(
     first: int, overview: Overview, service: str, boundaries: Sequence[Boundary], lost_at: Sequence[int]
 ) -> dict[int, Reaction]:
@@ -219,9 +228,10 @@ class _Summaries:
 
         self._figures: dict[int, ServiceFigures] = {}
         self._periods: dict[int, Sequence[Period]] = {}
+        counted_in = _counting_windows(boundaries, self._windows, experience.patience)
         for place in range(skipped, len(boundaries)):
             window = self._windows[place]
-            self._figures[place] = without_outages.summary(window.start, window.stop)
+            self._figures[place] = without_outages.summary(window.start, window.stop, counted_in[place])
             self._periods[place] = self._figures[place].periods
 
         self._failed: dict[int, list[Request]] = {place: [] for place in self._figures}

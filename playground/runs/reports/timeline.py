@@ -201,7 +201,7 @@ def _step_entries(
         indices = list(_moment_indices(step, moments, covered))
         own_remarks = [remark for remark in remarks if remark.place in indices]
         entry = writer.entry(step, [moments[index] for index in indices], own_remarks)
-        if step.is_repair and not entry.lines:
+        if step.is_repair and not entry.lines and not entry.outcome:
             continue  # The heading of its fault, or an aside, says all.
         covered.update(indices)
 
@@ -270,15 +270,15 @@ class _StepWriter:
         run_end = self._overview.until
         lines = [("", sentence) for sentence in _event_sentences(step.events, run_end)]
         has_harm = bool(lines)
+        # This asks which outages are news, so it must come before the writer remembers their causes.
+        returned = self._return_words(step) if step.is_repair and self._overview.has_load else ""
 
         for service, reaction in step.reactions.items():
             sentences: list[str] = []
             if reaction.is_touched:
                 harm = list(self._harm_sentences(service, reaction, reaction.time))
                 has_harm |= bool(harm)
-                if step.is_repair and self._overview.has_load:
-                    sentences += self._return_sentences(service, reaction)
-                sentences += [*harm, *self._move_sentences(service, reaction)]
+                sentences = [*harm, *self._move_sentences(service, reaction)]
                 self._remember(service, reaction, has_harm=bool(harm))
 
             own_remarks = [remark.sentence for remark in remarks if remark.service == service]
@@ -288,7 +288,7 @@ class _StepWriter:
 
         heading = _heading(step, run_end)
         refusals = [refusal(command) for command in commands]
-        outcome = "; ".join(text for text in refusals if text)
+        outcome = "; ".join(text for text in (*refusals, returned) if text)
         if has_harm:
             heading += _still_in_force(_unrepaired(step))
         elif self._overview.has_load and not outcome and not step.is_repair:
@@ -313,12 +313,16 @@ class _StepWriter:
         figures = self._overview.figures[service]
         return move_sentences(figures, reaction.moves, reaction.time, self._verbose, self._is_reassignment_known)
 
-    def _return_sentences(self, service: str, reaction: Reaction) -> Iterator[str]:
-        """Yield how soon after a repair the outages end, unless their own sentence says when."""
-        earlier = [period for period in reaction.figures.periods if period.is_earlier]
-        if reaction.back_at is None or any(self._is_news(service, period, reaction.time) for period in earlier):
-            return
-        yield f"The outage ends {lasting(reaction.back_at - reaction.time.start)} later."
+    def _return_words(self, repair: Step) -> str:
+        """Say how soon after a repair the outages end, apart from those whose own sentence says when."""
+        waits = []
+        for service, reaction in repair.reactions.items():
+            earlier = (period for period in reaction.figures.periods if period.is_earlier)
+            if reaction.back_at is None or any(self._is_news(service, period, reaction.time) for period in earlier):
+                continue
+            wait = lasting(reaction.back_at - reaction.time.start)
+            waits.append(f"{wait} ({service})" if len(repair.reactions) > 1 else wait)
+        return f"service returns after {listed(waits, len(waits))}" if waits else ""
 
     def _harm_sentences(self, service: str, reaction: Reaction, time: range) -> Iterator[str]:
         """Yield what went wrong in one service during one step: lost writes, outages, backlogs, and then counts."""

@@ -35,7 +35,7 @@ def test_an_outage_keeps_its_whole_length_under_its_fault_and_the_repair_says_wh
     assert [period.longest for period in kill.reactions["raft"].figures.periods] == [outage.length]
     assert restart.reactions["raft"].back_at == outage.until
     assert entries(result)[-1].heading == "restart n1"
-    assert entries(result)[-1].lines[0] == ("raft", f"The outage ends {round(outage.until / 1000) - 2000} ms later.")
+    assert entries(result)[-1].outcome == f"service returns after {round(outage.until / 1000) - 2000} ms"
 
 
 def test_leaders_that_move_back_stand_under_the_repair():
@@ -44,6 +44,12 @@ def test_leaders_that_move_back_stand_under_the_repair():
     assert {node for move in restart if move.kind is Held.LEADERS for node in move.gained} == {"n1"}
     assert [move for move in kill if move.gained]
     assert not [move for move in kill if "n1" in move.gained]
+
+
+def test_a_request_that_was_sent_before_a_repair_counts_under_the_fault():
+    _, result = script("at 1s slow app1 -- * 60ms for 1s\nwait 1s", 'services=["raft"]', "workload.rate=100")
+    _, slowed, end = (step.reactions["raft"].figures for step in steps_of(result.overview))
+    assert (slowed.slow, end.slow) == (result.figures["raft"].slow, 0)
 
 
 def test_the_end_of_a_fault_that_nothing_follows_gets_no_entry():
