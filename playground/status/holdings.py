@@ -123,6 +123,8 @@ class Holding(NamedTuple):
     """What decides the holders, if the system's `Holders` need it later."""
     belongings: Mapping[str, Belongings] = {}
     """By session, for those that have any."""
+    leaving: tuple[str, ...] = ()
+    """The members that the move under way takes out of the service."""
 
     @classmethod
     def of(cls, kind: Held, members: Iterable[str], holders: Placed, **details: Any) -> Holding:
@@ -176,7 +178,7 @@ class Move(Record, frozen=True):
     """How many copies hash mod n would move, if the members of a ring have changed."""
     is_open: bool = False
     leaving: tuple[str, ...] = ()
-    """The members of a ring that will hold nothing when this open move ends."""
+    """The members that will be gone when this open move ends."""
 
     @property
     def kind(self) -> Held:

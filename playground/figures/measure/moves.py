@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from itertools import chain
 
 from msgspec.structs import replace
 
@@ -58,7 +57,7 @@ class MoveFinder:
         if self.holding.coming is None:
             return None
         move = self._difference(self.holding, self.holding.coming, at, source)
-        return replace(move, is_open=True, leaving=_leaving(self.holding))
+        return replace(move, is_open=True, leaving=self.holding.leaving)
 
     def _difference(self, now: Holding, holders: Placed, at: int, source: Holders) -> Move:
         gained = gains(self._last_holders, holders)
@@ -92,15 +91,6 @@ class MoveFinder:
                 old = "".join(givers[place : place + 1])
                 new = "".join(takers[place : place + 1])
                 yield HandOver(item, old, new, self.holding.belongings.get(item))
-
-
-def _leaving(holding: Holding) -> tuple[str, ...]:
-    """A broker may lose all its replicas and stay, so only a ring's members count."""
-    if holding.shares.kind is not Held.COPIES or holding.coming is None:
-        return ()
-    holders = set(chain.from_iterable(holding.holders.values()))
-    staying = set(chain.from_iterable(holding.coming.values()))
-    return tuple(name for name in holding.shares.counts if name in holders and name not in staying)
 
 
 def expired_sessions(moves: Iterable[Move]) -> list[HandOver]:

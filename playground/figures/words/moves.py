@@ -39,7 +39,8 @@ def move_sentences(
             yield from map(visible, words(moves, time))
         name = moves[-1].after.name
         if moves[-1] is next(move for move in reversed(figures.moves) if move.after.name == name):
-            yield from map(visible, _left_uneven(moves[-1], figures))
+            is_known = is_reassignment_known or has_reassignment(moves)
+            yield from map(visible, _left_uneven(moves[-1], figures, is_reassignment_known=is_known))
     for shortage in figures.shortages:
         if shortage.copies and shortage.shrunk_at in time:
             yield _too_few_copies(shortage, *shortage.copies)
@@ -264,7 +265,7 @@ def _longest_stop(moves: Sequence[Move]) -> int:
     return longest
 
 
-def _left_uneven(last: Move, figures: ServiceFigures) -> Iterator[str]:
+def _left_uneven(last: Move, figures: ServiceFigures, *, is_reassignment_known: bool) -> Iterator[str]:
     """What the last move of a holding has left undone. Missing replicas say already that leaders are amiss."""
     lacks_replicas = any(shortage.is_open for shortage in figures.shortages)
     shares = next((holding for holding in figures.holdings if holding.name == last.after.name), last.after)
@@ -274,7 +275,8 @@ def _left_uneven(last: Move, figures: ServiceFigures) -> Iterator[str]:
         idle = f"; {they(shares.idle, 'leads', 'lead')} none" if shares.idle else ""
         yield f"{counted(shares.unpreferred, 'partition')} still {lack} preferred leader{idle}."
     elif shares.kind is Held.REPLICAS and not last.is_open and unused:
-        yield f"{they(unused, 'gets', 'get')} no replica."
+        why = "" if is_reassignment_known else ": Kafka moves none by itself"
+        yield f"{they(unused, 'gets', 'get')} no replica{why}."
     elif shares.kind is Held.PARTITIONS and shares.unheld and shares.counts:
         count = len(shares.unheld)
         yield f"At the end, {counted(count, 'partition')} {'is' if count == 1 else 'are'} not being read."

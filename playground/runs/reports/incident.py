@@ -171,7 +171,8 @@ def _reactions_from(
     first: int, overview: Overview, service: str, boundaries: Sequence[Boundary], lost_at: Sequence[int]
 ) -> dict[int, Reaction]:
     """Return one service's reactions by the numbers of their steps, from the step `first` on."""
-    touching = [number for number, boundary in enumerate(boundaries) if boundary.touches(service)]
+    strangers = _strangers_to(service, overview)
+    touching = [number for number, boundary in enumerate(boundaries) if boundary.touches(service, strangers)]
     own_boundaries = [boundaries[number] for number in touching]
 
     experience = overview.experiences[service]
@@ -189,6 +190,21 @@ def _reactions_from(
         else:
             reactions[number] = _untouched(experience, boundaries[number].at)
     return reactions
+
+
+def _strangers_to(service: str, overview: Overview) -> set[str]:
+    """Return the consumers of the other services that have never been clients of this one."""
+    strangers: set[str] = set()
+    for other, figures in overview.figures.items():
+        if other != service:
+            strangers |= _consumers_in(figures)
+    strangers -= _consumers_in(overview.figures[service])
+    return strangers - {request.client for request in overview.experiences[service].requests}
+
+
+def _consumers_in(figures: ServiceFigures) -> set[str]:
+    holdings = (*figures.holdings, *(move.before for move in figures.moves))
+    return {consumer for shares in holdings if shares.group for consumer in shares.counts}
 
 
 def _untouched(experience: Experience, at: int) -> Reaction:

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence, Set
 from typing import NamedTuple
 
 from playground.runs.commands.fault_spans import FaultSpan
@@ -22,10 +22,12 @@ class Boundary(NamedTuple):
     ended: list[FaultSpan]
     repairs: list[FaultSpan]
 
-    def touches(self, service: str) -> bool:
-        """Return whether the step can affect the service. The start of a run affects all."""
-        actions = [*self.faults, *self.ended, *self.repairs]
-        return self.at == 0 or any(action.touches(service) for action in actions)
+    def touches(self, service: str, strangers: Set[str]) -> bool:
+        """Return whether the step can affect a service, to which the nodes `strangers` are nothing."""
+        if self.at == 0:
+            return True
+        actions = (action for action in (*self.faults, *self.ended, *self.repairs) if action.touches(service))
+        return any(not action.targets or not strangers >= {*action.targets} for action in actions)
 
 
 def boundaries_of(overview: Overview, apart: Collection[FaultSpan] = ()) -> list[Boundary]:

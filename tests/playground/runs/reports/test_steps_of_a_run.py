@@ -18,8 +18,9 @@ def entries(result):
     return timeline_of_run(result, verbose=False).entries
 
 
-def test_stale_reads_stand_under_the_partition_and_not_under_a_later_consumer():
-    _, result = script("use screen\nat 1s partition n2 n5 | n1 n3 n4\nat 1.5s add consumer\nwait 3s")
+@pytest.mark.parametrize("action", ["add consumer", "kill c1"])
+def test_stale_reads_stand_under_the_partition_and_not_under_a_later_consumer(action):
+    _, result = script(f"use screen\nat 1s partition n2 n5 | n1 n3 n4\nat 1.5s {action}\nwait 3s")
     _, partition, added = steps_of(result.overview)
     assert partition.reactions["ring"].figures.stale_reads == result.figures["ring"].stale_reads > 0
     assert partition.reactions["ring"].time == range(SECOND, result.overview.until + 1)
