@@ -204,7 +204,7 @@ def arrivals_told(result, service):
     return sum(map(int, (*ended, *under_way, *summed_up)))
 
 
-@pytest.mark.parametrize("seed", cases(slow=range(1, 4), long=range(4, 40)))
+@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 40)))
 def test_the_sentences_on_changes_of_members_agree_with_the_tables(seed):
     text = members_script(seed)
     _, result = script(text, seed=seed)

@@ -11,7 +11,7 @@ from playground.status.holdings import Held
 
 pytestmark = pytest.mark.slow
 
-SEEDS = cases(slow=[1, 2, 3], long=range(4, 40))
+SEEDS = cases(slow=[1, 2], long=range(3, 40))
 
 
 def entries(result):
