@@ -93,7 +93,9 @@ class RingHolders(Holders):
             range_imbalance=imbalance(shares_of(placement(ring.members, settings), settings.n).values()),
             placed_by_hand=any(name in members for name, _ in initial_tokens(settings.initial_tokens)),
         )
-        return Holding(shares, holders, coming, absent, layout=ring)
+        staying = {member.name for member in ring.goal}
+        leaving = tuple(name for name in ring.names if name not in staying)
+        return Holding(shares, holders, coming, absent, layout=ring, leaving=leaving)
 
     # ------------------------------------------------------------ missing copies
 
