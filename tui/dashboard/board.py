@@ -7,6 +7,7 @@ from functools import cache, partial
 
 from msgspec.structs import replace
 
+from playground.checks.harm import EXAMPLE_STAYS
 from playground.debug.travel.keyframes import progress_of
 from playground.runs.commands.topology import Topology
 from playground.session.plugin.followed import Followed
@@ -139,6 +140,9 @@ class Board:
             followed = None
         specs = {spec.name: spec for spec in moment.aim.services}
         watched = run.monitor.services[service]
+        since = run.monitor.episode.since or 0
+        if topology.is_whole and not view.is_lesson:  # A tile shows the present, and the partition is over.
+            since = max(since, run.now - EXAMPLE_STAYS)
 
         return Scene(
             session=run.session,
@@ -152,7 +156,7 @@ class Board:
             followed=followed,
             sentence=run.readings.of(service).status.sentence,
             before=watched.account.before,
-            stale_read=watched.harm.example_since(run.monitor.episode.since or 0),
+            stale_read=watched.harm.example_since(since),
             down=run.readings.of(service).outcome.down,
         )
 

@@ -131,14 +131,12 @@ def _draw_cell(cell: Canvas, facts: Sequence[Fact], is_selected: bool) -> None:
 
 def fitted_facts(facts: Sequence[Fact], room: int) -> tuple[str, ...]:
     """Word the first facts, as many as fit. The first one gives up its noun only if it has no room even alone."""
-    first, *others = facts
-    alone = first_fit(first.wordings, room) or clip(first.wordings[-1], room)
-    beginnings = [*first.wordings[: max(1, len(first.wordings) - 2)], alone]
-    for count in range(len(others), 0, -1):
-        for texts in product(beginnings, *(fact.wordings for fact in others[:count])):
+    for count in range(len(facts), 0, -1):
+        for texts in product(*(fact.wordings for fact in facts[:count])):
             if len(BETWEEN_FACTS.join(texts)) <= room:
                 return texts
-    return (alone,)
+    first = facts[0]
+    return (first_fit(first.terse, room) or clip((*first.wordings, *first.terse)[-1], room),)
 
 
 def _draw_totals(row: Canvas, picture: Picture, columns: Sequence[Column]) -> None:

@@ -37,6 +37,8 @@ class Situation(NamedTuple):
     """Since the action (us)."""
     stale_read: StaleRead | None = None
     """The one that the ring's tile shows, if it has come since the action."""
+    has_shards_down: bool = False
+    """Whether the tile still counts some shards as down."""
 
 
 class Sight(NamedTuple):
@@ -70,7 +72,8 @@ def fail_over(now: Situation) -> Sight | None:
         return Sight(f"The broker copies each partition to several nodes. Writes that need {dead} wait for a timeout.")
     if state.has_stuck_shards or not all(state.shard_leaders.values()):
         return None
-    return Sight(f"The broker goes on without {dead}. Other nodes lead all partitions, and clients retry there.", True)
+    sentence = f"The broker goes on without {dead}. Other nodes lead all partitions, and clients retry there."
+    return Sight(sentence, is_final=not now.has_shards_down)
 
 
 def moving_keys(now: Situation) -> Sight | None:

@@ -244,6 +244,7 @@ class Tour:
             old_leader=self._old_leader,
             waited=waited,
             stale_read=next(filter(None, examples), None),
+            has_shards_down=bool(run.monitor.services[service].shards_down()),
         )
         sight = step.sight(situation)
         if sight is not None:

@@ -59,6 +59,8 @@ class Fact(NamedTuple):
     """A time or a count, which ranks facts of one weight."""
     is_open: bool = False
     """Whether it can change although nothing new happens, as the length of an outage does."""
+    terse: tuple[str, ...] = ()
+    """Wordings without a noun, for a cell that has no room for any other."""
 
 
 class Present(NamedTuple):
@@ -146,9 +148,11 @@ def _outages(periods: Sequence[Period], shard_noun: str) -> Iterator[Fact]:
     ended = [period for period in periods if not period.lasts]
     if going_on:
         length = max(period.longest for period in going_on)
-        subjects = _subjects(going_on, shard_noun)
-        wordings = (f"{subject.words}still down, {at_least(length)}" for subject in subjects)
-        yield Fact(Weight.STILL_DOWN, tuple(wordings), length, is_open=True)
+        subject = _subject_of(going_on, shard_noun)
+        time = at_least(length)
+        wordings = tuple(f"{name}still down, {time}" for name in subject.names)
+        terse = tuple(f"{subject.count}still down{ending}" for ending in (f", {time}", f" {time}", ""))
+        yield Fact(Weight.STILL_DOWN, wordings, length, is_open=True, terse=terse)
 
     times = joined(range(period.since, period.until) for period in ended)
     if len(times) > 1:
@@ -157,34 +161,35 @@ def _outages(periods: Sequence[Period], shard_noun: str) -> Iterator[Fact]:
         yield Fact(Weight.OUTAGE, (f"{outages}, {lasting(length)} in all", f"{outages}, {lasting(length)}"), length)
     elif ended:
         length = max(period.longest for period in ended)
-        subjects = _subjects(ended, shard_noun)
-        wordings = (f"{subject.words}{subject.was} down {lasting(length)}" for subject in subjects)
-        yield Fact(Weight.OUTAGE, tuple(wordings), length, is_open=any(period.is_open for period in ended))
+        subject = _subject_of(ended, shard_noun)
+        predicate = f"{subject.was} down {lasting(length)}"
+        wordings = tuple(f"{name}{predicate}" for name in subject.names)
+        is_open = any(period.is_open for period in ended)
+        yield Fact(Weight.OUTAGE, wordings, length, is_open, terse=(f"{subject.count}{predicate}",))
 
 
 class _Subject(NamedTuple):
-    """What was down, with a space at its end; empty for the whole service. `was` is the verb that agrees with it."""
+    """What was down. Each wording ends with a space, and is empty for a whole service."""
 
-    words: str
+    names: tuple[str, ...]
+    """From long to short."""
     was: str
+    """The verb that agrees with them."""
+    count: str = ""
 
 
-def _subjects(periods: Sequence[Period], shard_noun: str) -> list[_Subject]:
-    """Name what these periods took down, in wordings from long to short."""
+def _subject_of(periods: Sequence[Period], shard_noun: str) -> _Subject:
     kinds = {period.only for period in periods}
     only = kinds.pop() if len(kinds) == 1 else ""
     total = max(period.shard_count for period in periods)
     if not total:
-        return [_Subject(f"{only} ", "were")] if only else [_Subject("", "was")]
+        return _Subject((f"{only} ",), "were", f"{only} ") if only else _Subject(("",), "was")
 
     is_partial = all(period.shards for period in periods)
     count = len({shard for period in periods for shard in period.shards}) if is_partial else total
-    shards = counted(count, shard_noun)
-    was = "was" if count == 1 else "were"
-    subjects = [_Subject(f"{shards} ", was), _Subject(f"{count} of {total} ", was), _Subject(f"{count} ", was)]
-    if only:
-        subjects.insert(0, _Subject(f"{only} of {shards} ", "were"))
-    return subjects
+    shards = f"{counted(count, shard_noun)} "
+    names = (f"{shards}({only}) ", shards) if only else (shards,)
+    return _Subject(names, "was" if count == 1 else "were", f"{count} ")
 
 
 def _unserved(periods: Sequence[Period]) -> Fact:
