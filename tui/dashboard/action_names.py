@@ -22,7 +22,9 @@ def names_of_actions(lines: Sequence[Line], servers: Collection[str]) -> tuple[s
         return tuple(wordings[0])
     longest = "; ".join(own[0] for own in wordings)
     briefest = [min(own, key=len) for own in wordings]
-    return longest, "; ".join(briefest), f"{len(wordings)} actions at once", f"{len(wordings)} actions"
+    others = len(wordings) - 1
+    last = briefest[-1]
+    return longest, "; ".join(briefest), f"{last} +{others} more", f"{last} +{others}", f"{len(wordings)} actions"
 
 
 def _wordings(line: Line, servers: Collection[str]) -> Iterator[str]:

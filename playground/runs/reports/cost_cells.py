@@ -241,4 +241,4 @@ def _moved(kind: Held, moves: Sequence[Move]) -> Fact | None:
     items = counted(planned, *MOVED_NOUNS[kind])
     if moved < planned:  # The tile counts them in every frame, so a count here would lag behind it.
         return Fact(Weight.CHANGE, (f"moving {items}",), planned, is_open=True)
-    return Fact(Weight.CHANGE, (f"{items} moved", f"{moved:,} moved"), moved)
+    return Fact(Weight.CHANGE, (f"{items} moved",), moved, terse=(f"{moved:,} moved",))

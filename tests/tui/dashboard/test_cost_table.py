@@ -249,7 +249,7 @@ def test_a_client_that_is_cut_off_is_named(board):
         (["cut n5 -> n1"], "cut link n5→n1"),
         (["cut n1 -- n2 n3"], "cut n1's links"),
         (["kill n3", "kill n1"], "killed n3 and n1"),
-        (["kill n3", "pause n1"], "2 actions at once"),
+        (["kill n3", "pause n1"], "paused n1 +1 more"),
     ],
 )
 def test_an_action_is_named_in_plain_words_that_fit(board, commands, name):
