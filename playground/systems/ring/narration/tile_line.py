@@ -181,7 +181,7 @@ def _at_rest(state: RingState, status: Status, census: Census | None) -> Respons
         return done(state.servers.absence(state.missing), status.headline)
     if state.servers.cuts(state.present):
         link = state.servers.broken_link(state.present)
-        return done(f"{link}, but the store goes on", link, status.headline)
+        return done(f"{link}, but the store goes on", f"works, although {link}", "works despite a cut")
     if state.owed:
         targets = state.targets(state.owed)
         return working(
