@@ -8,9 +8,13 @@ from algorithms.broker.groups.group import Group
 from nodes.world import World
 from playground.debug.travel.differences import recorded_and_measured
 from playground.runs.playing.run import Run
+from playground.runs.reports.incident import Step
+from playground.runs.reports.moves_by_step import moves_by_boundary
+from playground.runs.reports.step_times import Boundary
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.recording import Recording
 from playground.session.session import Session
+from playground.status.holdings import Move
 from playground.status.servers import Servers
 from playground.status.timeline import Timeline
 from playground.systems.broker.state.service import BrokerState
@@ -66,3 +70,9 @@ def lag(world: World, service: str, group: Group) -> int:
 def absences(servers: Servers, missing: Sequence[str]) -> list[str]:
     """`Servers.absences` as clauses."""
     return [each.clause for each in servers.absences(missing)]
+
+
+def moves_by_step(moves: Sequence[Move], steps: Sequence[Step]) -> dict[range, list[Move]]:
+    """The moves of a run by the time of each step, which `Reaction.moves` has today."""
+    boundaries = [Boundary(step.time.start, [*step.faults], [*step.ended], [*step.repairs]) for step in steps]
+    return dict(zip((step.time for step in steps), moves_by_boundary(moves, boundaries), strict=True))

@@ -8,6 +8,7 @@ OF_1_1_0 = {
     "playground.figures.words.cost:Cost": "playground.figures.record",
     "playground.figures.words.cost:cost_sentence": "cluster_playground.compat.earlier_outcomes",
     "playground.runs.playing.shortcuts:SETTLING_LOAD": "playground.runs.playing.easing:AFTER_EARLY_END",
+    "playground.runs.reports.moves_by_step:moves_by_step": "cluster_playground.compat.earlier_figures",
     "playground.session.load:TRICKLE": "playground.session.workload",
     "playground.systems.broker.narration.since_fault": "playground.systems.broker.narration.tile_line",
     "playground.systems.broker.state.settling:TRICKLE": "playground.session.workload",

@@ -4,31 +4,11 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Collection, Sequence
-from typing import Protocol
 
 from playground.figures.words.moves import AT_ONCE
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.reports.step_times import Boundary
 from playground.status.holdings import Held, Move, Shares
-
-
-class _Step(Protocol):
-    """What is needed of `incident.Step`, whose module imports this one."""
-
-    @property
-    def time(self) -> range: ...
-    @property
-    def faults(self) -> Sequence[FaultSpan]: ...
-    @property
-    def ended(self) -> Sequence[FaultSpan]: ...
-    @property
-    def repairs(self) -> Sequence[FaultSpan]: ...
-
-
-def moves_by_step(moves: Sequence[Move], steps: Sequence[_Step]) -> dict[range, list[Move]]:
-    """By the time of each of a run's steps. `Reaction.moves` also knows which steps can affect its service."""
-    boundaries = [Boundary(step.time.start, [*step.faults], [*step.ended], [*step.repairs]) for step in steps]
-    return dict(zip((step.time for step in steps), moves_by_boundary(moves, boundaries), strict=True))
 
 
 def moves_by_boundary(moves: Sequence[Move], boundaries: Sequence[Boundary]) -> list[list[Move]]:
