@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from playground.runs.narration.story.outcome import Totals
 from tui.dashboard.cost_rows import CostRow
 from tui.dashboard.layout import COSTS_FRAME
-from tui.dashboard.picture import Picture
+from tui.dashboard.picture import Picture, draw_hint
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
 from tui.drawing.paper import clip
@@ -93,7 +93,9 @@ def _draw_headings(row: Canvas, picture: Picture, columns: Sequence[Column], sho
     row.text(0, 0, f" {first_fit(headings, columns[0].x - 2)} ", colors.bright, bold=True)
     for service, x, width in columns:
         title, _ = picture.heading(service)
-        row.text(x, 0, f" {clip(title, width - 2)} ", colors.bright, bold=True)
+        end = row.text(x, 0, f" {clip(title, width - 2)} ", colors.bright, bold=True)
+    if shown and (key := picture.view.keys.get("diagram")):
+        draw_hint(row, 0, f"{key}: diagram of {row.look.glyphs.pointer}", after=end)
 
 
 def _draw_action(cell: Canvas, row: CostRow, now: int) -> None:

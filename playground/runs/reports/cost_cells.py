@@ -133,6 +133,9 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
 
     if backlogs := [*reaction.behind, *reaction.held_back]:
         yield _backlog(max(backlogs, key=lambda unread: unread.length))
+    if unread := _without_reader(reaction.moves):
+        wordings = (f"{counted(unread, 'partition')} without a reader", f"{unread:,} without a reader")
+        yield Fact(Weight.DELAY, wordings, unread, is_open=True)
 
     # An outage says already that requests had to wait.
     if not begun and figures.waiting:
@@ -204,6 +207,19 @@ def _unserved(periods: Sequence[Period]) -> Fact:
     return Fact(Weight.ERRORS, (f"{who} {was} unserved {lasting(length)}", f"{who} waited {lasting(length)}"), length)
 
 
+def _without_reader(moves: Sequence[Move]) -> int:
+    """Count the partitions that the step has taken from their consumers, and that no other has got yet."""
+    given_up = set[tuple[str, str]]()
+    for move in moves:
+        for hand_over in move.hand_overs if move.kind is Held.PARTITIONS else ():
+            partition = (move.after.group, hand_over.item)
+            if hand_over.new:
+                given_up.discard(partition)
+            else:
+                given_up.add(partition)
+    return len(given_up)
+
+
 def _backlog(unread: Unread) -> Fact:
     if unread.is_open:
         time = at_least(unread.length)
@@ -229,8 +245,10 @@ def _moved(kind: Held, moves: Sequence[Move]) -> Fact | None:
     moved = sum(move.moved for move in moves)
     if not planned:
         return None
+    takers = list(dict.fromkeys(node for move in moves for node in move.gained))
     if kind is Held.LEADERS:
-        return Fact(Weight.CHANGE, (counted(planned, "new leader"),), planned)
+        leaders = "new leader" if len(takers) == 1 else "new leaders"
+        return Fact(Weight.CHANGE, (f"{leaders} {listed(takers)}", counted(planned, "new leader")), planned)
     if kind is Held.PARTITIONS:
         return Fact(Weight.CHANGE, (f"{counted(planned, 'partition')} changed reader", f"{planned} changed reader"))
     if kind is Held.VOTES:
@@ -241,4 +259,5 @@ def _moved(kind: Held, moves: Sequence[Move]) -> Fact | None:
     items = counted(planned, *MOVED_NOUNS[kind])
     if moved < planned:  # The tile counts them in every frame, so a count here would lag behind it.
         return Fact(Weight.CHANGE, (f"moving {items}",), planned, is_open=True)
-    return Fact(Weight.CHANGE, (f"{items} moved",), moved, terse=(f"{moved:,} moved",))
+    wordings = (f"{items} moved to {listed(takers)}", f"{items} moved")
+    return Fact(Weight.CHANGE, wordings, moved, terse=(f"{moved:,} moved",))

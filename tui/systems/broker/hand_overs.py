@@ -16,11 +16,11 @@ LEAST_SECONDS = 2.0
 
 
 def former_leader(scene: Scene, partition: Partition) -> str:
-    """The broker from which the partition's leader has just taken over; empty if there is none."""
+    """The broker from which the partition's leader has taken over, just now or for as long as that one is away."""
     seat = scene.timeline.shards.get(partition.key)
     if seat is None or not seat.leader or seat.leader != partition.record.leader:
         return ""
-    return seat.former if _is_new(scene, seat.since) else ""
+    return seat.former if seat.former in partition.away or _is_new(scene, seat.since) else ""
 
 
 def former_reader(scene: Scene, group: Group, partition: TopicPartition, reader: str) -> str:

@@ -33,7 +33,7 @@ LONGEST_BAR = 16
 
 DOWN = "a partition that is down: writes to it get no answer"
 UNREAD = "lag: records that the group has yet to read, or to read again"
-HANDED_OVER = "a partition has just got a new leader or reader: the former one stands before it"
+HANDED_OVER = "a partition has got a new leader or reader: the former one stands before it"
 PROMISED = "the partition is to get a new reader, once its owner has given it up"
 
 

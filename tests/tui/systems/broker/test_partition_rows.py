@@ -262,7 +262,7 @@ def test_the_rows_have_headed_columns_and_records_move_along_them():
 
 
 @pytest.mark.slow
-def test_a_new_leader_is_marked_with_the_old_one_for_a_moment():
+def test_a_new_leader_is_marked_with_the_old_one_while_that_is_away():
     with alone("broker") as board:
         before = leaders(board)
         board.do("kill n3", then=1_500 * MS)
@@ -271,7 +271,9 @@ def test_a_new_leader_is_marked_with_the_old_one_for_a_moment():
         for size in (USUAL, SMALL, LOW):
             assert marks(board, size) == expected, size
         board.do(then=NEWS)
-        assert not marks(board, USUAL)
+        assert marks(board, USUAL) == expected
+        board.do("restart n3", then=NEWS)
+        assert "n3" not in [former for former, _ in marks(board, USUAL).values()]
 
 
 @pytest.mark.slow
