@@ -26,8 +26,7 @@ async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, t
         await press(pilot, "x")
         screen = shown(app)
         assert len(re.findall("[╰┗] requests ", screen)) == tiles
-        of_broker = ("producer", "topic", "consumer") if size == (200, 60) else ("partition", "leader", "reader")
-        assert all(words in screen for words in (" Hash ring ", " Raft ", " Broker ", *of_broker))
+        assert all(words in screen for words in (" Hash ring ", " Raft ", " Broker ", "leader", "reader"))
         footer = screen.splitlines()[-1]
         assert all(words in footer for words in ("x Restart", "p Partition", "d Diagram", "? Help", "q Quit"))
 

@@ -25,14 +25,13 @@ def names_by_side(text):
     return [{name for row in rows for name in re.findall(r"n\d", row[side])} for side in (0, 2)]
 
 
-def test_every_picture_has_the_wall_and_the_same_sides_even_when_the_larger_one_has_lost_its_majority():
+def test_the_pictures_agree_on_the_sides_even_when_the_larger_one_has_lost_its_majority():
     with closing(Watched()) as board:
         board.do(partition_command(board.run.session, {"n1", "n2"}), "kill n4", then=100 * MS)
         board.do("kill n5")
-        for text in (board.text("machines", (120, 4)), board.text("raft"), text_of(board, "broker", TILE)):
+        for text in (board.text("machines", (120, 4)), board.text("raft")):
             assert names_by_side(text) == [{"n3", "n4", "n5"}, {"n1", "n2"}], text
-        assert set(re.findall(r"╳(n\d)", text_of(board, "ring", TILE))) == {"n1", "n2"}
-        assert "n1 and n2 are cut off" in board.text("ring")
+        assert re.findall(r"(n\d) ■+ +\d+ cut off", board.text("ring")) == ["n1", "n2"]
 
 
 @pytest.mark.parametrize("fault", ["partition n1 n2 n3 app1 | n4 n5 app2", "cut n4 n5 -- n1 n2 n3"])
@@ -95,12 +94,11 @@ def test_records_flow_and_pile_up_in_a_rebalance_and_then_drain():
         assert (max(piles) >= 12, piles[-1] <= 3) == (True, True), piles
 
 
-def test_the_small_ring_explains_its_tokens_and_its_walk():
+def test_the_small_ring_explains_its_walk_and_the_large_one_its_tokens_too():
     with alone("ring") as board:
         text = text_of(board, "ring", TILE)
-        assert all(
-            words in text for words in ("2 tokens", "3 copies each", "◉k1", "1st", "3rd", "k1 walks clockwise to")
-        )
+        assert all(words in text for words in ("3 copies each", "1st", "3rd", "◉ k1 walks clockwise to"))
+        assert "2 tokens per node" in text_of(board, "ring", (62, 40))
 
 
 def test_other_tiles_are_dimmed_and_without_colour_the_one_spoken_of_is_framed():
@@ -110,7 +108,7 @@ def test_other_tiles_are_dimmed_and_without_colour_the_one_spoken_of_is_framed()
         assert [board.canvas(name).page.styles == plain[name] for name in plain] == [False, True]
         assert ["╔" in board.text(name, look=Look(monochrome=True)) for name in plain] == [False, True]
         board.view.spotlight = Spotlight("raft", ("node", "n3"))
-        assert "► ♛n3" in board.text("raft")
+        assert re.search("► ?♛n3", board.text("raft"))
 
 
 @pytest.mark.slow

@@ -108,7 +108,7 @@ def test_entries_of_a_leader_in_the_minority_are_called_uncommitted_until_they_a
 @only("broker")
 def test_a_rebalance_takes_wires_away_and_gives_each_partition_one_reader(board):
     def readers():
-        return re.findall(r" p\d n.*?(c\d|-)\s*.$", board.text("broker", (27, 14)), re.MULTILINE)
+        return re.findall(r"p\d +n.*?(c\d|waits)\s*.$", board.text("broker", (27, 14)), re.MULTILINE)
 
     assert readers() == ["c1"] * 3 + ["c2"] * 3
     board.do("add consumer")
@@ -116,7 +116,7 @@ def test_a_rebalance_takes_wires_away_and_gives_each_partition_one_reader(board)
     for _ in range(80):
         board.do(then=20 * MS)
         seen.append(readers())
-    assert any("-" in each for each in seen)
+    assert any("waits" in each for each in seen)
     assert seen[-1] == ["c1", "c1", "c2", "c2", "c3", "c3"]
 
 
@@ -127,7 +127,7 @@ def test_a_dead_consumer_keeps_its_wires_while_its_lag_grows(board):
     board.do("kill c2", then=900 * MS)
     text = board.text("broker")
     assert "✕c2" in text
-    assert int(re.search(r"p5 .* (\d+) [─▮]", text_of(board, "broker", TILE))[1]) >= 2
+    assert int(re.search(r"p5 .* (\d+) unread", text_of(board, "broker", TILE))[1]) >= 2
     board.do(then=1_500 * MS)
     assert not re.search(r"p\d.*✕c2", board.text("broker"))
 
@@ -135,7 +135,7 @@ def test_a_dead_consumer_keeps_its_wires_while_its_lag_grows(board):
 @only("broker")
 def test_a_partition_whose_leader_is_dead_says_so_and_internal_topics_are_hidden(board):
     board.do("kill partition-leader(orders/2)", then=100 * MS)
-    assert re.search(r" p2 +no leader", board.text("broker"))
+    assert re.search(r" p2 ✕n\d .* no leader", board.text("broker"))
     assert "__cons" not in board.text("broker")
     board.view.everything = True
     assert "__cons" in board.text("broker")
@@ -229,14 +229,13 @@ def test_a_file_that_takes_long_is_no_outage_unless_its_client_is_cut_off():
 
 
 @pytest.mark.slow
-def test_with_acks_1_the_tile_shows_more_acknowledged_records_than_the_new_leader_has():
+def test_with_acks_1_the_tile_shows_that_acknowledged_records_are_lost():
     with played("two-designs-acks-all-and-acks-1") as board:
         board.do(then=1_900 * MS)
         assert "□□□□□" in row(board.text("acks_1"), "♛n1 ")
         assert [board.run.monitor.status(each).health.value for each in board.view.tiles] == ["down", "degraded"]
         board.do(then=2_000 * MS)
-        counts = [re.search(r"(\d+) acknowledged, (\d+) in", board.text(each)).groups() for each in board.view.tiles]
-    assert [int(told) > int(kept) for told, kept in counts] == [False, True]
+        assert ["acknowledged writes lost" in board.text(each) for each in board.view.tiles] == [False, True]
 
 
 def test_in_a_scenario_the_users_command_is_told_apart_from_a_step():
@@ -271,10 +270,10 @@ def test_the_strip_says_what_hinders_a_machine_that_runs_until_that_ends(board):
 def test_a_server_with_a_full_disk_is_not_healthy_and_its_entries_are_not_drawn_as_stored(board):
     board.do("disk n1 full", then=500_000)
     text = board.text("raft", (120, 32))
-    assert "n1 has a full disk." in text
+    assert "n1 has a full disk" in text
     assert ["(" in row(text, name) for name in ("n1", "n2")] == [True, False]
     board.do("disk n2 n4 full")
-    assert "n1, n2 and n4 have full disks, and too few others can commit." in board.text("raft", (120, 30))
+    assert "no writes: n1, n2 and n4 have full disks" in board.text("raft", (120, 30))
 
 
 def test_nobody_waits_once_a_slow_request_has_its_answer():
@@ -328,7 +327,7 @@ def test_a_late_refusal_of_an_earlier_term_is_no_answer_to_the_present_campaign(
 
 def test_a_side_does_not_count_a_voter_that_nobody_on_it_hears(board):
     board.do("partition n1 n2", "mute n5")
-    assert "minority: 2 of 5, 1 cut off" in board.text("machines", (130, 4))
+    assert "minority: 2 of 5 without n5" in board.text("machines", (130, 4))
 
 
 def test_the_header_says_if_a_harmed_service_has_no_tile(board):
@@ -354,7 +353,7 @@ def test_another_fault_does_not_hide_that_a_service_has_lost_data(board):
     board.do("kill follower(raft)")
     text = board.text("raft", (120, 30))
     assert (health_of(text), "1 acknowledged write lost" in text) == ("✕", True)
-    assert " is down." in text
+    assert re.search(r"leads term 1, without n\d", text)
 
 
 @only("raft")
@@ -386,7 +385,7 @@ def test_a_replaced_leader_stays_old_when_its_successor_dies(board):
 @only("raft")
 def test_no_count_explains_a_shortage_among_servers_that_disagree_on_the_members(board):
     board.do("partition n1 n2", "raft: members n1 n2 --force", then=1_500 * MS)
-    assert "no voter reaches enough of the voters that its log names." in board.text("raft", (120, 30))
+    assert "no leader: no server reaches enough of its voters" in board.text("raft", (120, 30))
 
 
 @only("raft")
@@ -412,8 +411,8 @@ def test_nobody_catches_up_with_a_restarted_leader_before_it_has_its_log(board):
 
 def test_a_paused_follower_is_marked_in_the_rows_of_its_partitions(board):
     board.do("pause n2")
-    assert re.search(r"p0 .*‖n2", board.text("broker", (100, 24)))
-    assert re.search(r"✕p0 .*\n.* wait for n2", board.text("broker"))
+    assert re.search(r"p0 .*!n2 .* waits for n2", board.text("broker"))
+    assert re.search(r"p1 ‖n2 .* paused", board.text("broker"))
 
 
 @only("raft")

@@ -65,7 +65,7 @@ def test_a_service_is_not_down_for_requests_that_were_given_up_before_its_new_le
     board.do(then=20 * MS)
     board.view.zoom = "tile"
     assert board.run.monitor.status("paxos").headline == "recovering"
-    assert "leads now, but the clients are still unserved" in board.text("paxos", (120, 20))
+    assert re.search("leads ballot 2.* but c1 and c2 are not served", board.text("paxos", (120, 20)))
     board.do(then=800 * MS)
     assert board.run.monitor.status("paxos").headline == "just enough acceptors"
     board.do("calm", then=200 * MS)
