@@ -45,10 +45,10 @@ def _led(state: ElectionState) -> Response:
     if missing := [name for name in state.voters if name not in reached]:
         without = f"{leads}, without {listed(missing, FEW)}"
         counted = f"{leads}, with {len(state.voters) - len(missing)} of {len(state.voters)}"
-        return done(without, counted, leads, LED)
+        return done(without, counted, leads, LED, offer=state.vote_offer())
     if outsiders := state.outsiders:
         without_vote = f"{leads}; {they(outsiders, 'has', 'have', FEW)} no vote"
-        return done(without_vote, leads, LED)
+        return done(without_vote, leads, LED, offer=state.vote_offer())
     return done(leads, LED)
 
 

@@ -269,7 +269,7 @@ class ElectionState(ServiceState):
         oldest = self.leaders[-1].node
         if oldest != self.leader and self.servers.runs(oldest):
             return Status(Health.DEGRADED, "stale leader", f"{self._leads}; {oldest} still thinks that it leads.")
-        return Status(Health.OK, "healthy", self._healthy_sentence(present), offer=self._vote_offer())
+        return Status(Health.OK, "healthy", self._healthy_sentence(present), offer=self.vote_offer())
 
     @property
     def _leads(self) -> str:
@@ -311,10 +311,12 @@ class ElectionState(ServiceState):
             return []
         return [name for name in self.outsiders if name not in self.everyone[name].voters]
 
-    def _vote_offer(self) -> Offer | None:
+    def vote_offer(self) -> Offer | None:
+        """The key that gives a vote to the one server that awaits it."""
         match self.outsiders:
             case [name] if name in self.awaiting_vote:
-                return Offer("voter", f"{self._leads}. To let {name} vote, {{press}}.")
+                sentence = f"{self._leads}. To let {name} vote, {{press}}."
+                return Offer("voter", sentence, hint=f"select {name}, {{key}}: give it a vote")
             case _:
                 return None
 

@@ -42,6 +42,8 @@ class Offer(Record, frozen=True):
     """It speaks of one node, and has `{press}` where the screen says "select it and press J"."""
     shorter: tuple[str, ...] = ()
     """Has no effect. Plug-ins for earlier releases may pass it."""
+    hint: str = ""
+    """The same in a few words, for the screen's first line, with `{key}` for the key."""
 
 
 class Status(Record, frozen=True):

@@ -186,7 +186,7 @@ async def test_the_overview_opens_with_the_headline_and_scrolls_to_the_bars_on_a
         await let_pass(app, pilot, 1_000_000)
         await press(pilot, "o")
         charts = app.main.view.parts[layout.CHARTS]
-        assert ("still down" in charts.plain, "keeper" in charts.plain) == (True, False)
+        assert ("still down" in charts.plain, "keeper" in charts.plain) == (True, True)
         assert "ring copies" not in charts.plain
         await press(pilot, "end")
         assert "ring copies" in charts.plain
@@ -244,7 +244,7 @@ async def test_a_start_is_no_trouble_until_somebody_dies():
     async with opened(at=1_000) as (app, pilot):
         assert ("│ … " in shown(app), "✕" in shown(app)) == (True, False)
         await press(pilot, "x", "2", "x", "3", "x")
-        assert "✕ No leader" in shown(app)
+        assert "✕ no leader" in shown(app)
 
 
 async def test_no_headline_is_cut_off_on_a_small_screen():

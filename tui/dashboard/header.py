@@ -97,7 +97,7 @@ def draw_progress(canvas: Canvas, picture: Picture, staging: Staging) -> None:
 
 
 def _draw_remedy(row: Canvas, picture: Picture) -> int:
-    """Name the key that ends the faults, if a system cannot recover by itself. Returns the columns left of that."""
+    """Name the key that a system waits for, if there is one. Returns the columns left of that."""
     view = picture.view
     if "status" in view.hidden or not view.keys:  # An exported page has no keys.
         return row.width
@@ -106,7 +106,7 @@ def _draw_remedy(row: Canvas, picture: Picture) -> int:
     nodes = [name for name in picture.machines if not stuck.isdisjoint(world.node(name).factories)]
     remedy = remedy_for(world, nodes, view.node) if nodes else None
     if remedy is None or remedy.action not in view.keys:
-        return row.width
+        return _draw_offer(row, picture)
 
     key = view.keys[remedy.action]
     hints = (f"{press}{key}: {words}" for words in remedy.wordings for press in ("press ", ""))
@@ -114,6 +114,18 @@ def _draw_remedy(row: Canvas, picture: Picture) -> int:
     x = row.right(0, hint, row.colors.gold, bold=True)
     row.target(x, 0, len(hint), "key", key)
     return x - 1
+
+
+def _draw_offer(row: Canvas, picture: Picture) -> int:
+    """Name the key that the system of a tile offers, such as the one that gives a new node a vote."""
+    view = picture.view
+    for service in view.tiles:
+        offer = picture.outcome(service).response.offer
+        if offer is not None and offer.hint and picture.offered(service, offer):
+            hint = offer.hint.replace("{key}", view.keys[offer.action])
+            if len(hint) <= row.width * 3 // 5:
+                return row.right(0, hint, row.colors.gold, bold=True) - 1
+    return row.width
 
 
 def _is_calm(canvas: Canvas, picture: Picture) -> bool:

@@ -190,13 +190,15 @@ def with_events(found: dict[str, Region]) -> dict[str, Region]:
     if STORY not in found:
         return found
     story = found[STORY]
-    above = {name: region for name, region in found.items() if region.bottom == story.y}
+    tiles_end = found.get(COSTS, story).y
+    above = {name: region for name, region in found.items() if region.bottom == tiles_end}
     taken = max(0, min((region.height // 4 for region in above.values()), default=0))
     events = Region(0, story.y - taken, story.width, story.height - 1 + taken)
     if events.height < 3:
         return found
     shrunk = {name: region.shrink((0, 0, taken, 0)) for name, region in above.items()}
-    return found | shrunk | {EVENTS: events, STORY: Region(0, story.bottom - 1, story.width, 1)}
+    raised = {COSTS: found[COSTS].translate((0, -taken))} if COSTS in found else {}
+    return found | shrunk | raised | {EVENTS: events, STORY: Region(0, story.bottom - 1, story.width, 1)}
 
 
 def _story_rows(height: int, telling: int, above: int, costs: CostRoom) -> int:

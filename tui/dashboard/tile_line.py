@@ -46,4 +46,7 @@ def _wordings_and_color(canvas: Canvas, picture: Picture, service: str) -> tuple
     if "status" in picture.view.hidden:
         return (*sentences, *outcome.response.wordings), colors.bright
     sign, color = outcome_badge(canvas, picture, service)
+    offer = outcome.response.offer
+    if offer is not None and not offer.hint and (offered := picture.offered(service, offer)):
+        sentences = (offered,)  # Without a hint, as from a plug-in, the header cannot name its key.
     return [f"{sign} {wording}" for wording in (*map(outcome.after_harm, sentences), *outcome.wordings)], color

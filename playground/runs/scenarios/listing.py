@@ -11,7 +11,14 @@ from typing import NamedTuple
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
 from playground.runs.scenarios.built_in import EXAMPLES, TOPICS, all_names, question_of, source_of
-from playground.session.plugin.catalogue import BUILT_IN, INTRODUCTIONS, SEVERAL, other_names, system_called
+from playground.session.plugin.catalogue import (
+    BUILT_IN,
+    INTRODUCTIONS,
+    SEVERAL,
+    kind_called,
+    other_names,
+    system_called,
+)
 
 
 class Entry(NamedTuple):
@@ -51,7 +58,7 @@ def entry_of(name: str) -> Entry:
         question, story = question_of(source)
         chosen = re.search(r"^set services=(\[.*\])", source, re.MULTILINE)
         assert chosen, "An example names its services."
-        return Entry(name, question, tuple(json.loads(chosen[1])), story)
+        return Entry(name, question, tuple(map(kind_called, json.loads(chosen[1]))), story)
     scenario = tomllib.loads(source)
     cluster = scenario.get("cluster", {})
     kinds = (cluster.get(each, {}).get("kind", each) for each in cluster.get("services", BUILT_IN[:1]))

@@ -18,7 +18,7 @@ TOUR = (
     ("l", "Choose the other node"),
     ("1", "Cut it one way"),
     ("c", "Space: let time run"),
-    ("H", "how its system recovers"),
+    ("H", "how the systems recover"),
     ("p", "Enter: cut it there"),
     ("Enter", "Tour, 5 of"),
     ("W", "Ask a question"),

@@ -64,10 +64,11 @@ async def test_healing_names_the_users_key_for_what_it_leaves():
 def test_a_node_without_a_vote_is_offered_the_key_and_without_keys_the_command():
     with closing(Watched()) as board:
         board.do(*add_machine(board.run.session).commands, then=1_000_000)
-        assert 'until the command "members"' in board.text("raft", (120, 20))
+        assert "n6 has no vote" in board.text("raft", (120, 20))
+        assert 'until the command "raft: members' in board.text("story", (160, 40))
+        assert "give it a vote" not in board.text("header", (120, 1))
         board.view.keys = {"voter": "J"}
-        assert "n6 has no vote yet. To give it one, select it and press J." in board.text("raft", (120, 20))
-        assert "select it in Paxos and press J." in board.text("paxos", (100, 20))
+        assert "select n6, J: give it a vote" in board.text("header", (120, 1))
         assert "n6 has no vote. To give it one, select it and press J." in board.text("story", (120, 40))
 
 
@@ -77,8 +78,8 @@ def test_a_node_that_replaces_a_dead_leader_is_offered_the_key_at_any_size():
         board.view.keys = {"voter": "J"}
         board.do("kill leader(raft)")
         board.do(*add_machine(board.run.session).commands, then=1_000_000)
-        for size in ((27, 13), (27, 16), (40, 24), (66, 45)):
-            assert re.search(r"\bJ\b", board.text("raft", size)), size
+        for width in (80, 120, 200):
+            assert re.search(r"\bJ\b", board.text("header", (width, 1))), width
 
 
 async def test_the_selected_tile_follows_the_tour():

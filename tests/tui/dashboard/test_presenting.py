@@ -9,6 +9,7 @@ from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import working
 from playground.session.spec import Spec
 from tui.app import STEADY, PlaygroundApp
+from tui.dashboard.request_strip import ACTION
 from tui.live.pace import AUTOMATIC, UNLIMITED, Pace
 from tui.live.runs import presented
 from tui.screens.main import MainScreen
@@ -98,6 +99,7 @@ async def test_going_back_leaves_the_future_in_the_strip():
         answer(app, "go -600ms")
         after = tile.plain.splitlines()[-1]
         assert "_" in after
-        assert sum(one != other for one, other in zip(before, after, strict=True)) == 1, "It marks the moment shown."
+        changed = [new for old, new in zip(before, after, strict=True) if old not in (new, ACTION)]
+        assert len(changed) == 1, "It marks the moment shown."
         await press(pilot, "z")
         assert "_" not in tile.plain.splitlines()[-1], "Another branch has another future."

@@ -117,8 +117,9 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
             response = picture.outcome(service).response
             wordings = (picture.offered(service, response.offer), *picture.outcome(service).wordings)
             assert any(has_whole(text, each) for each in wordings if each)
-            cost, figures = picture.outcome(service).cost, conclusion.result.figures.get(service)
-            assert not (cost and figures) or cost.figures == figures
+            totals = picture.totals(service)
+            figures = conclusion.result.figures.get(service)
+            assert not (totals and figures) or totals == (figures.failed, figures.stale_reads, figures.lost_writes)
             assert not (harm and health_of(text) == "✓")
 
 

@@ -19,7 +19,7 @@ from playground.systems.broker.state.service import BrokerState
 from tui.drawing.paper import clip
 from tui.input.key_commands import CannotNow
 from tui.systems.raft import tile as raft_tile
-from tui.tiles import graph
+from tui.tiles.cards import card
 
 MS = 1_000
 
@@ -138,7 +138,7 @@ def test_a_crown_on_a_leader_that_cannot_commit_is_noticed(monkeypatch):
 
 @pytest.mark.slow
 def test_a_count_that_is_cut_short_is_noticed(monkeypatch):
-    monkeypatch.setattr(graph, "fitting", clip)
+    monkeypatch.setattr(card, "fitting", clip)
     with alone("raft") as board:
         truth = Truth(board.run.session)
         board.do(THREE_SIDES, then=1_000 * MS)

@@ -93,7 +93,7 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
             if "It waits" in said:
                 assert (dead in ring.ring.names, bool(ring.ring.coming)) == (True, False)
             if ring.ring.coming:
-                assert "Keys are copied" in said
+                assert "Arcs change their owner" in said
                 progress.append(ring.copies[0])
 
         board.tour.go_on(board.run)
@@ -164,7 +164,7 @@ def test_a_result_is_taken_back_once_it_is_no_longer_true(board):
 def test_the_tour_promises_no_election_that_cannot_come_and_still_goes_on(board, fault):
     board.do(fault)
     board.user(f"kill {board.leader}")
-    assert "The tile of Raft says" in board.result()
+    assert "The tile of Raft shows" in board.result()
     assert board.way_on.startswith("Space: go on")
 
 

@@ -263,7 +263,7 @@ async def test_a_question_leads_to_its_answer_then_to_both_runs_and_then_into_th
         await press(pilot, "W", "m", "7", "enter")
         assert "What if nodes were set to 7?" in shown(app)
         await press(pilot, "W", "1", "enter")
-        assert all(words in shown(app) for words in (stated[0], "was elected", "is down", " was killed."))
+        assert all(words in shown(app) for words in (stated[0], "leads term 2", "is down", " was killed."))
         await press(pilot, "enter")
         assert app.main.run.session.spec.services[0].settings.election_timeout_shortest == 500 * MS
         assert len(app.main.run.branches.all) == 2

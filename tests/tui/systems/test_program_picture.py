@@ -58,4 +58,4 @@ def test_a_raft_is_drawn_from_its_variables(tmp_path, monkeypatch):
     run = Replay(load("two.toml").spec, 1)
     run.session.run_until(500_000)
     text = paint_board(Board().take(run, Viewpoint(("program",), service="program")), Size(120, 34), Look()).plain()
-    assert all(words in text for words in ("♛n1  term 4", "follower", "n1 leads term 4.", "4 x=1 ┃[4 y=2]")), text
+    assert all(words in text for words in ("♛n1  term 4", "follower", "n1 leads term 4", "4 x=1 ┃[4 y=2]")), text
