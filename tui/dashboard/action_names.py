@@ -23,8 +23,10 @@ def names_of_actions(lines: Sequence[Line], servers: Collection[str]) -> tuple[s
     longest = "; ".join(own[0] for own in wordings)
     briefest = [min(own, key=len) for own in wordings]
     others = len(wordings) - 1
-    last = briefest[-1]
-    return longest, "; ".join(briefest), f"{last} +{others} more", f"{last} +{others}", f"{len(wordings)} actions"
+    # A node that is added during a partition comes with the cuts that keep it on its side.
+    added = [name for name, line in zip(briefest, lines, strict=True) if line.kind is LineKind.MACHINE_ADDED]
+    main = (added or briefest)[-1]
+    return longest, "; ".join(briefest), f"{main} +{others} more", f"{main} +{others}", f"{len(wordings)} actions"
 
 
 def _wordings(line: Line, servers: Collection[str]) -> Iterator[str]:
@@ -41,6 +43,7 @@ def _wordings(line: Line, servers: Collection[str]) -> Iterator[str]:
         yield from _of_links([fault for fault in line.faults if isinstance(fault, LinkFault)], servers)
     elif line.kind is LineKind.MACHINE_ADDED:
         yield f"added node {line.nodes[0]}"
+        yield f"added {line.nodes[0]}"
     else:
         yield phrase.replace(" the ", " ")
 

@@ -95,7 +95,7 @@ def _draw_headings(row: Canvas, picture: Picture, columns: Sequence[Column], sho
         title, _ = picture.heading(service)
         end = row.text(x, 0, f" {clip(title, width - 2)} ", colors.bright, bold=True)
     if shown and (key := picture.view.keys.get("diagram")):
-        draw_hint(row, 0, f"{key}: diagram of {row.look.glyphs.pointer}", after=end)
+        draw_hint(row, 0, f"{key} opens the {row.look.glyphs.pointer} cell", after=end)
 
 
 def _draw_action(cell: Canvas, row: CostRow, now: int) -> None:

@@ -16,6 +16,7 @@ from helpers.tiers import cases
 
 from algorithms.machine import Unknown
 from algorithms.units import SECOND
+from playground.runs.commands.add_and_remove_nodes import behind_the_wall
 from playground.runs.playing.run import played
 from playground.runs.reports import cost_cells
 from playground.runs.reports.timeline import timeline_of_run
@@ -352,3 +353,11 @@ def test_a_duration_only_grows(service, seed):
 def test_a_duration_that_falls_is_noticed(monkeypatch):
     monkeypatch.setattr(cost_cells, "at_least", lambda time: f"{time % 300_000 // MS + 1} ms")
     assert times_that_fell("raft", 1)
+
+
+def test_a_node_that_is_added_behind_a_wall_gives_its_row_the_name_and_not_the_cuts_that_keep_it_there():
+    with alone("ring") as board:
+        board.do("isolate n4", then=500 * MS)
+        board.do("add node n6", *behind_the_wall(board.run.session, "n6", "n3"), then=100 * MS)
+        for width, _ in BOARDS:
+            assert re.search("added (the )?(node )?n6", table_of(board, width).rows[-1]["action"]), width

@@ -12,6 +12,8 @@ from helpers.tiers import cases
 
 from algorithms.units import SECOND
 from playground.figures.measure.history import Quality, RequestHistory, Spans
+from playground.runs.narration.story.outcome import Outcome
+from playground.status.response import done
 from tui.dashboard.narrative import given_at
 from tui.input.keys import KEYS
 
@@ -176,3 +178,9 @@ def test_a_cross_stands_before_the_loss_and_not_before_what_went_well():
         board.do(then=500 * MS)
         board.do("kill n1 n2 n3 n4 n5", "disk n1 n2 n3 n4 n5 wipe", "restart n1 n2 n3 n4 n5", then=2 * SECOND)
         assert re.search(r"✕ \d+ (acknowledged writes lost|stale reads)", board.text("ring", WIDE))
+
+
+def test_consumers_that_are_behind_are_told_once():
+    lagging = done("the group is 36 records behind")
+    outcome = Outcome(lagging, is_suffering=True, cannot_recover=False, waiting=("consumers are behind",))
+    assert [wording.count("behind") for wording in outcome.wordings] == [1]

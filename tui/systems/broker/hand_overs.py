@@ -16,11 +16,14 @@ LEAST_SECONDS = 2.0
 
 
 def former_leader(scene: Scene, partition: Partition) -> str:
-    """The broker from which the partition's leader has taken over, just now or for as long as that one is away."""
+    """The broker from which the partition's leader has taken over, just now or until that one is back in sync."""
     seat = scene.timeline.shards.get(partition.key)
     if seat is None or not seat.leader or seat.leader != partition.record.leader:
         return ""
-    return seat.former if seat.former in partition.away or _is_new(scene, seat.since) else ""
+    record = partition.record
+    is_out_of_sync = seat.former in record.replicas and seat.former not in record.in_sync_replicas
+    is_missed = is_out_of_sync or seat.former in partition.away
+    return seat.former if is_missed or _is_new(scene, seat.since) else ""
 
 
 def former_reader(scene: Scene, group: Group, partition: TopicPartition, reader: str) -> str:

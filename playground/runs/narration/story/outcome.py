@@ -78,10 +78,10 @@ class Outcome(Record, frozen=True):
         of_servers = self.response.wordings
         if self.count_down:
             present = self.count_down
-        elif self.waiting:
+        elif self.waiting and self.is_unserved:
             present = (*(f"{wording}, but {self.waiting[0]}" for wording in of_servers), *self.waiting)
         else:
-            present = of_servers
+            present = self.waiting or of_servers
         if not self.harm:
             return present
         return *(f"{self.harm}; {wording}" for wording in present), self.harm

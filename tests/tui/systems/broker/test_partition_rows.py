@@ -277,6 +277,14 @@ def test_a_new_leader_is_marked_with_the_old_one_while_that_is_away():
 
 
 @pytest.mark.slow
+def test_a_leader_that_only_the_controller_misses_stays_marked_as_the_old_one():
+    with alone("broker") as board:
+        before = leaders(board)
+        board.do("cut n1 -- n4", then=1_500 * MS + 2 * NEWS)
+        assert marks(board, USUAL) == changes(before, leaders(board)) != {}
+
+
+@pytest.mark.slow
 def test_a_group_says_that_it_rebalances_and_then_marks_each_new_reader_with_the_old_one():
     with alone("broker") as board:
         before = readers(board)
