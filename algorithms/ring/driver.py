@@ -46,7 +46,7 @@ class DriverPolicies(RingClient):
         self._closed: dict[str, None] = {}
         """The nodes without a connection."""
         self._members = first_ring(servers, self._store).members
-        """Those of its latest map of tokens. Allocated tokens depend on the order in which nodes came and went."""
+        """The members on its latest map. Allocated tokens depend on the order in which nodes came and went."""
 
     # ------------------------------------------------------------ connections
 

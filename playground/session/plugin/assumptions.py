@@ -53,7 +53,7 @@ class Circumstances(NamedTuple):
     client: Any = None
     """The settings of its clients."""
     rules: ProductionRules = PRODUCTION[FIRST]
-    """Those of the cluster's edition."""
+    """The rules of the cluster's edition."""
 
     def of_kind(self, *kinds: str) -> list[Hit]:
         return [hit for hit in self.hits if hit.kind in kinds]

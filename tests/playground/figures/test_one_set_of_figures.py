@@ -62,8 +62,9 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
     assert (tile.extent[0], tile.stalled) == (f"{extent} down", pytest.approx(broker.longest_outage, abs=SECOND / 10))
     assert in_junit["broker.outage_extent"] == extent
     outcome = monitor.services["broker"].outcome()
-    assert outcome.response.wordings[0].startswith(extent)
-    paid = outcome.cost.figures
+    assert outcome.wordings[0].startswith(extent)
+    assert monitor.services["broker"].totals().failed == broker.failed
+    paid = monitor.services["broker"].account.cost(steps.now).figures
     assert (paid.peak, paid.failed, paid.waiting) == (broker.peak, broker.failed, broker.waiting)
 
 

@@ -60,7 +60,7 @@ class Partition(NamedTuple):
 
     @property
     def followers(self) -> list[str]:
-        """Those that a reassignment adds come last."""
+        """Followers that a reassignment adds come last."""
         others = (name for name in self.record.replicas if name != self.record.leader)
         return sorted(others, key=lambda name: name in self.record.adding)
 

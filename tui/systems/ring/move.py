@@ -40,11 +40,11 @@ class Holding(NamedTuple):
     """All copies on its disk."""
     kept: int
     gained: int
-    """Those that have arrived in the rebalance that is shown."""
+    """The copies that have arrived in the rebalance that is shown."""
     leaving: int
-    """Those that belong elsewhere, also if it has already deleted them in the rebalance that is shown."""
+    """The copies that belong elsewhere, also if it has already deleted them in the rebalance that is shown."""
     missing: int
-    """Those that belong here, and are not here yet."""
+    """The copies that belong here, and are not here yet."""
     before: int | None
     """What it held before the rebalance that is shown; None without one, or if keys have come or gone since."""
     trouble: str

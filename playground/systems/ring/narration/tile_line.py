@@ -194,7 +194,7 @@ def _at_rest(state: RingState, status: Status, census: Census | None) -> Respons
         return working(*wordings) if status.episode else stuck(*wordings)
     if status.episode:
         return working("the members change")
-    return Response(Stage.DONE, _all_well(state, census))
+    return Response(Stage.DONE, _all_well(state, census), status.offer)
 
 
 def _as_phrase(state: RingState, sentence: str) -> str:

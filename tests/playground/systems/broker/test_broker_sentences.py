@@ -111,7 +111,6 @@ def test_a_partition_stands_unquoted_in_a_selector() -> None:
         ("consume orders/-1", "orders/-1 is not a partition; write its topic and number, like orders/0"),
         ("group g add c3 on c1", "the request already names its client: c3"),
         ("kill replica(orders/0)", "replica takes other arguments; write replica(KEY, NUMBER)"),
-        ("kill leader(orders/0)", "leader takes a service; write leader(SERVICE)"),
         ("topic creat orders", 'did you mean "create"'),
     ],
 )

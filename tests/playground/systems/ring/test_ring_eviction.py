@@ -1,5 +1,6 @@
 """The ring's automatic operator: when it removes a node, when it holds back, and what the user reads."""
 
+import re
 from contextlib import closing
 
 import pytest
@@ -103,13 +104,13 @@ def test_the_status_says_what_became_of_dead_nodes(commands, settings, sentence)
     assert (hunt.monitor.status("ring").sentence, hunt.wrong) == (sentence, [])
 
 
-def test_the_tile_counts_down_and_then_offers_the_key_that_brings_the_node_back():
+def test_the_tile_counts_down_and_then_the_header_offers_the_key_that_brings_the_node_back():
     with closing(Watched(spec_of("ring", tuple(SETTINGS.items())))) as board:
         board.view.keys = {"kill": "x", "shrink": "N"}
         board.do("kill n3", then=1_800 * MS)
-        assert "removing n3 in 1 s" in board.text("ring", (40, 20))
+        assert re.search(r"removing n3(.*\n.*)? in 1 s", board.text("ring", (40, 20)))
         board.do(then=3_000 * MS)
-        assert "To bring n3 back, select it and press x." in board.text("ring", (80, 20))
+        assert "select n3, x: bring it back" in board.text("header", (80, 1))
 
 
 def test_the_key_that_removes_a_node_adds_it_again():
@@ -117,5 +118,5 @@ def test_the_key_that_removes_a_node_adds_it_again():
         board.view.keys = {"shrink": "N"}
         press, world = board.run.log.displays["ring"].actions["shrink"], board.run.session.world
         board.do(press(world, "ring", "n3", ()), then=3_000 * MS)
-        assert "n3 has left. To add it, select it and press N." in board.text("ring", (80, 20))
+        assert "select n3, N: add it" in board.text("header", (80, 1))
         assert press(world, "ring", "n3", ()) == "add node n3"
