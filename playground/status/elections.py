@@ -316,7 +316,7 @@ class ElectionState(ServiceState):
         match self.outsiders:
             case [name] if name in self.awaiting_vote:
                 sentence = f"{self._leads}. To let {name} vote, {{press}}."
-                return Offer("voter", sentence, hint=f"select {name}, {{key}}: give it a vote")
+                return Offer("voter", sentence, (f"select {name}, {{key}}: give it a vote",))
             case _:
                 return None
 

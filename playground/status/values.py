@@ -5,6 +5,7 @@ from __future__ import annotations
 from enum import Enum
 
 from algorithms.machine import Record
+from nodes.faults import Fault
 
 HEADLINE = 22
 SENTENCE = 70
@@ -41,9 +42,7 @@ class Offer(Record, frozen=True):
     sentence: str
     """It speaks of one node, and has `{press}` where the screen says "select it and press J"."""
     shorter: tuple[str, ...] = ()
-    """Has no effect. Plug-ins for earlier releases may pass it."""
-    hint: str = ""
-    """The same in a few words, for the screen's first line, with `{key}` for the key."""
+    """Wordings for the header, with `{key}` for the key's name. Without any, the tile's line has the sentence."""
 
 
 class Status(Record, frozen=True):
@@ -107,7 +106,7 @@ class Line(Record, frozen=True):
     """Who acted, if the line's author knows it: such as a `trigger` that was set earlier, or a `node` that crashed."""
     kind: LineKind = LineKind.OTHER
     offer: Offer | None = None
-    faults: tuple[Record, ...] = ()
+    faults: tuple[Fault, ...] = ()
     """The faults that it tells of."""
     subjects: tuple[str, ...] = ()
     """The nodes to which it has happened, if the one that acted has only decided or noticed that."""

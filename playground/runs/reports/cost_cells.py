@@ -154,7 +154,7 @@ def _outages(periods: Sequence[Period], shard_noun: str) -> Iterator[Fact]:
         subject = _subject_of(going_on, shard_noun)
         time = at_least(length)
         wordings = tuple(f"{name}still down, {time}" for name in subject.names)
-        terse = tuple(f"{subject.count}still down{ending}" for ending in (f", {time}", f" {time}", ""))
+        terse = tuple(f"{subject.number}still down{ending}" for ending in (f", {time}", f" {time}", ""))
         yield Fact(Weight.STILL_DOWN, wordings, length, is_open=True, terse=terse)
 
     times = joined(range(period.since, period.until) for period in ended)
@@ -168,7 +168,7 @@ def _outages(periods: Sequence[Period], shard_noun: str) -> Iterator[Fact]:
         predicate = f"{subject.was} down {lasting(length)}"
         wordings = tuple(f"{name}{predicate}" for name in subject.names)
         is_open = any(period.is_open for period in ended)
-        yield Fact(Weight.OUTAGE, wordings, length, is_open, terse=(f"{subject.count}{predicate}",))
+        yield Fact(Weight.OUTAGE, wordings, length, is_open, terse=(f"{subject.number}{predicate}",))
 
 
 class _Subject(NamedTuple):
@@ -178,7 +178,7 @@ class _Subject(NamedTuple):
     """From long to short."""
     was: str
     """The verb that agrees with them."""
-    count: str = ""
+    number: str = ""
 
 
 def _subject_of(periods: Sequence[Period], shard_noun: str) -> _Subject:
