@@ -121,8 +121,10 @@ def _draw_offer(row: Canvas, picture: Picture) -> int:
     view = picture.view
     for service in view.tiles:
         offer = picture.outcome(service).response.offer
-        if offer is not None and offer.hint and picture.offered(service, offer):
-            hint = offer.hint.replace("{key}", view.keys[offer.action])
+        if offer is None or not picture.offered(service, offer):
+            continue
+        for wording in offer.shorter:
+            hint = wording.replace("{key}", view.keys[offer.action])
             if len(hint) <= row.width * 3 // 5:
                 return row.right(0, hint, row.colors.gold, bold=True) - 1
     return row.width

@@ -47,6 +47,6 @@ def _wordings_and_color(canvas: Canvas, picture: Picture, service: str) -> tuple
         return (*sentences, *outcome.response.wordings), colors.bright
     sign, color = outcome_badge(canvas, picture, service)
     offer = outcome.response.offer
-    if offer is not None and not offer.hint and (offered := picture.offered(service, offer)):
-        sentences = (offered,)  # Without a hint, as from a plug-in, the header cannot name its key.
+    if offer is not None and not offer.shorter and (offered := picture.offered(service, offer)):
+        sentences = (offered,)  # The header has no room for it.
     return [f"{sign} {wording}" for wording in (*map(outcome.after_harm, sentences), *outcome.wordings)], color

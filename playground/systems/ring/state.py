@@ -298,12 +298,12 @@ class RingState(ServiceState):
         """The key that brings a former member into the ring again."""
         for name in self.ring.departed:
             if name not in self.evicted and self.servers.runs(name):
-                return Offer(
-                    "shrink", f"{name} has left. To add it, {{press}}.", hint=f"select {name}, {{key}}: add it"
-                )
+                hint = f"select {name}, {{key}}: add it"
+                return Offer("shrink", f"{name} has left. To add it, {{press}}.", (hint,))
         for name in self.evicted:
             if not self.world.node(name).up:
-                return Offer("kill", f"To bring {name} back, {{press}}.", hint=f"select {name}, {{key}}: bring it back")
+                hint = f"select {name}, {{key}}: bring it back"
+                return Offer("kill", f"To bring {name} back, {{press}}.", (hint,))
         return None
 
     @cached_property
