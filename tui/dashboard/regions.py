@@ -197,7 +197,7 @@ def with_events(found: dict[str, Region]) -> dict[str, Region]:
     if events.height < 3:
         return found
     shrunk = {name: region.shrink((0, 0, taken, 0)) for name, region in above.items()}
-    raised = {COSTS: found[COSTS].translate((0, -taken))} if COSTS in found else {}
+    raised = {name: region.translate((0, -taken)) for name, region in found.items() if tiles_end <= region.y < story.y}
     return found | shrunk | raised | {EVENTS: events, STORY: Region(0, story.bottom - 1, story.width, 1)}
 
 
