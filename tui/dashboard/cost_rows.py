@@ -41,6 +41,11 @@ class CostRow(NamedTuple):
     cells: dict[str, list[Fact]]
     """By service: what followed, the worst first."""
 
+    @property
+    def is_open(self) -> bool:
+        """Whether one of its facts can change although nothing new happens."""
+        return any(fact.is_open for cell in self.cells.values() for fact in cell)
+
     def worst(self, preferred: str) -> str:
         """Return the service that the action has cost most. The `preferred` one wins a tie."""
 
@@ -87,8 +92,7 @@ class CostRows:
         shown_at, instant = self._made_at
         if self._time.seconds - shown_at < STAYS or self._run.now - instant < LEAST_PROGRESS:
             return False
-        facts = (fact for row in self._rows for cell in row.cells.values() for fact in cell)
-        return any(fact.is_open for fact in facts) or self._counts != _counts(self._run, services)
+        return any(row.is_open for row in self._rows) or self._counts != _counts(self._run, services)
 
 
 def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:

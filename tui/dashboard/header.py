@@ -123,10 +123,9 @@ def _draw_offer(row: Canvas, picture: Picture) -> int:
         offer = picture.outcome(service).response.offer
         if offer is None or not picture.offered(service, offer):
             continue
-        for wording in offer.shorter:
-            hint = wording.replace("{key}", view.keys[offer.action])
-            if len(hint) <= row.width * 3 // 5:
-                return row.right(0, hint, row.colors.gold, bold=True) - 1
+        hints = (wording.replace("{key}", view.keys[offer.action]) for wording in offer.shorter)
+        if hint := first_fit(hints, row.width * 3 // 5):
+            return row.right(0, hint, row.colors.gold, bold=True) - 1
     return row.width
 
 

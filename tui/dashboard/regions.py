@@ -106,12 +106,19 @@ def _cost_rows(height: int, view: Viewpoint) -> CostRoom:
     if is_out_of_place or height < LOWEST_WITH_COSTS or view.hidden & {"status", "captions"}:
         return NO_COSTS
     if view.description or view.telling == RESULT:  # The steps tell of the earlier actions.
-        rows = COSTS_FRAME + (1 if height < LOW else 2 if height < TALL else 4)
+        rows = COSTS_FRAME + _by_height(height, low=1, usual=2, tall=4)
         return CostRoom(rows, rows)
-    most = 1 if height < 22 else 2 if height < LOW else 3 if height < TALL else MOST_ROWS
+    most = 1 if height < 22 else _by_height(height, low=2, usual=3, tall=MOST_ROWS)
     # The story gives up rows for later actions, so that the tiles keep their size.
-    kept = COSTS_FRAME + (most - 1 if height < LOW else 1 if height < TALL else most - 1)
+    kept = COSTS_FRAME + _by_height(height, low=most - 1, usual=1, tall=most - 1)
     return CostRoom(COSTS_FRAME + min(most, view.actions), kept)
+
+
+def _by_height(height: int, *, low: int, usual: int, tall: int) -> int:
+    """The number of rows that suits a board of this height."""
+    if height < LOW:
+        return low
+    return usual if height < TALL else tall
 
 
 def _rows_of_scenario(height: int, view: Viewpoint) -> int:
@@ -206,8 +213,8 @@ def _story_rows(height: int, telling: int, above: int, costs: CostRoom) -> int:
     room = max(0, height - above)
     if telling:
         return telling if room - telling >= SHORTEST_TILE else room
-    usual = 2 if height < LOW else 4 if height < 32 else 6 if height < TALL else 8
-    return usual + costs.kept - costs.rows
+    rows = _by_height(height, low=2, usual=4 if height < 32 else 6, tall=8)
+    return rows + costs.kept - costs.rows
 
 
 def _stacked(width: int, height: int, rows: dict[str, int], rest: str) -> dict[str, Region]:

@@ -416,8 +416,9 @@ class Run(CheckedSession):
         is_script = self.scenario.is_script
         without_workload = [service for service in self._services if spec.work(service.name) is None]
         unloaded = {service.name: service.kind.workloads.prerequisite for service in without_workload}
-        overview = Overview(self._healed_at, self.fault_spans(), experiences, figures, unloaded, is_script)
-        overview = replace(overview, repairs=self.repair_spans())
+        faults = self.fault_spans()
+        repairs = self.repair_spans()
+        overview = Overview(self._healed_at, faults, experiences, figures, unloaded, is_script, repairs=repairs)
         if not is_script:
             return overview
 

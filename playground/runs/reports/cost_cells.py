@@ -189,7 +189,8 @@ def _subject_of(periods: Sequence[Period], shard_noun: str) -> _Subject:
         return _Subject((f"{only} ",), "were", f"{only} ") if only else _Subject(("",), "was")
 
     is_partial = all(period.shards for period in periods)
-    count = len({shard for period in periods for shard in period.shards}) if is_partial else total
+    named = {shard for period in periods for shard in period.shards}
+    count = len(named) if is_partial else total
     shards = f"{counted(count, shard_noun)} "
     names = (f"{shards}({only}) ", shards) if only else (shards,)
     return _Subject(names, "was" if count == 1 else "were", f"{count} ")

@@ -176,8 +176,9 @@ def _reactions_from(
     own_boundaries = [boundaries[number] for number in touching]
 
     experience = overview.experiences[service]
-    if faults := [fault for boundary in own_boundaries for fault in boundary.faults]:
-        experience = _apart_from_start(experience, faults[0].since)
+    with_faults = [boundary for boundary in own_boundaries if boundary.faults]
+    if with_faults:
+        experience = _apart_from_start(experience, with_faults[0].faults[0].since)
     skipped = sum(number < first for number in touching)
     summaries = _Summaries(experience, own_boundaries, overview.until, skipped)
     moves = moves_by_boundary(overview.figures[service].moves, own_boundaries)

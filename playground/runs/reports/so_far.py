@@ -17,20 +17,7 @@ from playground.status.patience import SILENCE
 
 def overview_so_far(session: Session, monitor: Monitor, services: Sequence[str]) -> Overview:
     """The overview of these services, without the losses and the recovery that show only after the healing."""
-    overview = _actions_so_far(session, monitor)
-    faults = [span for span in overview.faults if span.is_command]
-    experiences = {}
-    figures = {}
-    for name in services:
-        watched = monitor.services[name]
-        experience = watched.measurement.experience(overview.until)
-        times = testing_times(faults, has_workload=bool(session.spec.work(name)))
-        if times and not experience.was_asked_in(times):
-            experience = experience.untested()
-        experiences[name] = experience
-        own = monitor.balance[name].added_to(watched.with_harm(experience.figures))
-        figures[name] = replace(own, recovery=monitor.recovery[name].counts())
-    return replace(overview, experiences=experiences, figures=figures)
+    return _with_experiences(_actions_so_far(session, monitor), session, monitor, services)
 
 
 def latest_steps(session: Session, monitor: Monitor, services: Sequence[str], most: int) -> list[Step]:
@@ -42,7 +29,7 @@ def latest_steps(session: Session, monitor: Monitor, services: Sequence[str], mo
     boundaries = boundaries_of(overview)
     # The first fault may split an outage of the start, for which a step needs the figures of the whole run.
     if len(boundaries) <= most + 1:
-        overview = overview_so_far(session, monitor, services)
+        overview = _with_experiences(overview, session, monitor, services)
     else:
         since = boundaries[-most].at - SILENCE  # Requests are under way when a fault strikes.
         overview = _with_recent_experiences(overview, monitor, services, since)
@@ -60,6 +47,22 @@ def _actions_so_far(session: Session, monitor: Monitor) -> Overview:
     spans = with_events(faults, halts, monitor.recovery, now)
     repairs = repair_spans(session.interventions, monitor.first_nodes, halts)
     return Overview(now, spans, experiences={}, figures={}, unloaded={}, repairs=repairs)
+
+
+def _with_experiences(overview: Overview, session: Session, monitor: Monitor, services: Sequence[str]) -> Overview:
+    faults = [span for span in overview.faults if span.is_command]
+    experiences = {}
+    figures = {}
+    for name in services:
+        watched = monitor.services[name]
+        experience = watched.measurement.experience(overview.until)
+        times = testing_times(faults, has_workload=bool(session.spec.work(name)))
+        if times and not experience.was_asked_in(times):
+            experience = experience.untested()
+        experiences[name] = experience
+        own = monitor.balance[name].added_to(watched.with_harm(experience.figures))
+        figures[name] = replace(own, recovery=monitor.recovery[name].counts())
+    return replace(overview, experiences=experiences, figures=figures)
 
 
 def _with_recent_experiences(overview: Overview, monitor: Monitor, services: Sequence[str], since: int) -> Overview:

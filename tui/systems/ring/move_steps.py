@@ -8,7 +8,7 @@ from typing import NamedTuple
 from playground.systems.ring.narration.member_change import Beats
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
-from tui.drawing.wrapping import wrap
+from tui.drawing.wrapping import first_fit, wrap
 from tui.systems.ring.move import DONE, LANDING, Move
 from tui.systems.ring.spread import Spread
 
@@ -23,7 +23,7 @@ def draw_headline(row: Canvas, spread: Spread) -> None:
     """The share of the copies that the latest change moves, in one row."""
     if spread.beats is not None and spread.moves:
         wordings = spread.beats.headlines(not spread.is_moving, spread.has_rival)
-        text = next((wording for wording in wordings if len(wording) <= row.width), wordings[-1])
+        text = first_fit(wordings, row.width) or wordings[-1]
         row.fitted(0, 0, text, row.colors.bright, bold=spread.is_moving)
 
 
