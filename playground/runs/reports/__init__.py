@@ -3,6 +3,7 @@
     terminal       prints the report of "playground run"
     layout         the middle of that report
     headline       its sentence on how the run ended
+    contrasts      the parts of the headline that compare systems or faults
     incident       divides the run into a step for each fault
     timeline       those steps in words
     moves_by_step  the step under which each move stands

@@ -16,6 +16,7 @@ from playground.io.wording import listed
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.weaknesses import HANGING, HARMS
+from playground.runs.reports.contrasts import client_by_system, failures_by_fault
 from playground.runs.reports.on_screen.ending import as_sentence
 from playground.runs.reports.sentences import tally, verdict_line
 from playground.status.backlog import LONG_UNREAD
@@ -236,33 +237,51 @@ def _recovery(overview: Overview) -> str:
     services = [each for each in overview.figures.values() if each.requests]
     if all(each.longest_outage is None for each in services):
         return "No outage was measured."
-    outages = (_longest_outage(overview, name) for name, each in overview.figures.items() if each.requests)
-    (longest, extent), worst = max(zip(outages, services, strict=True), key=lambda pair: pair[0])
+    outages = [_longest_outage(overview, name) for name, each in overview.figures.items() if each.requests]
+    longest = max(length for length, _ in outages)
     is_start_left_out = longest < max(each.longest_outage or 0 for each in services)
     when = " after the start" if is_start_left_out else ""
     if longest:
-        place = f", in {worst.title}," if len(services) > 1 else ""
-        text = f"Nothing is down at the end; the longest outage{when}{place} lasted {lasting(longest)}"
-        text += f" ({extent})" if extent else ""
+        text = f"The longest outage{when} lasted {_outage_by_system(services, outages)}. Nothing is down at the end"
     else:
         text = "No request met an outage" if any(map(_had_unasked_outage, services)) else "No system had an outage"
         text += when
-    others = _further_harm(services, longest)
-    if not others:
-        return f"{text}."
-    return f"{text}. Also, {together(others)}." if longest else f"{text}, but {together(others)}."
+
+    of_client = client_by_system(services)
+    of_failures = failures_by_fault(overview)
+    if others := _further_harm(services, longest, with_clients=not of_client, with_failures=not of_failures):
+        text += f", but {together(others)}"
+    return " ".join(filter(None, (of_client, of_failures, f"{text}.")))
 
 
-def _further_harm(services: Sequence[ServiceFigures], longest: int) -> list[str]:
+def _outage_by_system(services: Sequence[ServiceFigures], outages: Sequence[tuple[int, str]]) -> str:
+    """`231 ms in Raft and 1 s in the broker (4 of 6 partitions); the ring had none`."""
+    parts = []
+    spared = []
+    for figures, (length, extent) in zip(services, outages, strict=True):
+        if length:
+            place = f" in {figures.title}" if len(services) > 1 else ""
+            detail = f" ({extent})" if extent else ""
+            parts.append(f"{lasting(length)}{place}{detail}")
+        elif figures.longest_outage is not None and not figures.cut_off and not _had_unasked_outage(figures):
+            spared.append(figures.title)
+    return f"{listed(parts)}; {listed(spared)} had none" if spared else listed(parts)
+
+
+def _further_harm(
+    services: Sequence[ServiceFigures], longest: int, *, with_clients: bool = True, with_failures: bool = True
+) -> list[str]:
     """A clause for each harm beside the `longest` outage."""
     others = []
-    if clients := sorted({client for each in services for client in each.cut_off}):
+    clients = sorted({client for each in services for client in each.cut_off})
+    if clients and with_clients:
         own = [period for each in services for period in each.periods if period.client]
         if own and all(period.pauses for period in own):
             others.append(f"{few_listed(clients)} got late answers")
         else:
             others.append(f"{they(clients, 'was', 'were')} not served for a time")
-    if failed := sum(each.failed for each in services):
+    failed = sum(each.failed for each in services)
+    if failed and with_failures:
         others.append(f"{counted(failed, 'request')} failed")
     if waiting := sum(each.waiting for each in services):
         others.append(f"{counted(waiting, 'request')} had no answer yet")

@@ -252,7 +252,7 @@ DECLARED = (
     ),
     Figure(
         "imbalance",
-        "fullest node, of mean",
+        "fullest node vs. average",
         Unit.OF_MEAN,
         Topic.BALANCE,
         _question(

@@ -65,7 +65,7 @@ def test_only_a_lower_bound_has_its_sign():
 
 def test_each_figure_is_labelled_after_its_name_and_only_more_served_is_better():
     labels = {"availability": "served", "served_in_time": "served in 1 s", "outage_count": "outages"}
-    labels |= {"unread_for": "consumer lag", "moved_share": "data moved", "imbalance": "fullest node, of mean"}
+    labels |= {"unread_for": "consumer lag", "moved_share": "data moved", "imbalance": "fullest node vs. average"}
     labels |= {"under_replicated_for": "under-replicated for", "busiest_share": "requests on busiest node"}
     for name in (*MEASURES, *DETAILS, "copied-keys"):
         label = labels.get(name, name.replace("_", " ").replace("-", " "))

@@ -6,10 +6,12 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.runs.playing.run import played
+from playground.runs.reports.headline import headline
 from playground.runs.scenarios.compared_designs import designs_of
 from playground.runs.scenarios.scenario import load
 from playground.runs.scenarios.what_if import edited
 from playground.status.holdings import Held
+from playground.status.words import lasting
 
 pytestmark = pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 6)))
 
@@ -39,12 +41,18 @@ def stays_down(figures):
 
 
 def test_one_crash_stops_kafka_longer_than_raft_and_the_ring_not_at_all(seed):
-    figures = result_of("one-crash", seed).figures
+    result = result_of("one-crash", seed)
+    figures = result.figures
+    assert f"{lasting(figures['raft'].longest_outage)} in Raft and " in headline(result)
+    assert "the ring had none" in headline(result)
     assert 0 == figures["ring"].longest_outage < figures["raft"].longest_outage < figures["broker"].longest_outage
 
 
 def test_only_the_ring_serves_the_small_side(seed):
-    figures = result_of("network-partition", seed).figures
+    result = result_of("network-partition", seed)
+    assert headline(result).startswith("app1 was served by the ring, but not by Raft")
+    assert "Raft had none" not in headline(result)
+    figures = result.figures
     assert figures["ring"].client_outages["app1"] is None
     assert figures["ring"].stale_reads > 0
     for name in ("raft", "broker"):
@@ -90,10 +98,14 @@ def test_the_middle_election_timeout_serves_best(seed):
 
 def test_a_paused_leader_harms_more_requests_than_a_dead_one(seed):
     example = load("paused-leader")
-    both = passing(example, seed).figures["raft"]
+    result = passing(example, seed)
+    both = result.figures["raft"]
     dead = passing(replace(example, lines=example.lines[:-2]), seed).figures["raft"]
     assert (dead.outage_count, both.outage_count) == (1, 2)
     assert both.failed + both.slow > 2 * (dead.failed + dead.slow)
+    after_kill, after_pause = headline(result).split("; after ")
+    assert f" {dead.failed} request" in after_kill
+    assert f" {both.failed - dead.failed} request" in after_pause
 
 
 def test_raft_and_paxos_each_stop_for_one_election(seed):
