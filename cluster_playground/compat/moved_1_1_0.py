@@ -3,6 +3,10 @@
 OF_1_1_0 = {
     "algorithms.broker.controller.topics:place": "algorithms.broker.controller.placement",
     "playground.cli.guessed_arguments:has_only_tests": "cluster_playground.compat.earlier_programs",
+    **{
+        f"playground.debug.reports.comparison_table:{name}": "playground.debug.reports.comparison_rows"
+        for name in ("MAIN", "LARGE", "VERY_LARGE", "FEW_POINTS", "MANY_POINTS", "DESCRIBES")
+    },
     "playground.figures.meter:MOST_ERRORS": "playground.figures.tally",
     "playground.figures.meter:START_LOOK": "playground.figures.startup",
     "playground.figures.words.cost:Cost": "playground.figures.record",

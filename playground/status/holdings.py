@@ -71,6 +71,8 @@ class Shares(Record, frozen=True):
     """Whether some tokens of a ring come from its settings, and not from a hash."""
     widest_topic: int = 0
     """If a group's assignor divides each of several topics by itself: the most partitions that one of them has."""
+    is_fully_replicated: bool = False
+    """Whether a ring has so few members that each is a replica of every key."""
 
     @property
     def name(self) -> tuple[Held, str]:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import MS
-from playground.debug.reports.comparison_table import LARGE
+from playground.debug.reports.comparison_rows import LARGE
 from playground.figures.record import Outage
 from playground.figures.words.cost import outage_time
 from playground.figures.words.labels import measure_of

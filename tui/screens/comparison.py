@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from functools import partial
 from typing import NamedTuple
 
-from playground.debug.reports.comparison_table import MAIN, ComparisonTable
+from playground.debug.reports.comparison_rows import MAIN
+from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.travel.branches import Branch
 from playground.debug.travel.comparison import Divergence, divergence
 from playground.debug.travel.differences import OBJECTIVES, Column, RunFigures, measured

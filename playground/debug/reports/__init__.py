@@ -4,7 +4,6 @@ Start with `cases` for the former and `page` for the latter; `trace` plays a run
 that are already decided, and change no verdict.
 The report in the terminal is in `playground.runs.reports.terminal`.
 
-The table of a comparison leaves out minor differences. Lost writes, stale reads and failed checks always get a row,
-since one such run proves that a design allows them. So does each "show" line. Balance and the busiest server get rows
-if the designs differ in them.
+A comparison of designs starts in `comparison_table`. `comparison_rows` chooses and orders its rows, and
+`comparison_layout` fits them into a terminal.
 """

@@ -4,55 +4,27 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from functools import cached_property
 from textwrap import wrap
 
 from msgspec.structs import replace
 
 from playground.checks.decision import Outcome, decide
-from playground.debug.travel.balance_readings import BUSIEST, EXPIRED, OF_A_MOVE, RANGES
-from playground.debug.travel.balance_readings import ROWS as BALANCE_ROWS
-from playground.debug.travel.differences import (
-    CLIENT_OUTAGE,
-    FEWEST_SEEDS,
-    HARM,
-    NETWORK,
-    OBJECTIVES,
-    OUTAGE,
-    REQUESTS,
-    SHARDS_DOWN,
-    SHOWN,
-    Column,
-    Row,
-    differences,
-)
+from playground.debug.reports.comparison_layout import grid_lines
+from playground.debug.reports.comparison_rows import SHARED, RowChoice, has_full_copies
+from playground.debug.travel.balance_readings import BUSIEST, OF_THE_SPREAD
+from playground.debug.travel.differences import OUTAGE, Column, Row, differences
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES
 from playground.figures.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.commands.shortfalls import Shortfall
-from playground.runs.reports.figure_table import COPIED_KEYS, table_lines
 from playground.runs.reports.holdings_table import by_hand_words
 from playground.runs.reports.layout import assumption_lines
 from playground.runs.reports.terminal import MARKS
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
 CHANCE = "~"
-SHARED = ("availability", OUTAGE, *HARM)
-"""The figures that are named even if they are the same in all designs."""
-MAIN = (*SHARED, *OBJECTIVES, SHARDS_DOWN, CLIENT_OUTAGE)
-"""The figures that keep their rows even if only chance may make them differ."""
-LARGE = 1.25
-"""The ratio of two medians above which any other figure gets a row, unless the difference may be chance."""
-VERY_LARGE = 2
-"""The ratio of two medians above which a figure gets a row although the difference may be chance."""
-FEW_POINTS = 5
-"""By so many points the busiest server's share must differ for a row, if the difference is clear."""
-MANY_POINTS = 20
-"""The same if the difference may be chance."""
-DESCRIBES = {SHARDS_DOWN: OUTAGE, RANGES: "imbalance", "even_share": "moved_share"}
-"""The rows that stand right below another, which they describe."""
 NONE = {OUTAGE: "no outage", "lost_writes": "no lost write", "stale_reads": "no stale read"}
 
 
@@ -68,95 +40,13 @@ class ComparisonTable:
     ) -> None:
         self.columns = columns
         self.verbose = verbose
-        self._always = always
         self.has_one_design = len(columns) == 1
         self.all_rows = differences(columns)
+        self._choice = RowChoice(columns, self.all_rows, verbose, always)
+        self.rows = self._choice.rows()
         self.seeds = [run.seed for run in columns[0].runs]
         self.outcomes = [_outcome(column) for column in columns]
         self._shows_verdicts = shows_verdicts or set(self.outcomes) != {"pass"}
-
-    @cached_property
-    def rows(self) -> list[Row]:
-        """The rows of the table: first the clear differences, then those that may be chance, then equal harm."""
-        ranks = {(row.service, row.figure): self._rank(row) for row in self.all_rows if self._has_room(row)}
-        for service, figure in list(ranks):
-            if above := DESCRIBES.get(figure):
-                rank = min(ranks[service, figure], ranks.get((service, above), ranks[service, figure]))
-                ranks[service, figure] = ranks[service, above] = rank
-        shown = (row for row in self.all_rows if (row.service, row.figure) in ranks)
-        return sorted(shown, key=lambda row: ranks[row.service, row.figure])
-
-    def _rank(self, row: Row) -> tuple[bool, bool]:
-        return not (row.differs or row.figure in self._always), not row.is_clear and len(self.seeds) > 1
-
-    def _has_room(self, row: Row) -> bool:
-        if row.shows_harm or row.figure in self._always or row.service == SHOWN:
-            return True
-        if self._tells_of_scale(row):
-            return True
-        if row.figure in BALANCE_ROWS and not self.verbose:
-            return self._tells_of_balance(row)
-        has_news = not row.is_zero if self.has_one_design else row.differs
-        if self.verbose or not has_news:
-            return has_news
-        if row.figure == SHARDS_DOWN:
-            return any(reading.is_partial for cell in row.cells for reading in cell.readings if reading)
-        if row.figure.startswith(MAIN):
-            return True
-        if self.has_one_design:
-            return row.figure in MEASURES
-        if row.service == NETWORK or row.figure in REQUESTS:  # The share that was served tells of the requests.
-            return False
-        has_moves = any((each.service, each.figure) == (row.service, "moved_share") for each in self.all_rows)
-        return self._differs_much(row) and not (row.figure == COPIED_KEYS and has_moves)
-
-    def _tells_of_scale(self, row: Row) -> bool:
-        """Among clusters of different sizes, it is news even that the latency or the busiest server's share stays.
-
-        Messages are the price of more voters. In other systems, they are mostly those of the cluster's own upkeep.
-        """
-        runs = [column.runs[0] for column in self.columns]
-        if row.figure == "messages":
-            services = list(runs[0].services)
-            are_voters = all(own.holdings and not own.spread for own in runs[0].services.values())
-        else:
-            services = [row.service]
-            are_voters = False
-        is_resized = any(len({_size(run.services.get(name)) for run in runs}) > 1 for name in services)
-        return is_resized and (are_voters or row.figure in (BUSIEST, "latency_p50"))
-
-    def _tells_of_balance(self, row: Row) -> bool:
-        """Whether the designs differ in it, or it was asked for, or it says what has moved."""
-        if self.columns[0].runs[0].shows_holdings or row.figure in (*OF_A_MOVE, EXPIRED):
-            return True
-        medians = {cell.median_value for cell in row.cells}
-        if row.figure == BUSIEST:
-            return max(medians) - min(medians) >= (FEW_POINTS if row.is_clear else MANY_POINTS)
-        if row.figure == "under_replicated_for":
-            return self._differs_much(row)
-        # Which node a fault hits, and how many keys a run writes, varies by chance.
-        is_certain = row.is_clear or len(self.seeds) < FEWEST_SEEDS
-        return row.differs and is_certain
-
-    def _differs_much(self, row: Row) -> bool:
-        medians = self._own_medians(row)
-        if len(medians) < 2:
-            return False
-        if row.is_clear or len(self.seeds) < FEWEST_SEEDS:  # With so few seeds, no difference can be clear.
-            return max(medians) > LARGE * min(medians)
-        # One election in place of none is no large difference, although the ratio is infinite.
-        return max(medians) > VERY_LARGE * max(min(medians), 1)
-
-    def _own_medians(self, row: Row) -> list[float]:
-        """The designs' medians, but for those that only repeat an outage, as the latency of waiting requests does."""
-        medians = []
-        for column, cell in zip(self.columns, row.cells, strict=True):
-            if cell.median is not None:
-                figures = column.runs[cell.median].services[row.service]
-                if row.figure in figures.at_least and OUTAGE in figures.at_least:
-                    continue
-            medians.append(cell.median_value)
-        return medians
 
     def cells(self, row: Row) -> list[str]:
         """With one seed any difference may be chance, which a sentence says once."""
@@ -177,19 +67,10 @@ class ComparisonTable:
             last = row.service
         return grid
 
-    def _table_lines(self, width: int) -> list[str]:
-        """A setting that all designs have is named once, if the headings would be broken otherwise."""
-        (corner, *headings), *rows = grid = self.grid()
-        lines = table_lines(grid, width)
-        keys = {heading.partition("=")[0] for heading in headings}
-        if len(lines) == len(grid) or len(keys) > 1 or any(heading.count("=") != 1 for heading in headings):
-            return lines
-        values = (heading.partition("=")[2] for heading in headings)
-        return [f"by {keys.pop()}:", *table_lines([(corner, *values), *rows], width)]
-
     def lines(self, width: int) -> Iterator[str]:
         """The table and its notes within this width, and then the commands, which are never broken."""
-        yield from self._table_lines(width) if self.rows or self._shows_verdicts else ()
+        if self.rows or self._shows_verdicts:
+            yield from grid_lines(self.grid(), width)
         yield from assumption_lines(self.assumptions(), width)
         for sentence in self.notes():
             yield from wrap(sentence, width, subsequent_indent="  ", break_on_hyphens=False)
@@ -206,6 +87,7 @@ class ComparisonTable:
         """How to read the table, what it leaves out, and why the designs have fared as they did."""
         if len(self.seeds) > 1 and any(cell.may_be_chance for row in self.rows for cell in row.cells):
             yield f"{CHANCE} may differ from an earlier column by chance; more --seeds can tell."
+        yield from map(visible, self._full_copies())
         yield from self.same_in_all()
         services = (own for column in self.columns for run in column.runs for own in run.services.values())
         if not self.rows and not self.has_one_design and not any(own.requests for own in services):
@@ -229,7 +111,8 @@ class ComparisonTable:
         """The sentence on equal figures, if there are any. It names their services unless all agree."""
         services: dict[tuple[str, str], list[str]] = {}
         for row in self.all_rows:
-            if not row.differs and row not in self.rows and (self.verbose or row.figure in SHARED):
+            is_news = self.verbose or row.figure in SHARED or self._choice.tells_of_scale(row)
+            if is_news and not row.differs and row not in self.rows:
                 usual = f"{row.label} {row.cells[0].text}"
                 words = NONE.get(row.figure, usual) if row.is_zero else usual
                 services.setdefault((row.figure, words), []).append(row.service)
@@ -251,18 +134,29 @@ class ComparisonTable:
 
     def _capacity(self) -> Iterator[str]:
         """Equal latencies would suggest that more nodes gain nothing."""
-        if any(row.figure == BUSIEST and self._tells_of_scale(row) for row in self.rows):
+        if any(row.figure == BUSIEST and self._choice.tells_of_scale(row) for row in self.rows):
             yield "Capacity is not modelled; the busiest server shows whether the work spreads."
+
+    def _full_copies(self) -> Iterator[str]:
+        """Why a small ring is even whatever its tokens are: under all designs, or beside a row on its balance."""
+        with_balance = {row.service for row in self.rows if row.figure in (BUSIEST, *OF_THE_SPREAD)}
+        for row in (row for row in self.all_rows if row.figure == "imbalance"):
+            full = [heading for heading, own in self._median_runs(row) if has_full_copies(own)]
+            sentence = f"{row.service}: each node holds every key (no more nodes than replicas)."
+            if len(full) == len(self.columns) > 1:
+                yield sentence
+            elif full and row.service in with_balance:
+                yield _under(listed(full), sentence)
 
     def _tokens(self) -> Iterator[str]:
         """Where a ring's tokens have come from, if the table has its balance."""
-        for row in (row for row in self.rows if row.figure == "imbalance"):
-            rings = [(heading, own.spread) for heading, own in self._median_runs(row) if own.spread]
+        for row in (row for row in self.rows if row.figure in OF_THE_SPREAD):
+            runs = self._median_runs(row)
+            rings = [(heading, own.spread) for heading, own in runs if own.spread and not has_full_copies(own)]
             if by_hand := [heading for heading, shares in rings if shares.placed_by_hand]:
                 yield by_hand_words(row.service, "" if len(by_hand) == len(rings) else f" with {listed(by_hand)}")
             if any(shares.range_imbalance for _, shares in rings):
-                other = f"For other layouts: set {row.service}.hash=murmur3 (or blake2b, md5)"
-                yield f"All seeds share one layout of tokens, which may be a lucky one. {other}"
+                yield f"All seeds share one layout of tokens. To try another, change {row.service}.hash."
 
     def _causes(self) -> Iterator[str]:
         """Why a service was down, in the median run of its worst design; with `verbose`, of every design."""
@@ -341,11 +235,6 @@ class ComparisonTable:
                 if (worst := row.cells[place].worst) is not None and (repeat := column.runs[worst].repeat):
                     figures.setdefault(repeat, []).append(f"{row.service} {row.label}")
         return figures
-
-
-def _size(figures: ServiceFigures | None) -> int:
-    """The number of members of a service, as far as its holdings tell."""
-    return len(figures.holdings[0].counts) if figures and figures.holdings else 0
 
 
 def _under(heading: str, sentence: str) -> str:

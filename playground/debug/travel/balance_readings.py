@@ -16,10 +16,11 @@ BUSIEST = "busiest_share"
 EXPIRED = "expired_sessions"
 RANGES = "range_imbalance"
 OF_A_MOVE = ("moved_share", "even_share", "receivers")
+OF_THE_SPREAD = ("imbalance", "most_held")
 LABELS = {
-    "even_share": "... with even shares",
-    "receivers": "nodes that receive it",
-    RANGES: "... with very many keys",
+    "even_share": "ideal share to move",
+    "receivers": "nodes that receive data",
+    RANGES: "fullest if keys are many",
     "most_held": "per node",
     "most_leaders": "leaders per broker",
     "unpreferred_leaders": "without preferred leader",

@@ -37,6 +37,7 @@ SHOWN = "show"
 
 OUTAGE = "longest_outage"
 SHARDS_DOWN = "shards_down"
+STILL_DOWN = "shards_still_down"
 CLIENT_OUTAGE = "outage_of_"
 HARM = ("lost_writes", NEVER_READ, READ_TWICE, "stale_reads")
 """One run in which these are above 0 proves that a design allows them, so they are never put down to chance."""
@@ -256,6 +257,7 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str]) -> Iterator
         label = f"{figures.shard_noun}s it hit"
         whole = outage.shard_count if outage else 0
         yield SHARDS_DOWN, Reading(down, text, label, is_partial=bool(outage and outage.shards), whole=whole)
+        yield STILL_DOWN, _still_down(figures)
     for client in clients:
         own = figures.cut_off.get(client)
         length, is_open = (own.length, own.is_open) if own else (0, False)
@@ -263,6 +265,19 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str]) -> Iterator
             CLIENT_OUTAGE + client,
             Reading(length, written(OUTAGE, length, is_open), f"outage of {client} alone", is_open),
         )
+
+
+def _still_down(figures: ServiceFigures) -> Reading:
+    """The shards that were down at the last step."""
+    label = f"{figures.shard_noun}s left down"
+    periods = [period for period in figures.periods if period.lasts and not period.client]
+    if not periods:
+        return Reading(0, "none", label)
+    whole = max(period.shard_count for period in periods)
+    down = whole
+    if all(period.shards for period in periods):
+        down = len({shard for period in periods for shard in period.shards})
+    return Reading(down, f"{down} of {whole}", label, is_partial=down < whole, whole=whole)
 
 
 def _row(service: str, figure: str, readings: Sequence[Sequence[dict[str, Reading]]]) -> Row:

@@ -92,6 +92,7 @@ class RingHolders(Holders):
             down=tuple(name for name in members if not self._servers.runs(name)),
             range_imbalance=imbalance(shares_of(placement(ring.members, settings), settings.n).values()),
             placed_by_hand=any(name in members for name, _ in initial_tokens(settings.initial_tokens)),
+            is_fully_replicated=len(members) <= settings.n,
         )
         staying = {member.name for member in ring.goal}
         leaving = tuple(name for name in ring.names if name not in staying)

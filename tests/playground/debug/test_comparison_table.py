@@ -9,7 +9,8 @@ from msgspec.structs import replace
 from playground.debug.reports.comparison_files import as_page
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.travel.differences import Column, RunFigures
-from playground.figures.record import Outage, ServiceFigures
+from playground.figures.record import Outage, Period, ServiceFigures
+from playground.status.holdings import Held, Shares
 
 MS = 1_000
 
@@ -133,3 +134,58 @@ def test_a_single_design_has_a_row_for_each_figure_that_is_not_zero():
         "latency p99": ["1 ms"],
     }
     assert table.same_in_all() == ["In every run: no lost write; no stale read."]
+
+
+def test_each_service_has_one_block_and_lost_data_comes_first():
+    def with_two(heading, outages, latency, lost):
+        runs = []
+        for outage in outages:
+            raft = ServiceFigures(9, 9, 100.0, outage * MS, latency, MS, 0, 0)
+            runs.append(RunFigures({"raft": raft, "ring": replace(raft, lost_writes=lost)}))
+        return Column(heading, runs)
+
+    table = ComparisonTable([with_two("a", [1, 3, 5, 7], MS, 0), with_two("b", [8, 6, 4, 2], 9 * MS, 1)])
+    assert [row.service for row in table.rows] == ["ring"] * 3 + ["raft"] * 2
+    assert table.rows[0].figure == "lost_writes"
+
+
+def test_a_short_outage_of_all_shards_does_not_look_worse_than_a_lasting_one_of_a_few():
+    sharded = {"shard_noun": "partition", "longest_outage": MS}
+    short = sharded | {"outage": Outage(0, MS, False, (), 6)}
+    period = Period(0, MS, MS, MS, ("0", "1"), 6, lasts=True)
+    lasting = sharded | {"outage": Outage(0, MS, True, ("0", "1"), 6), "periods": (period,)}
+    assert rows(design("a", short), design("b", lasting)) == {"partitions left down": ["none", "2 of 6"]}
+
+
+@pytest.mark.parametrize("elections", [0, 1])
+def test_the_busiest_voter_has_no_row_after_an_election(elections):
+    def voters(names, share):
+        votes = Shares(Held.VOTES, dict.fromkeys(names, 1))
+        return design(names, {"holdings": (votes,), "busiest_share": share, "recovery": {"elections": elections}})
+
+    assert ("requests on busiest node" in rows(voters("abc", 100), voters("abcde", 50))) == (not elections)
+
+
+def ring(of_keys, of_ranges, **fields):
+    """A design with these imbalances."""
+    copies = Shares(Held.COPIES, {"a": of_keys, "b": 200 - of_keys}, range_imbalance=of_ranges)
+    return design(str(of_keys), {"holdings": (copies,), "imbalance": of_keys, **fields})
+
+
+def test_the_ranges_have_a_row_only_if_the_keys_rank_the_designs_otherwise():
+    assert "fullest if keys are many" not in rows(ring(150, 140), ring(120, 110))
+    assert "fullest if keys are many" in rows(ring(150, 110), ring(120, 140))
+
+
+def test_the_balance_is_left_out_if_only_some_designs_lose_data():
+    losing = ring(150, 150, lost_writes=1)
+    assert list(rows(losing, ring(120, 120))) == ["lost writes"]
+    assert "copies per node" in rows(losing, ring(120, 120, lost_writes=2))
+
+
+def test_each_of_several_settings_has_a_line_with_its_values():
+    headings = [f"sloppy_quorum={sloppy}, zones={zones}" for sloppy in ("on", "off") for zones in ("[a, b]", "3")]
+    table = ComparisonTable([column(heading, [outage]) for outage, heading in enumerate(headings)])
+    first, second, *_ = (re.split("  +", line.strip()) for line in table.lines(78))
+    assert first == ["sloppy_quorum:", "on", "on", "off", "off"]
+    assert second == ["zones:", "[a, b]", "3", "[a, b]", "3"]

@@ -94,6 +94,13 @@ def test_a_comparison_of_tokens_shows_the_balance_and_that_some_were_placed_by_h
     assert any("set ring.initial_tokens=[]" in note for note in table.notes())
 
 
+def test_a_comparison_says_under_which_design_each_node_holds_every_key():
+    table = compared("wait 400ms", RING, "nodes=3", "nodes=4")
+    assert any(note.startswith("nodes=3, ring: each node holds every key") for note in table.notes())
+    full = ComparisonTable([table.columns[0]] * 2)
+    assert next(full.notes()).startswith("ring: each node holds every key")
+
+
 def test_the_broker_has_holdings_to_show():
     _, result = script("wait 1s\nshow holdings", BROKER, "nodes=3")
     assert "broker replicas: n1 6, n2 6, n3 6; broker leaders: n1 2, n2 2, n3 2" in result.shown[0].lines[0]

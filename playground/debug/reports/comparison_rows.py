@@ -1,0 +1,225 @@
+"""Chooses the rows of a comparison's table, and orders them so that the answer comes first."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import permutations
+
+from playground.debug.travel.balance_readings import BUSIEST, EXPIRED, OF_A_MOVE, RANGES
+from playground.debug.travel.balance_readings import ROWS as BALANCE_ROWS
+from playground.debug.travel.differences import (
+    CLIENT_OUTAGE,
+    ELECTIONS,
+    FEWEST_SEEDS,
+    HARM,
+    NETWORK,
+    OBJECTIVES,
+    OUTAGE,
+    REQUESTS,
+    SHARDS_DOWN,
+    SHOWN,
+    STILL_DOWN,
+    Column,
+    Row,
+)
+from playground.figures.record import ServiceFigures
+from playground.figures.words.labels import MEASURES
+from playground.runs.reports.figure_table import COPIED_KEYS
+from playground.status.backlog import NEVER_READ
+
+SHARED = ("availability", OUTAGE, STILL_DOWN, *HARM)
+"""The figures that are named even if they are the same in all designs."""
+MAIN = (*SHARED, *OBJECTIVES, SHARDS_DOWN, CLIENT_OUTAGE)
+"""The figures that keep their rows even if only chance may make them differ."""
+LARGE = 1.25
+"""The ratio of two medians above which any other figure gets a row, unless the difference may be chance."""
+VERY_LARGE = 2
+"""The ratio of two medians above which a figure gets a row although the difference may be chance."""
+FEW_POINTS = 5
+"""By so many points the busiest server's share must differ for a row, if the difference is clear."""
+MANY_POINTS = 20
+"""The same if the difference may be chance."""
+DESCRIBES = {SHARDS_DOWN: OUTAGE, RANGES: "imbalance", "even_share": "moved_share"}
+"""The rows that stand right below another, which they describe."""
+DAMAGE = ("lost_writes", NEVER_READ, STILL_DOWN, "stale_reads")
+"""The figures that can rule a design out, the gravest first."""
+LEADING = (*DAMAGE, "availability", OUTAGE, "moved_share", "partitions_stopped")
+"""Among equally certain differences, these figures begin their service's block, in this order."""
+
+
+class RowChoice:
+    """Decides which of `all_rows` a table shows. `ComparisonTable` explains `verbose` and `always`."""
+
+    def __init__(
+        self, columns: Sequence[Column], all_rows: Sequence[Row], verbose: bool, always: Sequence[str]
+    ) -> None:
+        self._columns = columns
+        self._rows = {(row.service, row.figure): row for row in all_rows}
+        self._verbose = verbose
+        self._always = always
+        self._has_one_design = len(columns) == 1
+        self._seed_count = len(columns[0].runs)
+
+    # ------------------------------------------------------------ the order
+
+    def rows(self) -> list[Row]:
+        """One block for each service. The row that tells most begins its block, and decides the block's place."""
+        ranks = {key: self._rank(row) for key, row in self._rows.items() if self._has_room(row)}
+        for (service, figure), rank in list(ranks.items()):
+            if above := DESCRIBES.get(figure):
+                ranks[service, figure] = ranks[service, above] = min(rank, ranks.get((service, above), rank))
+
+        shown = [row for key, row in self._rows.items() if key in ranks]
+        shown.sort(key=lambda row: ranks[row.service, row.figure])
+        blocks = list(dict.fromkeys(row.service for row in shown))
+        return sorted(shown, key=lambda row: (row.service == NETWORK, blocks.index(row.service)))
+
+    def _rank(self, row: Row) -> tuple[bool, bool, int]:
+        """First the clear differences, then those that may be chance, then what is equal."""
+        place = LEADING.index(row.figure) if row.figure in LEADING else len(LEADING)
+        if row.figure == BUSIEST and self.tells_of_scale(row):
+            return False, False, place
+        is_equal = not row.differs and row.figure not in self._always
+        may_be_chance = not row.is_clear and self._seed_count > 1
+        return is_equal, may_be_chance, place
+
+    # ------------------------------------------------------------ the choice
+
+    def _has_room(self, row: Row) -> bool:
+        if row.shows_harm or row.figure in self._always or row.service == SHOWN:
+            return True
+        if self.tells_of_scale(row) and (row.differs or row.figure == BUSIEST):
+            return True
+        if row.figure in BALANCE_ROWS and not self._verbose:
+            return self._tells_of_balance(row)
+        has_news = not row.is_zero if self._has_one_design else row.differs
+        if self._verbose or not has_news:
+            return has_news
+        if row.figure == SHARDS_DOWN:
+            # A short fail-over of all shards would look worse than the lasting loss of a few.
+            is_partial = any(reading.is_partial for cell in row.cells for reading in cell.readings if reading)
+            return is_partial and (row.service, STILL_DOWN) not in self._rows
+        if row.figure.startswith(MAIN):
+            return True
+        if self._has_one_design:
+            return row.figure in MEASURES
+        if row.service == NETWORK or row.figure in REQUESTS:  # The share that was served tells of the requests.
+            return False
+        has_moves = (row.service, "moved_share") in self._rows
+        return self._differs_much(row) and not (row.figure == COPIED_KEYS and has_moves)
+
+    def tells_of_scale(self, row: Row) -> bool:
+        """Among clusters of different sizes, it is news even that the latency or the busiest server's share stays.
+
+        Messages are the price of more voters. In other systems, they are mostly those of the cluster's own upkeep.
+        """
+        if row.differs and not self._is_credible(row):
+            return False
+        if row.figure == "messages":
+            services = self._columns[0].runs[0].services
+            return all(map(_has_voters, services.values())) and any(map(self._is_resized, services))
+        if row.figure == BUSIEST:
+            return self._is_resized(row.service) and not self._has_failed_over(row.service)
+        if row.figure == "latency_p50":
+            return self._is_resized(row.service) and len(self._own_medians(row)) > 1
+        return False
+
+    def _tells_of_balance(self, row: Row) -> bool:
+        """Whether the designs differ in it, or it was asked for, or it says what has moved."""
+        if self._columns[0].runs[0].shows_holdings or row.figure in (*OF_A_MOVE, EXPIRED):
+            return True
+        if row.figure == "under_replicated_for":
+            return self._differs_much(row)
+        if self._differs_in_damage(row.service):
+            return False
+        if row.figure == BUSIEST:
+            medians = {cell.median_value for cell in row.cells}
+            differs_much = max(medians) - min(medians) >= (FEW_POINTS if row.is_clear else MANY_POINTS)
+            return differs_much and not self._has_failed_over(row.service)
+        if row.figure in ("imbalance", RANGES) and not self._compares_placements(row.service):
+            return False
+        if row.figure == RANGES and not self._corrects_imbalance(row):
+            return False
+        # Which node a fault hits, and how many keys a run writes, varies by chance.
+        return row.differs and self._is_credible(row)
+
+    def _differs_in_damage(self, service: str) -> bool:
+        """Whether only some designs suffer some `DAMAGE`. Rows on balance would then distract from the answer."""
+        rows = (self._rows.get((service, figure)) for figure in DAMAGE)
+        return any(row and _is_zero_only_in_some(row) for row in rows)
+
+    def _compares_placements(self, service: str) -> bool:
+        """Whether several designs divide data among their nodes.
+
+        Full copies are even by themselves, and a balancer does well to give a slow worker fewer jobs.
+        """
+        firsts = (column.runs[0].services.get(service) for column in self._columns)
+        spreads = [own.spread for own in firsts if own and own.spread and not has_full_copies(own)]
+        return sum(spread.kind.is_data for spread in spreads) > 1
+
+    def _corrects_imbalance(self, ranges: Row) -> bool:
+        """Whether a design has clearly more even ranges than another, which the run's few keys do not show."""
+        keys = self._rows[ranges.service, "imbalance"]
+        for one, other in permutations(range(len(self._columns)), 2):
+            has_better_ranges = ranges.cells[one].median_value + FEW_POINTS <= ranges.cells[other].median_value
+            if has_better_ranges and keys.cells[one].median_value >= keys.cells[other].median_value:
+                return True
+        return False
+
+    def _has_failed_over(self, service: str) -> bool:
+        """Whether some run has lost a leader. The busiest server's share then mostly tells when that was."""
+        runs = (run for column in self._columns for run in column.runs)
+        return any(_has_lost_leader(run.services[service]) for run in runs if service in run.services)
+
+    def _is_resized(self, service: str) -> bool:
+        return len({_size(column.runs[0].services.get(service)) for column in self._columns}) > 1
+
+    def _is_credible(self, row: Row) -> bool:
+        """Whether a difference is clear, or the seeds are so few that none can be."""
+        return row.is_clear or self._seed_count < FEWEST_SEEDS
+
+    def _differs_much(self, row: Row) -> bool:
+        medians = self._own_medians(row)
+        if len(medians) < 2:
+            return False
+        if self._is_credible(row):
+            return max(medians) > LARGE * min(medians)
+        # One election in place of none is no large difference, although the ratio is infinite.
+        return max(medians) > VERY_LARGE * max(min(medians), 1)
+
+    def _own_medians(self, row: Row) -> list[float]:
+        """The designs' medians, but for those that only repeat an outage, as the latency of waiting requests does."""
+        medians = []
+        for column, cell in zip(self._columns, row.cells, strict=True):
+            if cell.median is not None:
+                figures = column.runs[cell.median].services[row.service]
+                if row.figure in figures.at_least and OUTAGE in figures.at_least:
+                    continue
+            medians.append(cell.median_value)
+        return medians
+
+
+def has_full_copies(figures: ServiceFigures) -> bool:
+    """Whether each member holds all the data."""
+    return figures.spread is not None and figures.spread.is_fully_replicated and figures.imbalance == 100
+
+
+def _is_zero_only_in_some(row: Row) -> bool:
+    medians = [cell.median_value for cell in row.cells]
+    return any(medians) and not all(medians)
+
+
+def _has_voters(figures: ServiceFigures) -> bool:
+    return bool(figures.holdings) and not figures.spread
+
+
+def _has_lost_leader(figures: ServiceFigures) -> bool:
+    if _has_voters(figures):
+        return bool(figures.recovery.get(ELECTIONS))
+    # Without an outage, a partition's leader has changed by plan, and the share shows what that has gained.
+    return bool(figures.recovery.get("leader-changes") and figures.longest_outage)
+
+
+def _size(figures: ServiceFigures | None) -> int:
+    """The number of members of a service, as far as its holdings tell."""
+    return len(figures.holdings[0].counts) if figures and figures.holdings else 0
