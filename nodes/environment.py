@@ -442,6 +442,8 @@ class Environment:
             file.blocked.clear()
 
         # Packets to other nodes stay in flight. Those to itself never left the node.
+        for service in node.work:
+            self._lose_work(node, service, WENT_DOWN)
         self._lose_inbox(inbox)
         is_to_itself = partial(is_between, node.name, node.name)
         for packet in self.agenda.take_arrivals(is_to_itself):
@@ -483,6 +485,8 @@ class Environment:
         node.timers = {(owner, name): timer for (owner, name), timer in node.timers.items() if owner != service}
         node.waiting[service].clear()
         node.disk.file(service).blocked.clear()
+        if service in node.work:
+            self._lose_work(node, service, SERVICE_STOPPED)
 
         inbox = node.inbox
         node.inbox = deque[Item]()
@@ -508,6 +512,13 @@ class Environment:
             self.transport.end_processes(node)
         if isinstance(machine, Listens):
             self._close_connections(node, service, machine)
+
+    def _lose_work(self, node: Node, service: str, reason: str) -> None:
+        """Empty the queue of a process that has ended, and report its packets as lost."""
+        queue = node.work[service]
+        for packet in queue.packets():
+            self.lose(packet, reason)
+        queue.clear()
 
     def _lose_inbox(self, inbox: deque[Item]) -> None:
         """Report the packets of an inbox as lost. Its requests have failed for certain, as no machine saw them."""

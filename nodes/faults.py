@@ -151,6 +151,20 @@ class SlowNode(Record, frozen=True):
     service_time: int | None
 
 
+class SetCapacity(Record, frozen=True):
+    """Let each of the node's servers store or read so many copies a second; 0 is no limit. None restores the first."""
+
+    TOUCH: ClassVar[Touch] = Touch(Target.PROCESS, Harm.SLOWS, lasts=True)
+
+    node: str
+    capacity: int | None
+
+
+def lifts_capacity(fault: Fault) -> bool:
+    """Whether it lets a node do any amount of work. That is no harm, and `Calm` does not take it back."""
+    return type(fault) is SetCapacity and fault.capacity == 0
+
+
 class Skew(Record, frozen=True):
     """Set the node's wall clock to `offset` ahead of true time, as NTP or an operator does.
 
@@ -512,7 +526,7 @@ class When(Record, frozen=True):
 
 LifeFault = Kill | PowerLoss | ShutDown | Restart | Pause | Resume
 ServiceFault = StopService | StartService
-ClockFault = SlowNode | Skew | Drift
+ClockFault = SlowNode | SetCapacity | Skew | Drift
 DiskFault = SlowDisk | FailDisk | LyingDisk | CorruptDisk | UnreadableDisk | FullDisk | MendDisk | WipeDisk
 LinkFault = Cut | Delay | Slow | Lose | Duplicate | Reorder | Limit | Hold | Release | HealLink | OfKind
 MessageFault = DeliverMessage | HoldMessage | DropMessage | DoubleMessage | DelayMessage

@@ -26,6 +26,7 @@ NO_SERVICE = "the node has no such service"
 SERVICE_STOPPED = "the service was stopped"
 NO_TARGET = "the target does not exist"
 NO_CONNECTION = "the connection has ended"
+SHED = "the server is overloaded"
 
 _CUTTING = tuple(kind for kind in kinds_that(Target.LINKS, Harm.BLOCKS) if kind is not Partition)
 LOSING: dict[str, tuple[type[Fault], ...]] = {
@@ -58,5 +59,6 @@ CAUSES: dict[str, LossCause] = {
     **{reason: _cause_on_link(reason) for reason in LOSING},
     **{with_tcp: _cause_on_link(reason) for reason, with_tcp in SENT_AGAIN.items()},
     **dict.fromkeys((IS_DOWN, WENT_DOWN, NO_SERVICE, SERVICE_STOPPED, NO_TARGET, NO_CONNECTION), "dead"),
+    SHED: "full queue",
 }
 """The group of every reason. There is no default, which would count a forgotten reason in the wrong group."""

@@ -44,6 +44,9 @@ from algorithms.machine import (
     Words,
 )
 from algorithms.placement.hashing import blake2b_64
+from algorithms.retry_budget import RESERVE as RESERVE
+from algorithms.retry_budget import RETRY_COST as RETRY_COST
+from algorithms.retry_budget import RetryBudget
 
 TRY = "try "
 """With a request's id, the name of its timer."""
@@ -53,10 +56,6 @@ REMEMBERED = 10_000
 """How many of the latest requests a balancer recognises if the network delivers them again."""
 RECENT = 500
 """How many of the latest latencies its view has."""
-RETRY_COST = 100
-"""What a retry takes from the budget. Each request adds `retry_budget`, which makes that setting a percentage."""
-RESERVE = 10 * RETRY_COST
-"""The most that the budget holds, so that a long quiet time cannot pay for a retry storm."""
 
 
 @dataclass(slots=True)
@@ -87,11 +86,20 @@ class Balancer(Explaining):
         """The awaited jobs of each worker, which may have left the pool meanwhile."""
         self.pending: dict[str, Pending] = {}
         self.seen: OrderedDict[str, None] = OrderedDict()
-        self.budget = RESERVE
-        self.requests = self.retries = self.failed = 0
+        self.retry_budget = RetryBudget(settings.retry_budget)
+        self.requests = self.failed = 0
         self.latencies: deque[int] = deque(maxlen=RECENT)
         self.now = 0
         self.effects: list[Effect] = []
+
+    @property
+    def budget(self) -> int:
+        """What is left for retries, of which each takes `RETRY_COST`."""
+        return self.retry_budget.left
+
+    @property
+    def retries(self) -> int:
+        return self.retry_budget.retries
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         """Take one turn."""
@@ -128,7 +136,7 @@ class Balancer(Explaining):
             return
         self.pending[request.id] = Pending(request.id, client, request.command.key, self.requests, self.now)
         self.requests += 1
-        self.budget = min(RESERVE, self.budget + self.settings.retry_budget)
+        self.retry_budget.earn()
         self._try(self.pending[request.id])
 
     def _try(self, request: Pending) -> None:
@@ -178,13 +186,12 @@ class Balancer(Explaining):
         if len(request.tried) > self.settings.retries:
             self.explain(rules.LAST_TRY, key=request.key, reason=why)
             self._give_up(request, "overloaded")
-        elif self.settings.retry_budget and self.budget < RETRY_COST:
+        elif self.retry_budget.is_spent:
             self.explain(rules.BUDGET, key=request.key, reason=why)
             self._give_up(request, "overloaded")
         else:
             self.explain(rules.RETRY, key=request.key, reason=why)
-            self.budget -= RETRY_COST
-            self.retries += 1
+            self.retry_budget.spend()
             self._try(request)
 
     def _give_up(self, request: Pending, status: Status) -> None:

@@ -20,6 +20,7 @@ class Worker:
         self.limit = settings.queue_limit
         self.is_slow = name in settings.slow_workers
         mean = settings.work_time * (settings.slowdown if self.is_slow else 1)
+        self.work_time = mean
         self.work = SetTimer(WORK, mean // 2, mean + mean // 2)
         self.queue: deque[tuple[str, Job]] = deque()
         """Each job with its balancer. The first one is in progress."""

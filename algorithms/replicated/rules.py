@@ -80,6 +80,7 @@ TRY_THE_SAME = FIND_LEADER.worded(
     "@ get[s] no answer from {server} in {milliseconds:g} ms and [retries|retry] [its|their] {request} on the "
     "same server."
 )
+RETRY_AT_BUSY = FIND_LEADER.worded("@ [retries|retry] [its|their] {request} on {server}, which is busy with others.")
 REDIRECTED = FIND_LEADER.worded(
     "@ [retries|retry] [its|their] {request} on {target}: {server} says that {target} is the leader."
 )

@@ -111,6 +111,8 @@ def trouble_behind(call: Call, running: Run) -> Trouble | None:
         elif topic is Topic.OUTAGES:
             outage = figures.client_outages.get(words[1]) if words[1:] else figures.outage
             found += [Trouble(name, "outage", outage.since, outage.until)] if outage else []
+        elif topic is Topic.LOAD:
+            found += (Trouble(name, "overload", overload.since, overload.until) for overload in figures.overloads)
         elif topic is Topic.REQUESTS:
             slow = (request for request in experience.requests if request.is_troubled(experience.patience))
             found += (Trouble(name, "wait", request.began, request.ended) for request in slow)

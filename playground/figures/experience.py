@@ -20,6 +20,7 @@ from nodes.observation import Observation
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.figures.measure.history import HistoryRecorder, RequestHistory
 from playground.figures.measure.intervals import Interval, covered
+from playground.figures.measure.load import LoadLog
 from playground.figures.measure.requests import Kind, Request
 from playground.figures.measure.summary import OutageLog, summary
 from playground.figures.meter import ServiceMeter
@@ -53,6 +54,8 @@ class Experience(NamedTuple):
     """The strip of each client that had outages of its own (`figures.cut_off`)."""
     forgotten_until: int = 0
     """The screen keeps only its latest requests. Some that ended before this instant are missing."""
+    load: LoadLog | None = None
+    """The load over time, if a report shows it: with a capacity, or after an overload."""
 
     @property
     def outages(self) -> Sequence[Interval]:
@@ -267,6 +270,9 @@ class Measurement:
         unread = meter.backlog.waits(now) if meter.backlog else ()
         is_full = len(self._requests) == self._requests.maxlen
         forgotten_until = self._requests[0].ended if is_full else 0
+        load = meter.load_log(now)
+        if load and not (figures.has_capacity or load.of_servers):
+            load = None
 
         return Experience(
             figures=figures,
@@ -278,6 +284,7 @@ class Measurement:
             stale_at=tuple(self._stale_at),
             elected=meter.later_leaders,
             forgotten_until=forgotten_until,
+            load=load,
         )
 
     def history(self, now: int) -> RequestHistory:

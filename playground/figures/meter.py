@@ -12,7 +12,7 @@ paused, counts as waiting if it is slow by then. Otherwise it is left out.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -26,6 +26,7 @@ from playground.figures.consumer_lag import longest_held_back, longest_unread, w
 from playground.figures.measure.diagnosis import Diagnosis, diagnose
 from playground.figures.measure.intervals import within
 from playground.figures.measure.latencies import Percentile
+from playground.figures.measure.load import LoadLog, LoadMeter
 from playground.figures.measure.outages import Outages
 from playground.figures.measure.requests import End, Kind, OpenRequest, Request
 from playground.figures.measure.server_watch import ServerWatch
@@ -33,6 +34,7 @@ from playground.figures.measure.summary import OutageLog, is_further, longest_of
 from playground.figures.record import Cost, Outage, ServiceFigures
 from playground.figures.startup import Startup
 from playground.figures.tally import Tally
+from playground.session.plugin.capacity import capacity_of
 from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import Unread
@@ -62,9 +64,12 @@ class ServiceMeter:
     the same figures for the same run. It keeps no list of requests, so it can run for any time.
 
     The number and the total time of outages leave out the service's `Startup`. With `skips_start`, all figures do.
+    In a cluster that `has_capacity`, it also measures the `load`.
     """
 
-    def __init__(self, timeline: Timeline, workload: WorkloadSpec | None, skips_start: bool = False) -> None:
+    def __init__(
+        self, timeline: Timeline, workload: WorkloadSpec | None, skips_start: bool = False, has_capacity: bool = False
+    ) -> None:
         self._system = system_of(timeline.spec.kind)
         self._timeline = timeline
         self._kind = timeline.kind
@@ -86,7 +91,12 @@ class ServiceMeter:
         self._abandoned: dict[tuple[str, int], Record] = {}
         """The commands that count no longer, but may still be answered. Their outcomes decide which reads are stale."""
 
-        self._servers = ServerWatch(timeline, self._on_new_diagnosis)
+        self.load: LoadMeter | None = None
+        if (has_capacity or self._system.has_own_queues) and (part := capacity_of(timeline.spec.kind)):
+            self.load = LoadMeter(part.gauges(timeline.servers.world, timeline.servers.service), self.patience)
+        self._has_capacity = has_capacity and self.load is not None
+
+        self._servers = ServerWatch(timeline, self._on_new_diagnosis, self._congestion)
         self._startup = Startup(timeline, self._servers, self._is_ready, self._on_ready)
         self._measure_from(0)
 
@@ -100,6 +110,11 @@ class ServiceMeter:
         self.backlog = self._system.inspection.backlog(self._timeline)
         self._tally = Tally(self.patience)
         self._longest_plain_wait = 0
+        self._first_asked_at: int | None = None
+
+    def _congestion(self) -> Iterable[tuple[int, int]]:
+        """Without a capacity, the balancer's full queues count as outages, which scripts may expect."""
+        return self.load.congestion.all if self.load and self._has_capacity else ()
 
     # ------------------------------------------------------------ observing the run
 
@@ -109,7 +124,9 @@ class ServiceMeter:
 
     def after_faults(self) -> None:
         """Diagnose the servers again, once all faults of a command have been carried out."""
-        self._servers.after_faults(self._timeline.servers.world.now)
+        now = self._timeline.servers.world.now
+        self._servers.after_faults(now)
+        self._note_change(now)
 
     def observe(self, seen: Observation) -> Sequence[Request]:
         """Record one observation, and return the requests that have ended with it."""
@@ -117,7 +134,10 @@ class ServiceMeter:
         servers = self._servers
         if not servers.has_started and self._startup.ends_with(seen):
             servers.end_start(seen.at)
+        if self.load is not None and seen.at >= self.load.next_sample:
+            self.load.sample(seen.at)
         if type(seen) is not Turn:
+            self._note_change(seen.at)
             servers.disturb(seen.at, is_fault=type(seen) is Injected)
             return self._abandon_if_stopped(seen)
         if seen.at >= servers.next_look:
@@ -141,6 +161,10 @@ class ServiceMeter:
                 if request is not None:
                     ended.append(request)
         return ended
+
+    def _note_change(self, now: int) -> None:
+        if self.load is not None:
+            self.load.note_change(now)
 
     def _is_ready(self, now: int) -> bool:
         """Return whether requests are served, consumers have caught up, and the servers are healthy."""
@@ -172,6 +196,7 @@ class ServiceMeter:
             return
         if call is None:  # No history records this command.
             if is_asked:
+                self._note_change(turn.at)
                 self.uncounted += 1
                 self.lengthy[key] = OpenRequest(client, number, turn.at, command, Kind.UNCOUNTED)
             return
@@ -179,6 +204,8 @@ class ServiceMeter:
         operation = call[0]
         if operation in self._kind.background and not is_asked:  # The client does it by itself, and nobody waits.
             return
+        if self._first_asked_at is None:
+            self._first_asked_at = turn.at
         is_read = operation in READING
         self.has_written |= operation in WRITES
         self._stale.begin(key, *call)
@@ -193,6 +220,8 @@ class ServiceMeter:
         shards = self._kind.shards_of(self._timeline, client, number, command)
         request = OpenRequest(client, number, turn.at, command, shards=shards, is_read=is_read)
         self.open[key] = request
+        if self.load is not None:
+            self.load.begin(turn.at)
         if client not in self.client_outages:
             self.client_outages[client] = Outages(self._servers.witness)
         self.outages.begin(request)
@@ -268,6 +297,8 @@ class ServiceMeter:
             is_served = end in (End.OK, End.REFUSED)
             if is_served and any(map(self._servers.witness.is_down, opened.parts)):
                 self._servers.look(at)  # The servers have probably recovered since they were last diagnosed.
+            if is_served and self.load is not None:
+                self.load.serve(at - opened.began)
             ended_outage = self.outages.end(opened, at, end)
             self.client_outages[opened.client].end(opened, at, end)
             self._longest_plain_wait = max(self._longest_plain_wait, at - opened.began)
@@ -355,6 +386,10 @@ class ServiceMeter:
         """Return these percentiles of the latency so far; None if no request has a latency."""
         open_waits = (request.took for request in self.overdue(now))
         return self._tally.latencies.percentiles(percents, open_waits)
+
+    def load_log(self, now: int) -> LoadLog | None:
+        """Return the load so far; None if the servers have no limit, or nobody has asked."""
+        return self.load.log(now) if self.load else None
 
     def behind_by(self, now: int) -> int:
         """Return how long the oldest unread record has waited; 0 unless that is longer than a healthy group takes."""
@@ -459,6 +494,7 @@ class ServiceMeter:
         figures = self._with_latencies(figures, now)
         figures = self._with_longest_wait(figures, now)
         figures = with_consumer_lag(figures, self.backlog, now)
+        figures = self._with_load(figures, now)
 
         stayed_down, stayed_down_for = self._servers.stoppages.present(now)
         figures = replace(
@@ -475,7 +511,8 @@ class ServiceMeter:
         """Return those `figures` that the steps of a timeline read, for a `log` that lacks the earlier outages."""
         figures = self._figures_since(self.mark(log.until), log)
         figures = with_consumer_lag(figures, self.backlog, log.until)
-        return replace(figures, title=self.title, further_stoppages=tuple(self.further_stoppages(log)))
+        further = tuple(self.further_stoppages(log))
+        return replace(figures, title=self.title, further_stoppages=further, has_capacity=self._has_capacity)
 
     def _figures_since(self, mark: Mark, log: OutageLog) -> ServiceFigures:
         """Count the outages since the `mark`, and the requests that have ended since then."""
@@ -508,6 +545,23 @@ class ServiceMeter:
             longest_full_outage=longest_full if figures.requests else None,
             client_outages=of_clients,
             at_least=tuple(at_least),
+        )
+
+    def _with_load(self, figures: ServiceFigures, now: int) -> ServiceFigures:
+        """Add the throughput, and how full the servers were if they have a limit."""
+        if self._first_asked_at is not None and now > self._first_asked_at:
+            figures = replace(figures, throughput=figures.served * SECOND / (now - self._first_asked_at))
+        load = self.load_log(now)
+        if load is None:
+            return figures
+        return replace(
+            figures,
+            utilization=load.last_second().peak,
+            overloaded_for=sum(overload.length for overload in load.overloads),
+            ceiling=load.ceiling(),
+            overloads=load.overloads,
+            latest_load=load.latest(),
+            has_capacity=self._has_capacity,
         )
 
     def _with_latencies(self, figures: ServiceFigures, now: int) -> ServiceFigures:

@@ -100,6 +100,47 @@ class Period(Record, frozen=True):
     """Whether it has only some shards, but clients asked for no other, so that nothing was served."""
 
 
+class Overload(Record, frozen=True):
+    """A time in which servers were asked for more than they can do, up to when their queues were worked off."""
+
+    since: int
+    until: int
+    servers: tuple[str, ...]
+    is_open: bool = False
+
+    @property
+    def length(self) -> int:
+        return self.until - self.since
+
+    def within(self, time: range) -> range:
+        """Return the part of it that lies in this time."""
+        return range(max(self.since, time.start), min(self.until, time.stop))
+
+
+class LoadWindow(Record, frozen=True):
+    """The load of a service over some time. Rates are per second, and shares in percent."""
+
+    since: int
+    until: int
+    asked: float
+    served: float
+    retried: float
+    latency: int | None
+    """The mean of the requests that were served."""
+    utilization: dict[str, float]
+    """By server that runs: the work that it was asked for, as a share of its capacity."""
+    busiest: str
+    passing_on: float
+    """The share of the busiest server's work that goes into sending copies to others."""
+    bulk: float
+    """The share that hints, streaming and catching up take."""
+
+    @property
+    def peak(self) -> float:
+        """The utilization of the busiest server."""
+        return self.utilization.get(self.busiest, 0.0)
+
+
 class GroupFigures(Record, frozen=True):
     """How one consumer group did."""
 
@@ -220,11 +261,26 @@ class ServiceFigures(Record, frozen=True):
     moves: tuple[Move, ...] = ()
     """In the order of their ends. A long run keeps only the latest."""
     shortages: tuple[Shortage, ...] = ()
+    throughput: float | None = None
+    """The requests that were served in a second, from the first request on."""
+    utilization: float | None = None
+    """The work that the busiest server was asked for in the last second, in percent of its capacity."""
+    overloaded_for: int | None = None
+    """The time of all `overloads`."""
+    ceiling: float | None = None
+    """The requests a second at which the first server would be full, worked out from the `latest_load`."""
+    overloads: tuple[Overload, ...] = ()
+    latest_load: LoadWindow | None = None
+    """The later half of the time since the last fault, or change of members or load. Without one, all the time."""
+    has_capacity: bool = False
+    """Whether the setting `capacity` limits its servers. Tables then have the figures on load."""
 
     def is_lower_bound(self, name: str) -> bool:
         """Whether what this figure measures had not ended. `at_least` has only figures of what the clients got."""
         if name == "moved_share":
             return any(move.is_open and move.pending for move in self.moves)
+        if name == "overloaded_for":
+            return any(overload.is_open for overload in self.overloads)
         if name == "under_replicated_for":
             return any(each.is_open for each in self.shortages)
         return name in self.at_least

@@ -55,6 +55,11 @@ TERM = Range(1, 2**31 - 1)
 STEPS = Range(0, 10_000)
 PERIOD = TIME
 """The period of an `every`, and the mean time between two random faults."""
+CAPACITY = Range(0, 2_000)
+"""Copies a second. Above that, the time of a turn (`service_time`) would limit a server before its capacity does."""
+TRAFFIC = Range(0, 5_000)
+"""Requests a second to one service, each of which is simulated."""
+RETRIES = Range(0, 100)
 DRIFT = Range(-500_000, 500_000)
 """Parts per million."""
 

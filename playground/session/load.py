@@ -8,12 +8,16 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Save
+from algorithms.units import SECOND
 from nodes.remnants import shorten_timer
+from playground.io.ranges import TRAFFIC
 from playground.session.workload import LOAD, NEXT, Load, Workload
 
 if TYPE_CHECKING:
     from nodes.world import World
     from playground.session.spec import Spec
+
+NO_CAPACITY = 'the servers have no capacity to change; give them one first, as with "set capacity=100"'
 
 
 def busy_clients(spec: Spec) -> list[tuple[str, str]]:
@@ -26,6 +30,45 @@ def busy_clients(spec: Spec) -> list[tuple[str, str]]:
         for client in work.clients or spec.clients
         if client not in spec.gateways
     ]
+
+
+def senders_to(spec: Spec, service: str) -> int:
+    """Count the clients that run the service's workload."""
+    return sum(name == service for _, name in busy_clients(spec))
+
+
+def usual_rate(spec: Spec, service: str) -> float:
+    """The most requests a second that all clients send to the service at the load 1."""
+    work = spec.work(service)
+    if work is None:
+        return 0
+    clients = senders_to(spec, service)
+    if work.kind == "open":
+        return spec.load.traffic or clients * work.rate
+    if not work.think:
+        return float("inf") if clients else 0  # A trickle does not slow such a loop down.
+    return clients * work.concurrency * SECOND / work.think
+
+
+def random_rate(spec: Spec, service: str) -> float:
+    """Return each client's requests a second, if they arrive at random; otherwise 0.
+
+    They do in an open loop with a capacity or a traffic. Regular arrivals would hide how queues grow below the limit.
+    """
+    work = spec.work(service)
+    if work is None or work.kind != "open":
+        return 0
+    if spec.load.traffic:
+        return spec.load.traffic / max(1, senders_to(spec, service))
+    return work.rate if spec.load.capacity else 0
+
+
+def why_too_heavy(spec: Spec, factor: float) -> str:
+    """Say why this load is past the limit on the traffic; empty if it is not."""
+    traffic = factor * spec.load.traffic
+    if traffic in TRAFFIC:
+        return ""
+    return f"the traffic can be {TRAFFIC.most:,} a second at most, and this load would make it {traffic:,.0f}"
 
 
 def set_load(world: World, spec: Spec, factor: float) -> None:

@@ -16,6 +16,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import CLIENTS
 from playground.io.tables import Table
+from playground.session.capacity import WITH_CAPACITY
 from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.spelling import Changes
@@ -57,7 +58,10 @@ def outline(spec: Spec, asked: Mapping[str, Any]) -> Spec:
     clients = spec.clients
     with suppress(BadInput):
         clients = read_names(Table(dict(asked), ""), "clients", "c", 0, CLIENTS) if "clients" in asked else clients
-    return replace(spec, services=tuple(services), clients=clients)
+    load = spec.load
+    if type(asked.get("capacity")) is int:
+        load = replace(load, capacity=asked["capacity"])
+    return replace(spec, services=tuple(services), clients=clients, load=load)
 
 
 def _with_real_timings(service: ServiceSpec) -> ServiceSpec:
@@ -67,6 +71,8 @@ def _with_real_timings(service: ServiceSpec) -> ServiceSpec:
 
 def read_setting(spec: Spec, key: str, value: Any, in_service: bool = False) -> Reading | None:
     """None for what is left to the reader of tables. Raises BadInput."""
+    if spec.load.capacity and key in WITH_CAPACITY and not in_service:
+        return None  # It is for all services, and no short name of one.
     ours = our_meaning(key, spec)
     if ours:
         with suppress(BadInput):  # It comes first: `broker.retention.bytes=0` has our meaning of 0.

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from nodes.node import Node
+from nodes.work import NO_LIMIT
 from nodes.world import World
 from playground.status.values import HEADLINE
 from playground.status.words import listed, they
@@ -30,6 +31,8 @@ def hindrance(node: Node) -> str:
 
 def is_slow(node: Node) -> bool:
     """Whether a fault makes it take longer for each message."""
+    if node.work and any(NO_LIMIT < queue.capacity < queue.usual_capacity for queue in node.work.values()):
+        return True
     return node.service_time > node.usual_service_time
 
 

@@ -93,7 +93,9 @@ class EffectMeter:
         """For a session at time 0."""
         spec = session.spec
         timeline = session.timelines[service]
-        meter = ServiceMeter(timeline, spec.work(service), skips_start=spec.script_rules)
+        meter = ServiceMeter(
+            timeline, spec.work(service), skips_start=spec.script_rules, has_capacity=spec.load.capacity > 0
+        )
         watcher = session.system(service).checking.watcher_in(session.world, timeline.spec, spec.clients)
         return cls(session, service, Measurement(meter), watcher)
 

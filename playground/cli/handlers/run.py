@@ -50,6 +50,7 @@ from playground.runs.scenarios.compared_designs import (
     read_alternatives,
     undecided,
 )
+from playground.runs.scenarios.planned_load import long_run_notice, planned_requests
 from playground.runs.scenarios.scenario import Scenario, load, name_for_ci
 from playground.runs.scenarios.single_fault import FAULT, KILL, NO_FAULT, SingleFault
 from playground.runs.scenarios.what_if import edited
@@ -147,6 +148,7 @@ def run_all(
     plans = [_plan(name, options, profile, settings, comparing) for name in names]
     outputs = _output_files(options, names)
     _refuse_clashing_options(plans, options)
+    _announce_long_runs(plans)
 
     joint_reports = JointReports(outputs, speak=tell if options.prints_json else say)
     exit_codes = []
@@ -276,6 +278,16 @@ def _plan_comparison(
     designs = designs_of(alternatives, "--compare")
     request = Request() if comparing is None else comparing
     return Comparison(scenario, settings, designs, request, options.seed)
+
+
+def _announce_long_runs(plans: Sequence[Scenario | Comparison]) -> None:
+    """Say at once if the traffic will take long. Of a comparison, only the wait for its first seed counts."""
+    requests = 0.0
+    for plan in plans:
+        for scenario in [plan] if isinstance(plan, Scenario) else plan.scenarios:
+            requests += planned_requests(scenario.spec, scenario.lines)
+    if notice := long_run_notice(requests):
+        tell(notice)
 
 
 def _refuse_options_for_one_run(options: Options, how_to_choose_one: str) -> None:

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from algorithms.machine import Answer, CancelTimer, SetTimer
 from nodes import faults
 from nodes.agenda import is_of_kind
-from nodes.losses import LOSING, NO_CONNECTION
+from nodes.losses import LOSING, NO_CONNECTION, SHED
 from nodes.tcp.recovery import RTO_MAX, RTO_MIN
 from playground.debug.causes.graph import Flight, Graph, Point
 from playground.debug.causes.in_force import is_needless
@@ -225,9 +225,11 @@ def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
 
 
 def lost_by(graph: Graph, flight: Flight) -> Point | None:
-    """The fault that lost the message; None if it is older than the graph."""
+    """The fault that lost the message; None if it is older than the graph, or a full server has dropped it."""
     if flight.loss == NO_CONNECTION:
         return stalled_by(graph, flight, flight.lost_at)
+    if flight.loss == SHED:
+        return None
     kinds = LOSING.get(flight.loss)
     if kinds is None:
         return stopped_by(graph, flight.target, flight.lost_at, DOWN, flight.sender.service)

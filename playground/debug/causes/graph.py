@@ -310,10 +310,12 @@ class Graph:
         packets = [*world.agenda.packets(), *world.held, *(world.transport.waiting() if world.transport else ())]
         sender_of = cache(self._untraced)  # The copies of a broadcast have one sender.
         for name, node in world.nodes.items():
-            packets += (each for each in node.inbox if type(each) is Arrival)
+            packets += node.queued_packets()
             self.timers_at_start |= {(name, *key): timer.set_at for key, timer in node.timers.items()}
             for service in self._systems:
-                sends = (each for each in node.waiting.get(service, ()) if type(each) is Send)
+                sends = [each for each in node.waiting.get(service, ()) if type(each) is Send]
+                if service in node.work:
+                    sends += node.work[service].sends()
                 unsent = [(each, sender_of(world.now, name, service)) for each in sends]
                 self._machines[name, service] = _Life(None, unsent=unsent)
         for _, packet in sorted({each.number: each for each in packets}.items()):

@@ -1,4 +1,7 @@
-"""Plots the latency of each request over time, for each service, under labelled bands for the faults."""
+"""Plots the latency of each request over time, for each service, under labelled bands for the faults.
+
+Below a service whose load is measured, a second plot has the requests that were asked and served in a second.
+"""
 
 from __future__ import annotations
 
@@ -7,6 +10,7 @@ from math import ceil, log10
 
 from algorithms.units import MS, SECOND
 from playground.figures.experience import Experience
+from playground.figures.measure.load import LoadLog
 from playground.io.amounts import time_ticks
 from playground.io.svg import Svg, element, picture
 from playground.runs.commands.fault_spans import FaultSpan
@@ -23,6 +27,9 @@ LETTER = 7
 """These are pixels: the plot and its margins, a lane of faults, a service's heading and plot, and a character."""
 MOST_LANES = 10
 LONGEST_LABEL = 40
+MOST_RATES = 100
+SHORTEST_RATE = 500 * MS
+"""The time over which one point of a rate is counted, at least."""
 
 
 def fault_lanes(faults: Sequence[FaultSpan], end: int) -> list[list[tuple[FaultSpan, str]]]:
@@ -59,6 +66,9 @@ class LatencyPlot:
         for name, experience in overview.experiences.items():
             parts += self._service(name, experience, top + TITLE)
             top += TITLE + HEIGHT
+            if experience.load:
+                parts += self._load(name, experience.load, top + TITLE)
+                top += TITLE + HEIGHT
         for at, label in time_ticks(0, overview.until, 12):
             parts.append(element("text", label, x=self._x(at), y=top + 24, text_anchor="middle"))
         return picture("The latency of each request over time", (LEFT + WIDTH + RIGHT, top + 30), *parts, class_="plot")
@@ -94,3 +104,25 @@ class LatencyPlot:
             requests = (request for request in experience.requests if request.is_served == is_served)
             marks = (f"M{self._x(one.began):.0f} {bottom - self._rise(one.took):.0f}{shape}" for one in requests)
             yield element("path", d="".join(dict.fromkeys(marks)), class_=kind)
+
+    def _load(self, name: str, load: LoadLog, top: int) -> Iterator[Svg]:
+        bottom = top + HEIGHT
+        heading = f"{name}: requests a second, asked (dashed) and served (solid). A bar marks an overload."
+        yield element("text", heading, x=LEFT, y=top - 7)
+        for overload in load.overloads:
+            label = f"{', '.join(overload.servers)} overloaded"
+            yield self._band(overload.since, overload.until, bottom + 1, 6, "outage", label)
+
+        windows = load.slices(MOST_RATES, SHORTEST_RATE)
+        rates = {"asked": [window.asked for window in windows], "served": [window.served for window in windows]}
+        highest = 20 * ceil(max(1, *rates["asked"], *rates["served"]) / 20)
+        for rate in (0, highest // 2, highest):
+            y = bottom - HEIGHT * rate / highest
+            yield element("line", x1=LEFT, x2=LEFT + WIDTH, y1=y, y2=y)
+            yield element("text", f"{rate:,}/s", x=LEFT - 6, y=y + 4, text_anchor="end")
+        for kind, values in rates.items():
+            steps = (
+                f"{self._x(window.since):.0f} {bottom - HEIGHT * value / highest:.0f}H{self._x(window.until):.0f}"
+                for window, value in zip(windows, values, strict=True)
+            )
+            yield element("path", d="M" + "L".join(steps), class_=f"rate-{kind}")

@@ -13,7 +13,7 @@ from itertools import chain
 from algorithms.machine import Note
 from algorithms.units import SECOND
 from algorithms.wording import filled
-from nodes.faults import LinkFault
+from nodes.faults import LinkFault, lifts_capacity
 from playground.debug.causes.absence import first_of_series
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.in_force import in_force
@@ -29,7 +29,7 @@ from playground.runs.narration.following.action import ActionFollower
 from playground.runs.narration.following.ending import LONGEST, PATIENCE, SHORTEST, SHORTEST_WHILE_HINDERED
 from playground.session.events.happening import QUIET
 from playground.session.events.sentences import log_of
-from playground.session.language import Ask, faults_of, parse, write
+from playground.session.language import Ask, Command, faults_of, parse, write
 from playground.session.language.values import Calm
 from playground.session.production import longest_reaction
 from playground.session.recording import Intervention, Recording
@@ -66,18 +66,23 @@ def last_action(recording: Recording, service: str, before: int) -> int | None:
     return times[-1] if times else None
 
 
+def _has_faults(command: Command) -> bool:
+    """The settle phase lifts the capacity, which is no fault."""
+    return not all(map(lifts_capacity, faults_of(command)))
+
+
 def first_fault(recording: Recording) -> int | None:
     """The instant of the first fault, or of the first change of the nodes; None if there is neither."""
     for each in recording.interventions:
         command = parse(each.text)
-        if changes_nodes(command) if isinstance(command, Ask) else faults_of(command) and command != Calm():
+        if changes_nodes(command) if isinstance(command, Ask) else _has_faults(command) and command != Calm():
             return each.at
     return None
 
 
 def before_settling(recording: Recording) -> Recording:
     """The run before its settle phase, which begins with the last `calm`, unless a fault would be left out."""
-    commands = [each for each in recording.interventions if not each.is_request and faults_of(parse(each.text))]
+    commands = [each for each in recording.interventions if not each.is_request and _has_faults(parse(each.text))]
     if not commands or commands[-1].text != write(Calm()) or any(each.at == commands[-1].at for each in commands[:-1]):
         return recording
     return recording.up_to(commands[-1].at - 1)

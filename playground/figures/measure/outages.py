@@ -161,7 +161,15 @@ class Outages:
             waits = (each for each in self._shards.unconfirmed(now) if each.until > since)
             found += (each for each in waits if any(_confirms(gap, each) for gap in gaps))
         found += _while_met(self._beyond.intervals(now, since), found)
-        return [each for each in found if each.until > since and each.is_read in self._sent]
+        found = [each for each in found if each.until > since and each.is_read in self._sent]
+        return [each for each in found if not self._is_overload(each, gaps)]
+
+    def _is_overload(self, interval: Interval, gaps: Sequence[Interval]) -> bool:
+        """Whether only full queues have failed these requests. A long time without any success is an outage."""
+        if not self._witness.was_only_congested(interval.part, range(interval.since, interval.until)):
+            return False
+        has_served_nobody = self._down is not None and interval.shard == WHOLE and interval in gaps
+        return not has_served_nobody or interval.length < VERY_LONG * self._patience
 
     def _for_each_shard(self, met: Iterable[Interval]) -> list[Interval]:
         spelled_out = []

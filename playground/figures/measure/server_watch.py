@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 
 from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis, DiagnosisCache
 from playground.figures.measure.down_shards import DownShards
@@ -17,10 +17,15 @@ LOOK = 50_000
 class ServerWatch:
     """Looks at the servers at fixed instants, and after each command that changes what they can do.
 
-    `on_change` gets the previous diagnosis and the time.
+    `on_change` gets the previous diagnosis and the time. `congestion` is that of the `Witness`.
     """
 
-    def __init__(self, timeline: Timeline, on_change: Callable[[Diagnosis, int], None]) -> None:
+    def __init__(
+        self,
+        timeline: Timeline,
+        on_change: Callable[[Diagnosis, int], None],
+        congestion: Callable[[], Iterable[tuple[int, int]]] = tuple,
+    ) -> None:
         self._cache = DiagnosisCache(timeline)
         self._on_change = on_change
         state = timeline.state()
@@ -34,6 +39,7 @@ class ServerWatch:
             diagnoses=Diagnoses(),
             clients_take_turns=state.clients_take_turns,
             timeouts=timeouts,
+            congestion=congestion,
         )
         self.down = DownShards(timeline.patience)
         self.stoppages = Stoppages(timeline)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis
@@ -25,6 +25,8 @@ class Witness(NamedTuple):
     clients_take_turns: bool = False
     timeouts: Mapping[str, ClientTimeout] = {}
     """By client."""
+    congestion: Callable[[], Iterable[tuple[int, int]]] = tuple
+    """Gives the times in which the queues of servers with a capacity were long."""
 
     def is_down(self, part: Part) -> bool:
         """Whether the servers cannot serve the part now."""
@@ -67,6 +69,13 @@ class Witness(NamedTuple):
 
     def were_overloaded(self, time: range) -> bool:
         return any(each.overloaded for each in self._during(time))
+
+    def was_only_congested(self, part: Part, time: range) -> bool:
+        """Whether queues were long for a good part of this time, while the part was up and within reach."""
+        congested = sum(len(range(max(since, time.start), min(until, time.stop))) for since, until in self.congestion())
+        if SEVERAL * congested <= len(time):
+            return False
+        return not any(seen.of_servers(*part) or seen.unreached or seen.disconnected for seen in self._during(time))
 
     def have_changed(self, time: range) -> bool:
         """Whether a server went missing, came back or took the lead, in this time or just before it."""

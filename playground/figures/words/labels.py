@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from playground.figures.measure.history import Quality
 from playground.figures.record import ServiceFigures
-from playground.session.language.figures import DECLARED, Figure, Unit
+from playground.session.language.figures import DECLARED, OF_LOAD, Figure, Unit
 from playground.status.backlog import NEVER_READ, READ_TWICE
 from playground.status.phases import SHORTEST
 from playground.status.words import at_least, lasting
@@ -55,6 +55,7 @@ _FORMATS: dict[Unit, Callable[[Any], str]] = {
     Unit.DURATION: _time_or_none,
     Unit.LATENCY: lasting,
     Unit.SHARE: _share,
+    Unit.RATE: "{:,.0f}/s".format,
     Unit.OF_MEAN: "{:,}%".format,
 }
 
@@ -75,8 +76,9 @@ def measure_of(name: str) -> Measure:
 
 
 def numbers_of(figures: ServiceFigures) -> dict[str, float]:
-    """The `MEASURES` that were taken, and the work of recovery, by name."""
-    values = {name: getattr(figures, name) for name in MEASURES} | figures.recovery
+    """The `MEASURES` that were taken, the figures on load if there is a capacity, and the work of recovery, by name."""
+    names = (*OF_LOAD, *MEASURES) if figures.has_capacity else MEASURES
+    values = {name: getattr(figures, name) for name in names} | figures.recovery
     return {name: value for name, value in values.items() if value is not None}
 
 

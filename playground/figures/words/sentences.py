@@ -10,6 +10,7 @@ from algorithms.units import SECOND
 from playground.figures.measure.witness import MANY
 from playground.figures.record import Outage, ServiceFigures
 from playground.figures.words.labels import written
+from playground.figures.words.load import of_load
 from playground.figures.words.outages import NOTICEABLE, instant, of_period
 from playground.io.escaping import brief, visible
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
@@ -49,6 +50,8 @@ def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
 
 def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
     """Its longest outages, the longest first, and that of each client that fared worse. Then its other requests."""
+    if figures.has_capacity and figures.overloads:
+        yield from of_load(service, figures)
     periods = sorted(figures.periods, key=lambda each: (bool(each.client), not each.is_asked, -each.longest))
     told: Counter[tuple[str, bool]] = Counter()
     for period in periods:

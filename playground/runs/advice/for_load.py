@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 from playground.io.errors import BadInput
+from playground.session.capacity import SENDERS
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 from playground.session.variation import varied
-
-SENDERS = 2
-"""A rate is that of each client. By default all would send, and a script's cluster has nine."""
 
 
 def load_lines(spec: Spec, service: str) -> tuple[str, ...]:

@@ -53,6 +53,9 @@ SHARED = (
         "capacity",
         "Assumes a fixed time for each event, so this does not tell what load real servers bear",
         lambda run: run.of_kind("load"),
+        unless_stated=("capacity",),
+        purpose="see an overload",
+        settings=("capacity=100",),
     ),
 )
 

@@ -48,12 +48,18 @@ def _node_has(node: Node, fault: Fault) -> bool:
         case faults.SlowNode(_, service_time):
             is_usual = node.service_time == node.usual_service_time
             return service_time == (None if is_usual else node.service_time)
+        case faults.SetCapacity(_, None):
+            return all(queue.capacity == queue.usual_capacity for queue in node.work.values())
+        case faults.SetCapacity(_, capacity):
+            return all(queue.capacity == capacity for queue in node.work.values())
         case faults.Drift(_, ppm):
             return ppm == node.clock.ppm
     return False
 
 
 def _is_calm(node: Node) -> bool:
+    if node.has_other_capacity:
+        return False
     name = node.name
     repairs = faults.Resume(name), faults.MendDisk(name), faults.SlowNode(name, None), faults.Drift(name, 0)
     return node.up and len(node.machines) == len(node.factories) and all(_node_has(node, each) for each in repairs)

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from playground.figures.record import ServiceFigures
+from playground.figures.words.load import of_load
 from playground.figures.words.moves import balance_sentences
 from playground.figures.words.sentences import of_held_back, of_misread, of_requests, of_stayed_down, of_unread
 from playground.runs.checking.checked_session import CheckedSession
@@ -19,6 +20,7 @@ OF_SERVICE: dict[Topic, Callable[[str, ServiceFigures], Iterator[str]]] = {
     Topic.REQUESTS: of_requests,
     Topic.OUTAGES: of_requests,
     Topic.STAYED_DOWN: of_stayed_down,
+    Topic.LOAD: of_load,
     Topic.HELD_BACK: of_held_back,
 }
 

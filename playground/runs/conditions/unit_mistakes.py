@@ -17,13 +17,17 @@ from playground.session.language.conditions import (
 )
 from playground.session.language.figures import BY_QUESTION, Unit
 from playground.session.language.write import write_term
-from playground.session.plugin.catalogue import all_forms
+from playground.session.plugin.catalogue import BUILT_IN, all_forms
+from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 
 UNITS = {
-    name: "ms" if figure.unit.is_time else "%" for name, figure in BY_QUESTION.items() if figure.unit is not Unit.COUNT
+    name: "ms" if figure.unit.is_time else "%"
+    for name, figure in BY_QUESTION.items()
+    if figure.unit not in (Unit.COUNT, Unit.RATE)
 }
 """By question: the unit of its answer."""
+NEED_CAPACITY = ("utilization", "overloaded-for", "ceiling")
 
 
 def misread(condition: Condition, spec: Spec) -> Iterator[str]:
@@ -63,6 +67,8 @@ def _wrong_question(call: Call, other: Term | None, spec: Spec) -> str:
     """The table's row `served` is `availability`. One system has a question `served`, which is a count."""
     if call.function == "served-within" and not _is_time(deadline := call.arguments[-1]):
         return f'the deadline "{write_term(deadline)}" is no time; write one such as 500ms'
+    if call.function in NEED_CAPACITY and not _has_limits(spec):
+        return f'{write_term(call)} needs servers that can be full; add "set capacity=100" at the top'
     kinds = {service.name: service.kind for service in spec.services}
     if call.function != "served" or not isinstance(subject := call.arguments[0], Word) or subject.text not in kinds:
         return ""
@@ -72,7 +78,16 @@ def _wrong_question(call: Call, other: Term | None, spec: Spec) -> str:
     return f'the row "served" of the report has another name in conditions; write availability({subject.text})'
 
 
+def _has_limits(spec: Spec) -> bool:
+    """A plug-in may have had a question of the same name first."""
+    kinds = [service.kind for service in spec.services]
+    return spec.load.capacity > 0 or any(kind not in BUILT_IN or system_of(kind).has_own_queues for kind in kinds)
+
+
 def _unit(call: Call, other: Term) -> str:
+    figure = BY_QUESTION.get(call.function)
+    if figure and figure.unit is Unit.RATE and isinstance(other, Constant) and other.with_unit:
+        return f"{write_term(call)} is in requests a second; compare it with a number such as 100"
     unit = UNITS.get(call.function)
     if unit is None or not isinstance(other, Constant) or isinstance(other.value, bool | str | None):
         return ""

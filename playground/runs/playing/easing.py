@@ -7,11 +7,10 @@ part of a run's digest.
 
 from __future__ import annotations
 
-from algorithms.units import SECOND
-from playground.session.language.values import SetLoad
-from playground.session.load import busy_clients, load_of
+from nodes.work import NO_LIMIT
+from playground.session.language.values import Named, OnNodes, SetLoad
+from playground.session.load import busy_clients, load_of, usual_rate
 from playground.session.session import Session
-from playground.session.spec import Spec
 from playground.session.workload import TRICKLE
 
 AFTER_EARLY_END = 0.1
@@ -20,6 +19,8 @@ FAINT = 0.0001
 """The load at which the highest rate that a client can have is one request a second."""
 HEAVY_RATE = 50
 """Requests a second to one service. A default worker, or the default consumers together, can take no more."""
+LIGHT_RATE = 10
+"""Requests a second to one service, after a run with a capacity or a traffic."""
 NOTICEABLE_RATE = 1
 """Requests a second to one service that can keep it busy, if its settings make it slow."""
 
@@ -30,10 +31,21 @@ def ease_after_early_end(session: Session) -> None:
         _set_load(session, AFTER_EARLY_END)
 
 
+def lift_capacity(session: Session) -> None:
+    """End any overload, because the final checks ask about faults. Commands do that, so that a recording has it."""
+    spec = session.spec
+    if servers := tuple(Named(name) for name, node in session.world.nodes.items() if node.work):
+        session.do(OnNodes("capacity", servers, (NO_LIMIT,)), "the settle phase")
+    if spec.load.capacity or spec.load.traffic:
+        highest = max(usual_rate(spec, service.name) for service in spec.services)
+        if highest * load_of(session.world, spec) > LIGHT_RATE:
+            _set_load(session, max(FAINT, round(LIGHT_RATE / highest, 4)))
+
+
 def ease(session: Session) -> None:
     """Lower the load to a trickle, or further if a trickle of some workload would still be heavy."""
     spec = session.spec
-    highest = max(_usual_rate(spec, service.name) for service in spec.services)
+    highest = max(usual_rate(spec, service.name) for service in spec.services)
     factor = FAINT if highest * TRICKLE >= HEAVY_RATE else TRICKLE
     if load_of(session.world, spec) > factor:
         _set_load(session, factor)
@@ -42,7 +54,7 @@ def ease(session: Session) -> None:
 def is_noticeable(session: Session, service: str) -> bool:
     """Whether a load that was eased may be why this service is late, and can be lowered further."""
     load = load_of(session.world, session.spec)
-    return load > FAINT and _usual_rate(session.spec, service) * load > NOTICEABLE_RATE
+    return load > FAINT and usual_rate(session.spec, service) * load > NOTICEABLE_RATE
 
 
 def ease_further(session: Session) -> None:
@@ -51,16 +63,3 @@ def ease_further(session: Session) -> None:
 
 def _set_load(session: Session, factor: float) -> None:
     session.do(SetLoad(factor), "the settle phase")
-
-
-def _usual_rate(spec: Spec, service: str) -> float:
-    """The most requests a second that all clients send to the service at the load 1."""
-    work = spec.work(service)
-    if work is None:
-        return 0
-    clients = sum(name == service for _, name in busy_clients(spec))
-    if work.kind == "open":
-        return clients * work.rate
-    if not work.think:
-        return float("inf") if clients else 0  # A trickle does not slow such a loop down.
-    return clients * work.concurrency * SECOND / work.think

@@ -52,6 +52,10 @@ class Figures(_ReleasedFigures):
     imbalance: Counted = None
     under_replicated_for: Measured = None
     busiest_share: Measured = None
+    throughput: Measured = None
+    utilization: Measured = None
+    overloaded_for: Measured = None
+    ceiling: Measured = None
     at_least: tuple[str, ...] = ()
     served_share: Measured = None
     """The share of the requests that were served, from 0 to 1. `availability` is the same in percent."""

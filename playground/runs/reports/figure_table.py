@@ -23,6 +23,7 @@ from playground.figures.record import ServiceFigures
 from playground.figures.words.cost import are_only_late
 from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
 from playground.runs.playing.overview import Overview
+from playground.session.language.figures import OF_LOAD
 from playground.status.holdings import Held
 
 Cell = tuple[str, ...]
@@ -58,6 +59,9 @@ def run_rows(overview: Overview, with_busiest: bool = False) -> list[Row]:
     columns = [_cells(overview, service) for service in overview.figures]
 
     rows: list[Row] = [("", *overview.figures)]
+    if any(figures.has_capacity for figures in services):
+        for name in OF_LOAD:
+            rows.append((measure_of(name).label, *(value_of(figures, name) for figures in services)))
     for name, measure in MEASURES.items():
         if name in TOLD_ELSEWHERE:
             continue

@@ -8,6 +8,7 @@ from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.figures.record import ServiceFigures
+from playground.figures.words.load import load_headline
 from playground.figures.words.moves import expired_sentence, moved_sentence
 from playground.figures.words.outages import extent_of
 from playground.figures.words.sentences import what_stopped
@@ -31,8 +32,19 @@ def headline(result: RunResult) -> str:
 
     A run with too few requests to sum them up has a headline only if harm was done.
     """
+    return _with_load(list(result.figures.values()), _ending_and_verdict(result))
+
+
+def _with_load(services: Sequence[ServiceFigures], sentences: str) -> str:
+    """The load comes first, unless data is lost or something stays down."""
+    load = load_headline(services)
+    is_graver = any(_losses(services)) or (_harm(services) and not any(each.overloads for each in services))
+    return f"{sentences} {load}".strip() if is_graver else f"{load} {sentences}".strip()
+
+
+def _ending_and_verdict(result: RunResult) -> str:
     overview = result.overview
-    lasting_part = lasting_harm(result)
+    lasting_part = _lasting_damage(result)
     harm = f"{_overload(result)} {lasting_part}".lstrip() if lasting_part else ""
     moved = _changes_of_hands(list(result.figures.values()))
     ending = f"{harm} {moved}".strip()
@@ -46,7 +58,7 @@ def headline(result: RunResult) -> str:
         sentences = [harm, stale, moved, f"A guarantee was broken, as the scenario {verb}."]
     elif result.excused:
         sentences = [ending, _nothing_lost(result), f"The run passes: {_allowed(result)} by design."]
-    elif ending or stale:
+    elif ending or stale or load_headline(list(result.figures.values())):
         sentences = [harm, stale, moved if harm else ending, "No guarantee was broken."]
     else:
         sentences = []
@@ -58,8 +70,8 @@ def headline_so_far(overview: Overview) -> str:
     services = list(overview.figures.values())
     moved = _changes_of_hands(services)
     if harm := _harm(services):
-        return f"{harm} {moved}".strip()
-    return _recovery_and_moves(overview, moved)
+        return _with_load(services, f"{harm} {moved}".strip())
+    return _with_load(services, _recovery_and_moves(overview, moved))
 
 
 def _recovery_and_moves(overview: Overview, moved: str) -> str:
@@ -67,7 +79,10 @@ def _recovery_and_moves(overview: Overview, moved: str) -> str:
     sentences = [_recovery(overview), moved]
     services = [each for each in overview.figures.values() if each.requests]
     had_outage = any(each.longest_outage or _had_unasked_outage(each) for each in services)
-    if not had_outage and not _further_harm(services, 0):
+    if not had_outage and any(each.overloads for each in services):  # "No outage" would sound like good news.
+        others = _further_harm(services, 0)
+        sentences[0] = _sentence(together(others)) if others else ""
+    elif not had_outage and not _further_harm(services, 0):
         sentences.reverse()
     return " ".join(filter(None, sentences))
 
@@ -108,11 +123,11 @@ def _stale_reads(result: RunResult) -> str:
 
 
 def _overload(result: RunResult) -> str:
-    """An overload fails requests everywhere, so the few shards that count as down would understate it."""
+    """A slow processor fails requests everywhere, so the few shards that count as down would understate it."""
     clauses = [
         f"{each.title} was overloaded, and {each.failed:,} of its {counted(each.requests, 'request')} failed"
         for each in result.figures.values()
-        if each.hindrance and each.failed
+        if each.hindrance and each.failed and not each.overloads
     ]
     return _sentence("; ".join(clauses)) if clauses else ""
 
@@ -146,6 +161,12 @@ def _allowed(result: RunResult) -> str:
 
 
 def lasting_harm(result: RunResult) -> str:
+    """The `_lasting_damage`, or else the overloads that clients still feel at the last step."""
+    felt = [each for each in result.figures.values() if each.is_lower_bound("overloaded_for") and each.waiting]
+    return _lasting_damage(result) or load_headline(felt)
+
+
+def _lasting_damage(result: RunResult) -> str:
     """The data that is lost or blocked, and what was down or behind at the last step; empty if there is neither."""
     return _harm(list(result.figures.values()), list(_stuck_consumers(result)))
 
@@ -248,7 +269,7 @@ def _recovery(overview: Overview) -> str:
         text += when
 
     of_client = client_by_system(services)
-    of_failures = failures_by_fault(overview)
+    of_failures = "" if any(each.overloads for each in services) else failures_by_fault(overview)
     if others := _further_harm(services, longest, with_clients=not of_client, with_failures=not of_failures):
         text += f", but {together(others)}"
     return " ".join(filter(None, (of_client, of_failures, f"{text}.")))
@@ -280,10 +301,10 @@ def _further_harm(
             others.append(f"{few_listed(clients)} got late answers")
         else:
             others.append(f"{they(clients, 'was', 'were')} not served for a time")
-    failed = sum(each.failed for each in services)
+    failed = sum(each.failed for each in services if not each.overloads)
     if failed and with_failures:
         others.append(f"{counted(failed, 'request')} failed")
-    if waiting := sum(each.waiting for each in services):
+    if waiting := sum(each.waiting for each in services if not each.overloads):
         others.append(f"{counted(waiting, 'request')} had no answer yet")
     unread = max((each.unread_for or 0 for each in services), default=0)
     if unread - longest >= LONG_UNREAD:

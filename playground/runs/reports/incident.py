@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from playground.figures.experience import Experience
 from playground.figures.explain.periods import periods_in
+from playground.figures.explain.step_load import StepLoad, load_in
 from playground.figures.measure.intervals import joined, times_of
 from playground.figures.measure.requests import End, Request
 from playground.figures.measure.summary import kind_of
@@ -57,6 +58,7 @@ class Reaction(NamedTuple):
     """The moves that the step has led to, however late."""
     back_at: int | None = None
     """When the outages that the step found have all ended; None if there were none, or if one outlasts its time."""
+    load: StepLoad = StepLoad()
 
     @property
     def unexplained(self) -> int:
@@ -95,6 +97,7 @@ class Step(NamedTuple):
         lengths = [each.longest for each in periods]
         lengths += (each.length for own in reactions for each in own.stoppages)
         lengths += (each.length for own in reactions for each in (*own.behind, *own.held_back))
+        lengths += (len(part.overload.within(own.time)) for own in reactions for part in own.load.overloads)
         requests = sum(own.unexplained + (own.figures.stale_reads or 0) for own in reactions)
         is_lasting = any(each.lasts for each in periods) or any(own.lost for own in reactions)
         return is_lasting, max(lengths, default=0), requests
@@ -277,6 +280,7 @@ class _Summaries:
             has_older_waits=any(time.start in wait for wait in waits),
             time=time,
             back_at=_back_at(self._periods[place], time),
+            load=load_in(experience.load, time) if experience.load else StepLoad(),
         )
 
     def _step_that_failed(self, request: Request) -> int | None:

@@ -8,7 +8,9 @@ from itertools import groupby
 from msgspec.structs import replace
 from rich.text import Text
 
+from algorithms.units import MS
 from playground.figures.measure.history import Quality, RequestHistory
+from playground.figures.measure.load import FULL, LoadLog
 from playground.figures.words.labels import SIGNS
 from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
@@ -28,6 +30,10 @@ LONG_LABEL = 32
 SHORT_LABEL = 12
 LONGEST_NAME = 18
 MOST_LANES = 8
+LEVELS = "▁▂▃▄▅▆▇"
+OVERLOADED = "█"
+SMOOTHING = 250 * MS
+"""A cell of the load's strip also has so much time on both sides, or it would show mostly chance."""
 
 
 class Strips:
@@ -54,11 +60,17 @@ class Strips:
     def lines(self) -> Iterator[Text]:
         yield from self.fault_lines()
         strips = list(map(self._strip, histories_of(self._overview)))
+        loads = {name: own.load for name, own in self._overview.experiences.items() if own.load}
         for name, strip in zip(names_of_strips(self._overview), strips, strict=True):
             yield self._line(name, "") + _coloured(strip)
+            if name in loads:
+                yield self._line(" busy", "") + self._load_strip(loads[name])
         used = "".join(strips)
         legend = "  ".join(f"{sign} {meaning}" for sign, meaning in SIGNS.values() if sign in used)
         yield _coloured(legend.rjust(min(self.margin + len(legend), self.margin + self._cells)))
+        if loads:
+            scale = f"busiest server: {LEVELS[0]} idle to {LEVELS[-1]} nearly full  "
+            yield self._line("", scale) + Text.assemble((OVERLOADED, "red"), " overloaded")
 
     def _line(self, name: str, text: str, style: str = "") -> Text:
         return Text(fitted(name, LONGEST_NAME).ljust(self.margin) + text, style)
@@ -105,6 +117,21 @@ class Strips:
 
     def _strip(self, history: RequestHistory) -> str:
         return "".join(SIGNS[quality][0] for quality in history.slices(self._cells, 0, self._overview.until + 1))
+
+    def _load_strip(self, load: LoadLog) -> Text:
+        overloads = load.overloads
+        duration = (self._overview.until + 1) / self._cells
+        strip = Text()
+        for cell in range(self._cells):
+            time = range(int(cell * duration), int((cell + 1) * duration))
+            if any(overload.within(time) for overload in overloads):
+                strip.append(OVERLOADED, "red")
+            elif time.stop <= load.time.start:
+                strip.append(LEVELS[0], "cyan")
+            else:
+                peak = load.window(time.start - SMOOTHING, time.stop + SMOOTHING).peak
+                strip.append(LEVELS[min(len(LEVELS) - 1, int(len(LEVELS) * peak / FULL))], "cyan")
+        return strip
 
 
 def histories_of(overview: Overview) -> list[RequestHistory]:

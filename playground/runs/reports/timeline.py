@@ -21,6 +21,7 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.figures.measure.witness import SEVERAL
 from playground.figures.record import Period
+from playground.figures.words.load import busiest_sentence, step_sentences
 from playground.figures.words.moves import REASSIGNMENT, has_reassignment, move_sentences
 from playground.figures.words.outages import instant, main_phases, of_period, told_phases
 from playground.figures.words.sentences import (
@@ -177,7 +178,7 @@ def _is_eventful(start: Step) -> bool:
     if has_lasting_harm or longest_outage or start.events:
         return True
     return any(
-        reaction.figures.failed or reaction.figures.stale_reads or reaction.elected
+        reaction.figures.failed or reaction.figures.stale_reads or reaction.elected or reaction.load.calm
         for reaction in start.reactions.values()
     )
 
@@ -279,6 +280,8 @@ class _StepWriter:
                 harm = list(self._harm_sentences(service, reaction, reaction.time))
                 has_harm |= bool(harm)
                 sentences = [*harm, *self._move_sentences(service, reaction)]
+                if reaction.load.calm:
+                    sentences.append(busiest_sentence(reaction.load.calm))
                 self._remember(service, reaction, has_harm=bool(harm))
 
             own_remarks = [remark.sentence for remark in remarks if remark.service == service]
@@ -332,6 +335,7 @@ class _StepWriter:
             yield _lost_writes_sentence(reaction.lost, is_exact=are_all_dated)
 
         yield from self._outage_sentences(service, reaction, time)
+        yield from step_sentences(reaction.load)
         for backlog in reaction.behind:
             yield _capitalised(behind_words(backlog))
         for backlog in reaction.held_back:

@@ -34,6 +34,7 @@ from playground.runs.conditions.unknown_names import unknown_names, words_of_req
 from playground.runs.conditions.wrong_arguments import wrong_arguments
 from playground.runs.scenarios.built_in import SCRIPT_SUFFIX as SCRIPT_SUFFIX
 from playground.runs.scenarios.compared_designs import Alternatives, first_design, read_alternatives, undecided
+from playground.runs.scenarios.planned_load import capacity_hint, why_impossible
 from playground.runs.scenarios.single_fault import FAULT, with_fault, without_fault
 from playground.runs.steps.follow import followed_lines, with_time_to_follow, without_follow
 from playground.runs.steps.line import Line
@@ -192,7 +193,12 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
         settle=settle,
         alternatives=alternatives,
         cluster=asked_by(all_settings).get(USE, header.cluster),
-        remarks=(*bare_set_remarks, *remarks_on(spec, all_settings), *conflicts_in(spec, all_settings)),
+        remarks=(
+            *bare_set_remarks,
+            *remarks_on(spec, all_settings),
+            *conflicts_in(spec, all_settings),
+            *capacity_hint(spec, lines),
+        ),
         settings=all_settings,
     )
 
@@ -458,7 +464,7 @@ def _why_hopeless(step: Step, spec: Spec) -> str:
         return next(misread(step.condition, spec), "")
     if isinstance(step, Show):
         return next(misread(step.what, spec), "")
-    return ""
+    return why_impossible(step, spec)
 
 
 def _with_advice(mistake: BadInput, text: str, spec: Spec, names: Names) -> str:

@@ -14,7 +14,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
-from playground.io.ranges import CLIENTS, NODES, PERIOD, STEPS
+from playground.io.ranges import CAPACITY, CLIENTS, NODES, PERIOD, STEPS
 from playground.io.tables import Table, merged
 from playground.runs.chaos.fitting import TIMES, for_production
 from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos
@@ -48,7 +48,7 @@ def fill_in_cluster(root: Table, base: Spec, stated: Sequence[str]) -> list[str]
     if base.production and cluster.has(PRODUCTION_EDITION):
         base = replace(base, production_edition=read_production_edition(cluster))
 
-    switches = _switches(cluster)
+    switches = _switches(cluster, root.table("workload"))
     if switches or stated:
         try:
             base = varied(base, [*switches, *stated], root.where)
@@ -66,11 +66,12 @@ def fill_in_cluster(root: Table, base: Spec, stated: Sequence[str]) -> list[str]
     return switches
 
 
-def _switches(cluster: Table) -> list[str]:
+def _switches(cluster: Table, workload: Table) -> list[str]:
     """Return the file's settings that switch other settings, as `--set` takes them.
 
-    `nodes` changes the controllers, `clients` and `services` the workloads, and `real_timings` the timeouts. A named
-    cluster states all its values, so these settings would have no effect if they only chose defaults.
+    `nodes` changes the controllers, `clients` and `services` the workloads, `real_timings` the timeouts, and
+    `capacity` the layout. A named cluster states all its values, so these settings would have no effect if they only
+    chose defaults.
     """
     switches = []
     if cluster.has("nodes"):
@@ -88,7 +89,23 @@ def _switches(cluster: Table) -> list[str]:
                 switches.append(f"{name}.kind={service.text('kind', name)}")
     if cluster.flag("real_timings", False):
         switches.append("real_timings=true")
+    if capacity := _valid_capacity(cluster):
+        switches.append(f"capacity={capacity}")
+        switches += _chosen_keys(workload)
     return switches
+
+
+def _valid_capacity(cluster: Table) -> int:
+    """A wrong one is reported later, with its line."""
+    capacity = cluster.values.get("capacity")
+    return capacity if type(capacity) is int and capacity in CAPACITY else 0
+
+
+def _chosen_keys(workload: Table) -> Iterator[str]:
+    """Yield the settings on keys, since the even start of a capacity must not hide a hot key."""
+    for service, values in workload.values.items():
+        if isinstance(values, dict):
+            yield from (f"workload.{service}.{name}={values[name]}" for name in ("keys", "skew") if name in values)
 
 
 def _refuse_shared_workload(workload: Table, base: Spec) -> None:

@@ -14,8 +14,9 @@ from lark.tree import Meta
 from msgspec.structs import replace
 
 from nodes import faults
+from nodes.work import NO_LIMIT
 from playground.io.amounts import write_duration, write_share, write_size
-from playground.io.ranges import PERIOD, Range
+from playground.io.ranges import CAPACITY, PERIOD, Range
 from playground.session.language import conditions, steps, values
 from playground.session.language.faults import BY_RULE, undoing
 from playground.session.language.faults.description import Description
@@ -140,6 +141,14 @@ class Builder(Words):
             sources, targets, both = subject
             return values.OnLinks(described.name, sources, targets, both, arguments)
         return values.OnMessage(described.name, subject, arguments)
+
+    def copies(self, count: Token) -> int:
+        if not 0 < int(count) <= CAPACITY.most:
+            raise GrammarError(count, f"a capacity is from 1 to {CAPACITY.most:,} copies a second, not {count}")
+        return int(count)
+
+    def any_copies(self) -> int:
+        return NO_LIMIT
 
     # ------------------------------------------------------------ faults at a point
 

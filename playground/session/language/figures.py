@@ -25,6 +25,8 @@ class Unit(Enum):
     """A part of the data or of the work, in percent. Less is better."""
     OF_MEAN = auto()
     """A maximum in percent of the mean, so 100 is even."""
+    RATE = auto()
+    """Requests a second. More is better."""
 
     @property
     def is_time(self) -> bool:
@@ -42,6 +44,7 @@ class Topic(Enum):
     DELIVERY = auto()
     CONSISTENCY = auto()
     BALANCE = auto()
+    LOAD = auto()
 
 
 class Figure(NamedTuple):
@@ -61,7 +64,7 @@ class Figure(NamedTuple):
 
     @property
     def is_more_better(self) -> bool:
-        return self.unit is Unit.PERCENT
+        return self.unit in (Unit.PERCENT, Unit.RATE)
 
 
 def _question(form: str, meaning: str, example: str) -> Question:
@@ -288,8 +291,61 @@ DECLARED = (
         can_fall=True,
         is_detail=True,
     ),
+    Figure(
+        "ceiling",
+        "first server full at",
+        Unit.RATE,
+        Topic.LOAD,
+        _question(
+            "ceiling([SERVICE])",
+            "the requests a second at which the first server would be full, in a cluster with a capacity",
+            "ceiling(ring) > 120",
+        ),
+        can_fall=True,
+        is_detail=True,
+    ),
+    Figure(
+        "throughput",
+        "throughput",
+        Unit.RATE,
+        Topic.LOAD,
+        _question(
+            "throughput([SERVICE])", "the requests served in a second, over the run so far", "throughput(raft) > 10"
+        ),
+        can_fall=True,
+        is_detail=True,
+    ),
+    Figure(
+        "overloaded_for",
+        "overloaded for",
+        Unit.DURATION,
+        Topic.LOAD,
+        _question(
+            "overloaded-for([SERVICE])",
+            "the time so far in which some server was asked for more than its capacity, or worked that off",
+            "overloaded-for(ring) == 0",
+        ),
+        can_fall=True,  # Its end is certain only a little later.
+        is_detail=True,
+    ),
+    Figure(
+        "utilization",
+        "utilization at end",
+        Unit.SHARE,
+        Topic.LOAD,
+        _question(
+            "utilization([SERVICE])",
+            "the work asked of the busiest server in the last second, in percent of its capacity; it can pass 100%",
+            "utilization(ring) < 80%",
+        ),
+        can_fall=True,
+        is_detail=True,
+    ),
 )
 """In the order of a table's rows."""
+
+OF_LOAD = tuple(figure.field for figure in DECLARED if figure.topic is Topic.LOAD)
+"""Tables begin with these if the servers have a capacity."""
 
 BY_QUESTION = {figure.question.name: figure for figure in DECLARED if figure.question}
 """What each question asks for. The percentiles share a question, and the last stands for all."""

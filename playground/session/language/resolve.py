@@ -63,7 +63,7 @@ from playground.session.language.values import (
 )
 from playground.session.language.wire import is_wire_request
 from playground.session.language.write import write_who
-from playground.session.load import busy_clients
+from playground.session.load import NO_CAPACITY, busy_clients, why_too_heavy
 from playground.session.plugin.registry import system_of
 from playground.session.zones import nodes_in, zone_names
 
@@ -184,6 +184,8 @@ class Resolution:
                 return self.on_point(command)
             case SetLoad() if not busy_clients(self.spec):
                 raise BadInput("this cluster has no workload, so there is no load to change")
+            case SetLoad(factor) if reason := why_too_heavy(self.spec, factor):
+                raise BadInput(reason)
             case HealAll() | Calm() | SetLoad():
                 return command
             case _:
@@ -207,11 +209,20 @@ class Resolution:
             case "stop" | "start":
                 self._known("service", str(command.arguments[0]), tuple(each.name for each in self.spec.services))
                 self.servers_only(nodes)
+            case "capacity":
+                self.servers_only(nodes)
+                self._must_have_queues(nodes)
             case "disk wipe":
                 self._must_be_down(nodes)
             case "disk corrupt" if command.arguments:
                 self._must_be_on_disk(nodes, str(command.arguments[0]))
         return replace(command, nodes=nodes)
+
+    def _must_have_queues(self, nodes: Group) -> None:
+        if not self.spec.load.capacity:
+            raise BadInput(NO_CAPACITY)
+        if not all(self.world.node(name).work for name in names_in(nodes)):
+            raise BadInput('a worker keeps its capacity; for a slow one, use a setting such as slow_workers=["n2"]')
 
     def on_point(self, command: OnPoint) -> OnPoint:
         """Selectors are resolved now, not when the point is reached, since only the world knows when that is."""

@@ -14,7 +14,6 @@ from types import MappingProxyType
 from typing import Any, TypeVar
 
 from algorithms.machine import Append, Erase, Note, Record, Rule, Save, Send, Trim, Words
-from nodes.agenda import Arrival
 from nodes.observation import Turn
 from nodes.world import World
 from playground.io.escaping import brief
@@ -160,7 +159,7 @@ class Trail:
 
     def is_under_way(self, kind: type[Record], source: str = "", target: str = "") -> bool:
         """Whether a working node has yet to take a message of this type. What the present turn sends does not count."""
-        queued = (each for node in self.world.nodes.values() for each in node.inbox if type(each) is Arrival)
+        queued = (each for node in self.world.nodes.values() for each in node.queued_packets())
         return any(
             each.service == self.service
             and isinstance(each.message, kind)

@@ -71,6 +71,10 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
     """The module whose `FOLLOWING` tells a followed request step by step. Without one, its messages are told."""
     replicas: str = ""
     """The module whose `KEY_OBSERVER` lets a lesson draw the replicas of one key."""
+    capacity: str = ""
+    """The module whose `CAPACITY` says what its work costs. Without one, its servers do any amount at once."""
+    has_own_queues: bool = False
+    """Whether its servers can be full even in a cluster without a capacity, so that their load is always measured."""
     adapter: str = ""
     """The module whose `ADAPTER` speaks a real protocol to real clients. Only a cluster with gateways imports it."""
     typed_client: str = ""

@@ -175,6 +175,8 @@ SYSTEM = System(
         "retry budget": "A limit on retries, as a share of the requests.",
         "load shedding": "Refusing work at once that could not be done in time.",
     },
+    capacity="playground.systems.balancer.capacity",
+    has_own_queues=True,
     machines=BalancerMachines(),
     requests=BalancerRequests(),
     workloads=Workloads(BalancerWorkload()),

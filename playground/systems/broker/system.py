@@ -338,6 +338,7 @@ SYSTEM = System(
     inspection=BrokerInspection(),
     checking=BrokerChecking(),
     fault_model=BrokerFaultModel(),
+    capacity="playground.systems.broker.capacity",
     following="playground.systems.broker.narration.request_walkthrough",
     typed_client="playground.systems.broker.typed_client",
     demo=Demo(

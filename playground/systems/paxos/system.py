@@ -187,6 +187,7 @@ SYSTEM = store_on_a_log(
     inspection=PaxosInspection("Paxos"),
     checking=PaxosChecking(),
     fault_model=PaxosFaultModel(),
+    capacity="playground.systems.paxos.capacity",
     following="playground.systems.paxos.narration.request_walkthrough",
     demo=Demo(workload=DEMO, showing=Showing(place=4, workload=KvWorkload(keys=3, append=0, rate=3, start=200_000))),
 )

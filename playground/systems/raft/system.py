@@ -277,6 +277,7 @@ SYSTEM = store_on_a_log(
     fault_model=RaftFaultModel(),
     script_timings=ETCD_TIMINGS,
     production=PRODUCTION,
+    capacity="playground.systems.raft.capacity",
     following="playground.systems.raft.narration.request_walkthrough",
     replicas="playground.systems.raft.narration.one_key",
     typed_client="playground.systems.raft.typed_client",

@@ -308,6 +308,7 @@ SYSTEM = System(
     fault_model=RingFaultModel(),
     script_timings=CASSANDRA_TIMINGS,
     production=PRODUCTION,
+    capacity="playground.systems.ring.capacity",
     following="playground.systems.ring.narration.request_walkthrough",
     replicas="playground.systems.ring.narration.one_key",
     typed_client="playground.systems.ring.typed_client",

@@ -57,6 +57,7 @@ class RunMonitor(Protocol):
 
     is_production: bool
     skips_start: bool
+    has_capacity: bool
     episode: Episode
     balance: dict[str, BalanceMeter]
 
@@ -75,7 +76,7 @@ class ServiceMonitor:
         self.timeline = timeline
         self.system = system_of(timeline.spec.kind)
         self.narrator = narrator_of(self.system, timeline, monitor.tell)
-        self.meter = ServiceMeter(timeline, workload, monitor.skips_start)
+        self.meter = ServiceMeter(timeline, workload, monitor.skips_start, monitor.has_capacity)
         self.requests = RecentRequests(self.meter)
         self._monitor = monitor
         self._watcher = watcher

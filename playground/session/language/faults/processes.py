@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from nodes import faults
+from nodes.work import NO_LIMIT
 from playground.io.amounts import write_duration
 from playground.session.events.happening import Sort
 from playground.session.language.faults.description import Description, Undo, Wording, by, is_down
@@ -16,6 +17,28 @@ def _slow_node(fault: faults.SlowNode) -> Wording:
     event = "@ slow[s] down and now need[s] {time} to handle each message or timer."
     story = "Made {node} take {time} for each message or timer."
     return Wording(Sort.TROUBLE, "slow: {time} a turn", event, story, time="service_time")
+
+
+def _capacity(fault: faults.SetCapacity) -> Wording:
+    if fault.capacity is None:
+        event = "@ [has|have] the usual capacity again."
+        return Wording(Sort.HEALED, "usual capacity", event, "Restored the capacity of {node}.")
+    if fault.capacity == NO_LIMIT:
+        event = "@ can now do any amount of work."
+        return Wording(Sort.HEALED, "unlimited capacity", event, "Lifted the limit on the work of {node}.")
+    event = "@ can now store or read {capacity} copies a second."
+    return Wording(Sort.TROUBLE, "capacity {capacity}", event, "Set the capacity of {node} to {capacity}.")
+
+
+def _capacity_caption(capacity: int | None) -> str:
+    if capacity is None:
+        return "restore the capacity of {nodes}"
+    return "lift the limit on the work of {nodes}" if capacity == NO_LIMIT else "set the capacity of {nodes} to {0}"
+
+
+def _write_capacity(nodes: str, capacity: int | None) -> str:
+    words = {None: "off", NO_LIMIT: "unlimited"}
+    return f"capacity {nodes} {words.get(capacity, capacity)}"
 
 
 def _skew(fault: faults.Skew) -> Wording:
@@ -172,6 +195,19 @@ PROCESSES = (
         samples=(faults.SlowNode("n5", 20_000), faults.SlowNode("n5", None)),
         write=lambda nodes, time: f"slow-node {nodes} {'off' if time is None else write_duration(time)}",
         undo=by("slow-node", None),
+    ),
+    Description(
+        "capacity",
+        "capacity NODES N|unlimited|off",
+        "let the node store or read N copies a second, in a cluster with a capacity; off restores the cluster's",
+        "capacity n2 15",
+        grammar='"capacity" nodes copies',
+        caption=_capacity_caption,
+        fault=faults.SetCapacity,
+        wording=_capacity,
+        samples=(faults.SetCapacity("n5", 15), faults.SetCapacity("n5", NO_LIMIT), faults.SetCapacity("n5", None)),
+        write=_write_capacity,
+        undo=by("capacity", None),
     ),
     Description(
         "skew",

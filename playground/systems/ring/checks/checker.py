@@ -25,7 +25,7 @@ from algorithms.ring.preload import preloaded
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Versions
-from nodes.faults import Calm, Fault, Kill, PowerLoss, Restart, StopService, WipeDisk
+from nodes.faults import Calm, Fault, Kill, PowerLoss, Restart, StopService, WipeDisk, lifts_capacity
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
 from playground.checks.search import never
@@ -231,6 +231,8 @@ class RingChecker:
 
     def _fault(self, fault: Fault) -> None:
         """Called before the fault is carried out."""
+        if lifts_capacity(fault):
+            return
         evidence = self.evidence
         # The final healing of another service may restart a node, which leaves nothing behind that would need healing.
         self._is_healed = isinstance(fault, Calm) or (self._is_healed and isinstance(fault, Restart))

@@ -1,0 +1,74 @@
+"""Picks out what one step of a report says on load: its overloads, and how busy the servers are without them."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import NamedTuple
+
+from algorithms.units import MS, SECOND
+from playground.figures.measure.load import FULL, LoadLog
+from playground.figures.record import LoadWindow, Overload
+
+SHORTEST = 500 * MS
+"""A shorter window has too few requests for a rate."""
+
+
+class OverloadPart(NamedTuple):
+    """The part of an overload that lies in one step."""
+
+    overload: Overload
+    window: LoadWindow
+    full: tuple[str, ...]
+    """The servers that are full for much of this part."""
+    begins_late: bool
+    ends: bool
+    is_draining: bool
+    """Whether the servers only work off what an earlier step has queued."""
+
+
+class StepLoad(NamedTuple):
+    """The load of one service in one step."""
+
+    overloads: tuple[OverloadPart, ...] = ()
+    calm: LoadWindow | None = None
+    """The time after those, if it is long enough to sum up."""
+
+
+def load_in(log: LoadLog, time: range) -> StepLoad:
+    """Sum up the load in a step's time."""
+    time = range(max(time.start, log.time.start), time.stop)
+    parts = [_part(log, overload, time) for overload in log.overloads if _belongs(log, overload, time)]
+
+    calm_since = parts[-1].overload.until if parts else time.start
+    if not parts and time.start > log.time.start and len(time) >= 2 * SECOND:
+        calm_since += len(time) // 2  # A failover or a join would blur what the step has led to.
+    calm = log.window(calm_since, time.stop) if time.stop - calm_since >= SHORTEST else None
+    return StepLoad(tuple(parts), calm if calm and calm.peak else None)
+
+
+def _belongs(log: LoadLog, overload: Overload, time: range) -> bool:
+    """A queue may happen to grow just before the step that overloads its server. That is not told."""
+    inside = overload.within(time)
+    if not inside or overload.until <= time.stop:
+        return bool(inside)
+    if len(inside) < SHORTEST:
+        return False
+    return overload.since < time.start or log.window(inside.start, inside.stop).peak > FULL
+
+
+def _part(log: LoadLog, overload: Overload, time: range) -> OverloadPart:
+    inside = overload.within(time)
+    window = log.window(inside.start, inside.stop)
+    full_for: Counter[str] = Counter()
+    for own in log.of_servers:
+        full_for[own.servers[0]] += len(own.within(inside))
+    certain = {name for name, length in full_for.items() if 2 * length > max(full_for.values())}
+    full = [name for name in log.samples[-1].gauges if name in certain or window.utilization.get(name, 0) > FULL]
+    return OverloadPart(
+        overload=overload,
+        window=window,
+        full=tuple(full),
+        begins_late=overload.since - time.start >= SHORTEST,
+        ends=overload.until <= time.stop,
+        is_draining=overload.since < time.start and window.peak < FULL,
+    )

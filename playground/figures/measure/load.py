@@ -1,0 +1,184 @@
+"""Measures the load of a service: what its clients ask for, what they get, and how full its servers are.
+
+Ten times a second, `LoadMeter` takes a `Sample` of running totals. The load in any window of time is the difference of
+two samples. Times are microseconds.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Mapping, Sequence
+from itertools import pairwise
+from typing import NamedTuple
+
+from algorithms.units import MS, SECOND
+from playground.figures.measure.history import Spans
+from playground.figures.measure.overloads import OverloadWatch, of_service
+from playground.figures.record import LoadWindow, Overload
+from playground.status.gauges import Gauge, Gauges
+
+TICK = 100 * MS
+MOST_SAMPLES = 4_000
+"""Beyond that, every second one of the older half is forgotten."""
+NEVER = 1 << 62
+FULL = 100
+"""The utilization at which a server has no time left, in percent."""
+
+
+class Sample(NamedTuple):
+    """The totals of a run up to the instant `at`."""
+
+    at: int
+    asked: int
+    served: int
+    waited: int
+    """The sum of the latencies of the served requests."""
+    retries: int
+    gauges: Mapping[str, Gauge]
+
+
+class LoadLog(NamedTuple):
+    """The load of one service so far. It has at least two samples."""
+
+    samples: Sequence[Sample]
+    of_servers: Sequence[Overload]
+    """The overloads, each of one server."""
+    changed_at: int | None
+    """When the last fault, boot, or change of members or load came after the first request."""
+
+    @property
+    def overloads(self) -> tuple[Overload, ...]:
+        return of_service(self.of_servers)
+
+    @property
+    def time(self) -> range:
+        return range(self.samples[0].at, self.samples[-1].at)
+
+    def window(self, since: int, until: int) -> LoadWindow:
+        """Sum up the time between the samples that are nearest to these instants, and at least one tick."""
+        last = max(1, self._nearest(until))
+        first = min(self._nearest(since), last - 1)
+        return _between(self.samples[first], self.samples[last])
+
+    def _nearest(self, at: int) -> int:
+        place = bisect_left(self.samples, at - TICK // 2, key=lambda sample: sample.at)
+        return min(place, len(self.samples) - 1)
+
+    def slices(self, most: int, shortest: int) -> list[LoadWindow]:
+        """Divide the whole time into equal windows for a picture."""
+        time = self.time
+        count = max(1, min(most, len(time) // shortest))
+        edges = [time.start + len(time) * number // count for number in range(count + 1)]
+        return [self.window(since, until) for since, until in pairwise(edges)]
+
+    def last_second(self) -> LoadWindow:
+        return self.window(self.time.stop - SECOND, self.time.stop)
+
+    def latest(self) -> LoadWindow:
+        """Sum up the cluster as it is now. The first half of the time since a change is left to the recovery."""
+        time = self.time
+        if self.changed_at is None:
+            return self.window(time.start, time.stop)
+        middle = (self.changed_at + time.stop) // 2
+        return self.window(min(middle, time.stop - SECOND), time.stop)
+
+    def ceiling(self) -> float | None:
+        """Return the traffic at which the first server would be full, by the utilization law.
+
+        A full server also counts the work of the tries that it has not served, so then all tries are the rate.
+        """
+        window = self.latest()
+        if not window.peak:
+            return None
+        time = range(window.since, window.until)
+        is_full = window.peak > FULL or any(overload.within(time) for overload in self.of_servers)
+        rate = window.asked + window.retried if is_full else window.served
+        return FULL * rate / window.peak if rate else None
+
+
+def _between(first: Sample, last: Sample) -> LoadWindow:
+    length = last.at - first.at
+    work = {}
+    for name, gauge in last.gauges.items():
+        before = first.gauges.get(name, Gauge())
+        asked = max(0.0, gauge.asked - before.asked)
+        if asked or gauge.runs:
+            work[name] = asked
+
+    busiest = max(work, key=work.__getitem__, default="")
+    passing_on = 0.0
+    bulk = 0.0
+    if work.get(busiest):
+        before = first.gauges.get(busiest, Gauge())
+        passing_on = 100 * (last.gauges[busiest].passing_on - before.passing_on) / work[busiest]
+        bulk = 100 * (last.gauges[busiest].bulk - before.bulk) / work[busiest]
+
+    served = last.served - first.served
+    return LoadWindow(
+        since=first.at,
+        until=last.at,
+        asked=(last.asked - first.asked) * SECOND / length,
+        served=served * SECOND / length,
+        retried=(last.retries - first.retries) * SECOND / length,
+        latency=(last.waited - first.waited) // served if served else None,
+        utilization={name: FULL * asked / length for name, asked in work.items()},
+        busiest=busiest,
+        passing_on=passing_on,
+        bulk=bulk,
+    )
+
+
+class LoadMeter:
+    """Tell it of each request, and call `sample` from `next_sample` on. A wait of `patience` makes a request slow."""
+
+    def __init__(self, gauges: Gauges, patience: int) -> None:
+        self._gauges = gauges
+        self._patience = patience
+        self.next_sample = NEVER
+        self.congestion = Spans(SECOND)
+        """When some queue was long enough to make requests slow, or dropped any. That may be short of an overload."""
+        self._asked = 0
+        self._served = 0
+        self._waited = 0
+        self._changed_at: int | None = None
+        self._samples: list[Sample] = []
+        self._watches: dict[str, OverloadWatch] = {}
+
+    def begin(self, now: int) -> None:
+        """Count a new request. The first starts the measurement."""
+        if not self._samples:
+            self.sample(now)
+        self._asked += 1
+
+    def serve(self, took: int) -> None:
+        self._served += 1
+        self._waited += took
+
+    def note_change(self, now: int) -> None:
+        """The cluster changes, so that the work may be spread in another way from now on."""
+        if self._samples:
+            self._changed_at = now
+
+    def sample(self, now: int) -> None:
+        self.next_sample = now - now % TICK + TICK
+        sample = Sample(now, self._asked, self._served, self._waited, self._gauges.retries(), self._gauges.read())
+        previous = self._samples[-1] if self._samples else sample
+        for name, gauge in sample.gauges.items():
+            if name not in self._watches:
+                self._watches[name] = OverloadWatch(name, previous.at)
+            self._watches[name].add(gauge, now)
+
+            has_dropped = gauge.dropped > previous.gauges.get(name, Gauge()).dropped
+            if gauge.runs and (has_dropped or 2 * gauge.wait >= self._patience):
+                self.congestion.add(previous.at, now + TICK)
+
+        self._samples.append(sample)
+        if len(self._samples) > MOST_SAMPLES:
+            del self._samples[1 : MOST_SAMPLES // 2 : 2]
+
+    def log(self, now: int) -> LoadLog | None:
+        """Return what was measured; None until there is a window of time to sum up."""
+        if len(self._samples) < 2:
+            return None
+        of_servers = [overload for watch in self._watches.values() for overload in watch.overloads(now)]
+        return LoadLog(tuple(self._samples), of_servers, self._changed_at)

@@ -1,0 +1,132 @@
+"""Words a service's load: who is full, how much is asked and served, where the work goes, and how long it lasts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from algorithms.machine import counted
+from playground.figures.measure.load import FULL
+from playground.figures.record import LoadWindow, ServiceFigures
+from playground.figures.words.outages import instant
+from playground.status.words import lasting, listed, they
+
+if TYPE_CHECKING:
+    from playground.figures.explain.step_load import OverloadPart, StepLoad
+
+MUCH = 20
+"""From this share on, retries or the passing on of copies are worth a sentence (percent)."""
+MUCH_BULK = 5
+"""The same for bulk work, which never takes more than a tenth."""
+
+
+# ---------------------------------------------------------------- a whole run
+
+
+def overload_sentence(figures: ServiceFigures) -> str:
+    """Say how long a service was overloaded, whether it still is, and what that cost."""
+    last = figures.overloads[-1]
+    total = lasting(figures.overloaded_for or 0)
+    if len(figures.overloads) > 1:
+        ending = "and still is" if last.is_open else f"until {instant(last.until)}"
+        when = f"{len(figures.overloads):,} times, for {total} in all, {ending}"
+    elif last.is_open:
+        when = f"from {instant(last.since)} to the end"
+    else:
+        when = f"for {total}, until {instant(last.until)}"
+    text = f"{figures.title} was overloaded {when}"
+
+    requests = counted(figures.requests, "request")
+    if figures.failed:
+        text += f", and {figures.failed:,} of its {requests} failed"
+    elif late := figures.slow + figures.waiting:
+        text += f"; none of its {requests} failed, but {late:,} {'was' if late == 1 else 'were'} slow"
+    else:
+        text += f" at {listed(last.servers)}, but no request was slow or failed"
+    return f"{text[0].upper()}{text[1:]}."
+
+
+def load_headline(services: Sequence[ServiceFigures]) -> str:
+    """Tell each overload, or else how much more the servers could take. It is empty if they have no limit."""
+    if overloaded := [figures for figures in services if figures.overloads]:
+        return " ".join(map(overload_sentence, overloaded))
+
+    ceilings: list[str] = []
+    for figures in services:
+        if figures.has_capacity and figures.ceiling:
+            unit = "" if ceilings else " requests a second"
+            place = f" in {figures.title}" if len(services) > 1 else ""
+            ceilings.append(f"{figures.ceiling:,.0f}{unit}{place}")
+    if not ceilings:
+        return ""
+    limit = f"The first server is full at about {listed(ceilings, len(ceilings))}."
+    if any(figures.latest_load and figures.latest_load.peak >= FULL for figures in services):
+        return f"{limit} More is asked at the end, but too briefly to count as an overload."
+    return f"No server was overloaded. {limit}"
+
+
+def of_load(service: str, figures: ServiceFigures) -> Iterator[str]:
+    """Explain a figure on load, below a condition that has failed."""
+    if figures.overloads:
+        yield f"{service}: {overload_sentence(figures)}"
+    if figures.latest_load and figures.latest_load.peak:
+        yield f"{service}: {busiest_sentence(figures.latest_load)}"
+
+
+# ---------------------------------------------------------------- one step
+
+
+def busiest_sentence(window: LoadWindow) -> str:
+    return f"At {window.asked:,.0f} requests a second, the busiest server, {window.busiest}, is at {window.peak:,.0f}%."
+
+
+def step_sentences(load: StepLoad) -> Iterator[str]:
+    """Yield the sentences on a step's overloads. Of several, only the longest is told in full."""
+    if not load.overloads:
+        return
+    longest = max(load.overloads, key=lambda part: part.window.until - part.window.since)
+    yield _who_is_full(longest)
+    if where := " ".join(_where_work_goes(longest)):
+        yield where
+    if others := len(load.overloads) - 1:
+        yield f"Servers are full {counted(others, 'more time')} in this step."
+
+
+def _who_is_full(part: OverloadPart) -> str:
+    overload = part.overload
+    window = part.window
+    when = f" from {instant(overload.since)}" if part.begins_late else ""
+    if part.ends:
+        when += " to the end" if overload.is_open else f" until {instant(overload.until)}"
+
+    is_all = len(part.full) > 1 and {*window.utilization} <= {*part.full}
+    subject = f"All {len(part.full)} servers are" if is_all else they(part.full, "is", "are")
+    if part.is_draining:
+        return f"{subject} still working off {'their queues' if part.full[1:] else 'its queue'}{when}."
+    if window.peak > FULL:
+        when += f", at up to {window.peak:,.0f}%" if part.full[1:] else f", at {window.peak:,.0f}%"
+    rates = f"{window.asked:,.0f} requests a second are asked, and {window.served:,.0f} served"
+    return f"{subject} full{when}: {rates}."
+
+
+def _where_work_goes(part: OverloadPart) -> Iterator[str]:
+    window = part.window
+    if part.is_draining:
+        return
+    retries = 100 * window.retried / (window.asked + window.retried) if window.retried else 0
+    if retries >= MUCH:
+        yield f"Retries add {window.retried:,.0f} a second, and are {retries:.0f}% of all tries."
+    elif window.passing_on >= MUCH:
+        yield f"Passing copies on is {window.passing_on:.0f}% of {window.busiest}'s work."
+    if window.bulk >= MUCH_BULK:
+        yield f"Hints, moves and catching up take {window.bulk:.0f}% of {window.busiest}'s time."
+
+    others = {name: share for name, share in window.utilization.items() if name not in part.full}
+    if not others:
+        return
+    subject = f"The other {len(others)} servers are" if len(others) > 1 else they(list(others), "is", "are")
+    highest = round(max(others.values()))
+    if not highest:
+        yield f"{subject} idle."
+    else:
+        yield f"{subject} at {highest}%{' or less' if len(others) > 1 else ''}."

@@ -1,0 +1,86 @@
+"""Reads from a scenario's steps how much load it will bring, to tell the user before anything runs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from algorithms.units import SECOND
+from playground.runs.steps.line import Line
+from playground.session.language.steps import After, At, Every, ExpectFor, Now, Step, Wait, commands_in
+from playground.session.language.values import OnNodes, SetLoad
+from playground.session.load import NO_CAPACITY, usual_rate, why_too_heavy
+from playground.session.plugin.registry import system_of
+from playground.session.spec import Spec
+
+HEAVY_RATE = 100
+"""Whoever sets a workload to so many requests a second probably asks about load."""
+MANY_REQUESTS = 40_000
+"""A request takes one or two milliseconds to simulate and check, so these take about a minute."""
+
+
+def capacity_hint(spec: Spec, lines: Sequence[Line]) -> Iterator[str]:
+    """Yield a remark if the script raises the load on servers that can do any amount of work."""
+    systems = {service.name: system_of(service.kind) for service in spec.services}
+    unlimited = [name for name, system in systems.items() if system.capacity and not system.has_own_queues]
+    if spec.load.capacity or spec.gateways or not unlimited:
+        return
+    factors = [command.factor for line in lines for command in commands_in(line.step) if isinstance(command, SetLoad)]
+    if factors and spec.production:
+        return  # Its assumptions say the same.
+    is_heavy = any(usual_rate(spec, service) >= HEAVY_RATE for service in unlimited)
+    if spec.load.traffic or is_heavy or max(factors, default=1) > 1:
+        yield 'The servers have no capacity, so load costs them next to nothing. To give them one: "set capacity=100"'
+
+
+def why_impossible(step: Step, spec: Spec) -> str:
+    """Say why a step on load will be refused; empty if it will not."""
+    for command in commands_in(step):
+        if isinstance(command, SetLoad) and (reason := why_too_heavy(spec, command.factor)):
+            return reason
+        if isinstance(command, OnNodes) and command.fault == "capacity" and not spec.load.capacity:
+            return NO_CAPACITY
+    return ""
+
+
+def planned_requests(spec: Spec, lines: Sequence[Line]) -> float:
+    """Estimate the requests of a run with a traffic or a capacity. A wait for a condition counts as none."""
+    if not spec.load.traffic and not spec.load.capacity:
+        return 0
+    # A closed loop is never much faster than its servers.
+    workloads = {service.name: spec.work(service.name) for service in spec.services}
+    rate = sum(usual_rate(spec, name) for name, work in workloads.items() if work and work.kind == "open")
+    return rate * sum(duration * factor for duration, factor in _stretches(lines)) / SECOND
+
+
+def _stretches(lines: Iterable[Line]) -> Iterator[tuple[int, float]]:
+    """Yield the times that the steps take (us), each with the factor on the load."""
+    now = 0
+    factor = 1.0
+    for line in lines:
+        delay = _delay(line.step, now)
+        yield delay, factor
+        now += delay
+        for action in line.step.actions if isinstance(line.step, Now | At | After) else ():
+            own_factor = action.command.factor if isinstance(action.command, SetLoad) else factor
+            yield action.delay, factor
+            yield action.lasts, own_factor
+            now += action.delay + action.lasts
+            if not action.lasts:
+                factor = own_factor
+
+
+def _delay(step: Step, now: int) -> int:
+    match step:
+        case Wait(duration) | After(duration) | Every(_, duration) | ExpectFor(_, duration):
+            return duration
+        case At(at):
+            return max(0, at - now)
+    return 0
+
+
+def long_run_notice(requests: float) -> str:
+    """Return what to say before so many requests are simulated; empty if that is quick."""
+    if requests < MANY_REQUESTS:
+        return ""
+    advice = "A shorter wait, or capacity and traffic divided by the same number, gives the same shapes sooner."
+    return f"This simulates about {round(requests, -3):,.0f} requests, which can take minutes. {advice}"

@@ -1,0 +1,62 @@
+"""Reads how much work each server of a service was asked for, and how much still waits. Times are microseconds."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from algorithms.retry_budget import RetryBudget
+from nodes.world import World
+from playground.checks.calls import client_of
+
+
+class Gauge(NamedTuple):
+    """One server. The first three fields are the time that all work so far takes, whether it was done or not."""
+
+    copies: float = 0
+    passing_on: float = 0
+    bulk: float = 0
+    dropped: int = 0
+    """How many requests it has dropped so far."""
+    wait: float = 0
+    """How long a new request would wait now."""
+    copy_time: float = 0
+    """How long one copy takes now."""
+    runs: bool = False
+
+    @property
+    def asked(self) -> float:
+        return self.copies + self.passing_on + self.bulk
+
+
+class Gauges:
+    """Reads the world's queues. A meter keeps one for the whole run, since a machine's counts end with its life."""
+
+    def __init__(self, world: World, service: str) -> None:
+        self.world = world
+        self.service = service
+        self._retries: dict[tuple[str, int], int] = {}
+        """By node and life."""
+
+    def read(self) -> dict[str, Gauge]:
+        """Return the gauge of each server."""
+        gauges = {}
+        for name, node in self.world.nodes.items():
+            if queue := node.work.get(self.service):
+                gauges[name] = Gauge(
+                    copies=queue.time_for_copies,
+                    passing_on=queue.time_for_passing_on,
+                    bulk=queue.time_for_bulk,
+                    dropped=queue.dropped,
+                    wait=queue.wait,
+                    copy_time=queue.time_for(1),
+                    runs=self.service in node.machines and not node.paused,
+                )
+        return gauges
+
+    def retries(self) -> int:
+        """Return how often requests were repeated at busy servers so far."""
+        for name, node in self.world.nodes.items():
+            budget = getattr(client_of(self.world, name, self.service), "retry_budget", None)
+            if isinstance(budget, RetryBudget):
+                self._retries[name, node.life] = budget.retries
+        return sum(self._retries.values())

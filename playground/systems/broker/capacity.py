@@ -1,0 +1,143 @@
+"""What work costs among brokers: each replica pays for its copy, and the leader for each follower and consumer.
+
+Brokers drop nothing. A producer sends a broker only a few records at a time, so the queue builds up in the producer.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.messages.data import FetchResponse, PartitionMetadata, ProduceRequest
+from algorithms.broker.topics import TopicPartition
+from algorithms.units import MS, SECOND
+from nodes.work import PASSING_ON, Cost, Prices
+from nodes.world import World
+from playground.checks.calls import client_of
+from playground.session.load import senders_to
+from playground.session.plugin.capacity import Capacity, stated
+from playground.session.spec import ServiceSpec, Spec
+from playground.status.gauges import Gauge, Gauges
+from playground.systems.broker.workload import BrokerWorkload
+
+FEWEST_IN_FLIGHT = 3
+IN_FLIGHT_SHARE = 6
+"""The records in flight at one broker are the work for one part in this many of the `request_timeout`. With more, the
+followers' fetches would queue behind them until requests time out, and are sent again."""
+LONGEST_IN_FLIGHT = 300 * MS
+"""A limit on that work, for the long timeouts of production."""
+SMALLEST_BUFFER = 30
+BUFFER_SHARE = 6
+"""A producer's buffer holds a broker's work for one part in this many of the `delivery_timeout`."""
+
+
+def _produced(message: ProduceRequest, machine: object) -> Cost:
+    return Cost(copies=sum(len(part.batch.records) for part in message.batches), waits=True)
+
+
+def _new_and_old(message: FetchResponse) -> tuple[int, int]:
+    """Count the users' records from the high watermark on, and below it. A follower gets those when it catches up."""
+    new = 0
+    old = 0
+    for fetched in message.partitions:
+        if fetched.partition.topic.startswith("__"):
+            continue
+        for batch in fetched.batches:
+            if batch.base_offset < fetched.high_watermark:
+                old += len(batch.records)
+            else:
+                new += len(batch.records)
+    return new, old
+
+
+def _copied(message: FetchResponse, machine: object) -> Cost:
+    new, old = _new_and_old(message)
+    return Cost(copies=new, bulk=PASSING_ON * old, waits=new > 0)
+
+
+def _served(message: FetchResponse, is_to_server: bool) -> Cost:
+    new, old = _new_and_old(message)
+    if is_to_server:
+        return Cost(passing_on=PASSING_ON * new, bulk=PASSING_ON * old)
+    return Cost(passing_on=PASSING_ON * (new + old))
+
+
+class BrokerGauges(Gauges):
+    """Counts a record that its producer holds back as asked of the partition's replicas, until it is sent."""
+
+    def __init__(self, world: World, service: str) -> None:
+        super().__init__(world, service)
+        self._counted: Counter[tuple[str, int, TopicPartition]] = Counter()
+        """By client, life and partition: the records that were `never_sent` at the last reading."""
+        self._copies: defaultdict[str, float] = defaultdict(float)
+        self._passing_on: defaultdict[str, float] = defaultdict(float)
+        """By broker: the time that those records would take."""
+
+    def read(self) -> dict[str, Gauge]:
+        gauges = super().read()
+        waiting: Counter[str] = Counter()
+        for known, further, buffered in self._held_back():
+            replicas = known.in_sync_replicas
+            for name in replicas:
+                self._copies[name] += further * gauges[name].copy_time
+                waiting[name] += buffered
+            # The leader passes a record to each follower, and to one consumer.
+            self._passing_on[known.leader] += further * len(replicas) * PASSING_ON * gauges[known.leader].copy_time
+
+        for name, gauge in gauges.items():
+            gauges[name] = gauge._replace(
+                copies=gauge.copies + self._copies[name],
+                passing_on=gauge.passing_on + self._passing_on[name],
+                wait=gauge.wait + waiting[name] * gauge.copy_time,
+            )
+        return gauges
+
+    def _held_back(self) -> Iterator[tuple[PartitionMetadata, int, int]]:
+        """Yield each producer's partitions, with the change in the records never sent, and those that wait now."""
+        for name, node in self.world.nodes.items():
+            client = client_of(self.world, name, self.service)
+            if not isinstance(client, BrokerClient):
+                continue
+            accumulator = client.producer.accumulator
+            for partition, count in accumulator.never_sent.items():
+                further = count - self._counted[name, node.life, partition]
+                self._counted[name, node.life, partition] = count
+                known = client.session.known(partition)
+                if known is not None and known.leader:
+                    batches = accumulator.queues.get(partition, ())
+                    yield known, further, sum(len(batch.records) for batch in batches)
+
+
+class BrokerCapacity(Capacity):
+    prices = Prices(receiving={ProduceRequest: _produced, FetchResponse: _copied}, sending={FetchResponse: _served})
+    gauges = BrokerGauges
+    workload = BrokerWorkload(keys=240)
+
+    def client_values(self, client: Any, service: ServiceSpec, spec: Spec) -> Mapping[str, Any]:
+        capacity = spec.load.capacity
+        producers = max(1, senders_to(spec, service.name))
+        time_in_flight = min(client.request_timeout // IN_FLIGHT_SHARE, LONGEST_IN_FLIGHT)
+        in_flight = max(FEWEST_IN_FLIGHT, capacity * time_in_flight // (SECOND * producers))
+        buffer = max(SMALLEST_BUFFER, capacity * client.delivery_timeout // (SECOND * BUFFER_SHARE))
+        return stated(
+            records_in_flight=client.records_in_flight or in_flight,
+            buffer_records=client.buffer_records or buffer,
+            retries=spec.load.retries,
+        )
+
+    def even_start(self, service: ServiceSpec, spec: Spec, asked: Mapping[str, Any]) -> Iterator[str]:
+        """Consumers that take no time. If the user has chosen the keys, those choose the partitions."""
+        yield f"{service.name}.client.process_time=0ms"
+        yield f"{service.name}.client.max_poll_records=500"
+        if any(f"workload.{service.name}.{name}" in asked for name in ("keys", "skew")):
+            yield f"workload.{service.name}.round_robin=0"
+
+    def why_ignored(self, key: str, service: ServiceSpec) -> str:
+        if key in ("shed_after", "retry_budget"):
+            return "brokers drop no request, and hold their producers back instead"
+        return ""
+
+
+CAPACITY = BrokerCapacity()
