@@ -12,7 +12,7 @@ paused, counts as waiting if it is slow by then. Otherwise it is left out.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -96,7 +96,8 @@ class ServiceMeter:
             self.load = LoadMeter(part.gauges(timeline.servers.world, timeline.servers.service), self.patience)
         self._has_capacity = has_capacity and self.load is not None
 
-        self._servers = ServerWatch(timeline, self._on_new_diagnosis, self._congestion)
+        # Without a capacity, the balancer's full queues still count as outages, which scripts may expect.
+        self._servers = ServerWatch(timeline, self._on_new_diagnosis, self.load if has_capacity else None)
         self._startup = Startup(timeline, self._servers, self._is_ready, self._on_ready)
         self._measure_from(0)
 
@@ -111,10 +112,6 @@ class ServiceMeter:
         self._tally = Tally(self.patience)
         self._longest_plain_wait = 0
         self._first_asked_at: int | None = None
-
-    def _congestion(self) -> Iterable[tuple[int, int]]:
-        """Without a capacity, the balancer's full queues count as outages, which scripts may expect."""
-        return self.load.congestion.all if self.load and self._has_capacity else ()
 
     # ------------------------------------------------------------ observing the run
 

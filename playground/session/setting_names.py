@@ -19,11 +19,11 @@ from playground.session.plugin.catalogue import BUILT_IN, IMITATIONS, other_name
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.spelling import CLIENT, Notation, Spelling
 from playground.session.real_values import TIME_UNITS
-from playground.session.spec import ServiceSpec, Spec
+from playground.session.spec import LoadSpec, ServiceSpec, Spec
 from playground.session.spec_tables import TAKEN
 
-OF_THE_CLUSTER = (*TAKEN, *Spec.__struct_fields__)
-"""A key that begins with one of these belongs to no service."""
+OF_THE_CLUSTER = (*TAKEN, *(name for name in Spec.__struct_fields__ if name != "load"))
+"""A key that begins with one of these belongs to no service. `load` is no key, and may be a service's name."""
 SCOPES = ("producer", "consumer", "topic")
 """The words that frameworks put before a setting's name."""
 NICKNAMES = {
@@ -160,6 +160,8 @@ def why_no_setting(key: str, spec: Spec) -> str:
     """Why a key has no meaning. Empty if it has one, or looks like ours: the reader of tables explains those."""
     if key.partition(".")[0] in OF_THE_CLUSTER or our_meaning(key, spec) or meanings_of(key, spec):
         return ""
+    if key in LoadSpec.__struct_fields__:
+        return ""
     if any(key in (f"{service.name}.kind", f"{service.name}.members") for service in spec.services):
         return ""
     for kind in (each for each in IMITATIONS if all(service.kind != each for service in spec.services)):
@@ -194,6 +196,8 @@ def _similar_name(name: str, spec: Spec) -> str:
     """The name that this one ends with, as `producer.acks` does, or that it misspells; empty if there is none."""
     if name in ("brokers", "servers"):
         return "nodes"
+    if name in ("load", "rps", "qps", "throughput"):
+        return "traffic"
     shorthands = [each for service in spec.services for each in system_of(service.kind).machines.shorthands]
     if f"{name}s" in shorthands:
         return f"{name}s"

@@ -24,7 +24,7 @@ from playground.session.events.faults import fault_line
 from playground.session.events.sentences import fault_sentence
 from playground.session.language import parse, write
 from playground.session.language.faults import DESCRIPTIONS
-from playground.session.spec import Spec
+from playground.session.spec import LoadSpec, Spec
 from tui.frame.link_words import disorder
 
 SENTENCE = re.compile(r"([A-Z]|[nc]\d)[^][{}@]*\.")
@@ -81,7 +81,8 @@ def test_a_link_shows_its_readers_the_harm_that_its_fault_declares(described):
 @pytest.mark.slow
 @pytest.mark.parametrize("described", DESCRIPTIONS, ids=lambda each: each.example)
 def test_a_fault_is_answered_drawn_exported_and_shrunk(described):
-    with closing(Watched(Spec())) as board:
+    load = LoadSpec(capacity=100) if described.name == "capacity" else LoadSpec()
+    with closing(Watched(Spec(load=load))) as board:
         session, line = board.run.session, described.example
         if described.name == "disk wipe":
             board.do("kill n2")

@@ -25,9 +25,12 @@ from playground.debug.travel.differences import (
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES
 from playground.runs.reports.figure_table import COPIED_KEYS
+from playground.session.language.figures import OF_LOAD
 from playground.status.backlog import NEVER_READ
 
-SHARED = ("availability", OUTAGE, STILL_DOWN, *HARM)
+CEILING = "ceiling"
+OVERLOAD = "overloaded_for"
+SHARED = (OVERLOAD, "availability", OUTAGE, STILL_DOWN, *HARM)
 """The figures that are named even if they are the same in all designs."""
 MAIN = (*SHARED, *OBJECTIVES, SHARDS_DOWN, CLIENT_OUTAGE)
 """The figures that keep their rows even if only chance may make them differ."""
@@ -43,7 +46,7 @@ DESCRIBES = {SHARDS_DOWN: OUTAGE, RANGES: "imbalance", "even_share": "moved_shar
 """The rows that stand right below another, which they describe."""
 DAMAGE = ("lost_writes", NEVER_READ, STILL_DOWN, "stale_reads")
 """The figures that can rule a design out, the gravest first."""
-LEADING = (*DAMAGE, "availability", OUTAGE, "moved_share", "partitions_stopped")
+LEADING = (*DAMAGE, CEILING, OVERLOAD, "throughput", "availability", OUTAGE, "moved_share", "partitions_stopped")
 """Among equally certain differences, these figures begin their service's block, in this order."""
 
 
@@ -55,6 +58,7 @@ class RowChoice:
     ) -> None:
         self._columns = columns
         self._rows = {(row.service, row.figure): row for row in all_rows}
+        self._has_any_capacity = any(row.figure == OVERLOAD for row in all_rows)
         self._verbose = verbose
         self._always = always
         self._has_one_design = len(columns) == 1
@@ -79,6 +83,11 @@ class RowChoice:
         place = LEADING.index(row.figure) if row.figure in LEADING else len(LEADING)
         if row.figure == BUSIEST and self.tells_of_scale(row):
             return False, False, place
+        if row.figure == CEILING:  # Designs that can take the same load differ in what an overload does to them.
+            is_answer = self._is_resized(row.service) or self._differs_much(row) or not self._is_overloaded(row.service)
+            return not is_answer, False, place
+        if row.figure == OVERLOAD:
+            return False, False, place
         is_equal = not row.differs and row.figure not in self._always
         may_be_chance = not row.is_clear and self._seed_count > 1
         return is_equal, may_be_chance, place
@@ -88,6 +97,8 @@ class RowChoice:
     def _has_room(self, row: Row) -> bool:
         if row.shows_harm or row.figure in self._always or row.service == SHOWN:
             return True
+        if row.figure in OF_LOAD:
+            return self._verbose or self._tells_of_load(row)
         if self.tells_of_scale(row) and (row.differs or row.figure == BUSIEST):
             return True
         if row.figure in BALANCE_ROWS and not self._verbose:
@@ -113,6 +124,8 @@ class RowChoice:
 
         Messages are the price of more voters. In other systems, they are mostly those of the cluster's own upkeep.
         """
+        if self._has_capacity(row.service) or (row.service == NETWORK and self._has_any_capacity):
+            return False  # The ceiling tells that.
         if row.differs and not self._is_credible(row):
             return False
         if row.figure == "messages":
@@ -124,13 +137,26 @@ class RowChoice:
             return self._is_resized(row.service) and len(self._own_medians(row)) > 1
         return False
 
+    def _has_capacity(self, service: str) -> bool:
+        return (service, OVERLOAD) in self._rows
+
+    def _is_overloaded(self, service: str) -> bool:
+        return not self._rows[service, OVERLOAD].is_zero
+
+    def _tells_of_load(self, row: Row) -> bool:
+        """Without an overload, the throughput only repeats the traffic, and the utilization the ceiling."""
+        if row.figure == CEILING or self._is_overloaded(row.service):
+            return True
+        throughput = self._rows.get((row.service, "throughput"))
+        return row.figure != OVERLOAD and throughput is not None and self._differs_much(throughput)
+
     def _tells_of_balance(self, row: Row) -> bool:
         """Whether the designs differ in it, or it was asked for, or it says what has moved."""
         if self._columns[0].runs[0].shows_holdings or row.figure in (*OF_A_MOVE, EXPIRED):
             return True
         if row.figure == "under_replicated_for":
             return self._differs_much(row)
-        if self._differs_in_damage(row.service):
+        if self._differs_in_damage(row.service) or self._has_capacity(row.service):
             return False
         if row.figure == BUSIEST:
             medians = {cell.median_value for cell in row.cells}

@@ -10,11 +10,12 @@ from msgspec.structs import replace
 
 from playground.checks.decision import Outcome, decide
 from playground.debug.reports.comparison_layout import grid_lines
-from playground.debug.reports.comparison_rows import SHARED, RowChoice, has_full_copies
+from playground.debug.reports.comparison_rows import OVERLOAD, SHARED, RowChoice, has_full_copies
 from playground.debug.travel.balance_readings import BUSIEST, OF_THE_SPREAD
 from playground.debug.travel.differences import OUTAGE, Column, Row, differences
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES
+from playground.figures.words.load import lasting_overload
 from playground.figures.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
@@ -25,7 +26,7 @@ from playground.runs.reports.terminal import MARKS
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
 CHANCE = "~"
-NONE = {OUTAGE: "no outage", "lost_writes": "no lost write", "stale_reads": "no stale read"}
+NONE = {OVERLOAD: "no overload", OUTAGE: "no outage", "lost_writes": "no lost write", "stale_reads": "no stale read"}
 
 
 class ComparisonTable:
@@ -97,6 +98,7 @@ class ComparisonTable:
             yield f"Left out of the table: {', '.join(labels)}. -v has all rows."
         reasons = (
             *self._capacity(),
+            *self._overloads(),
             *self._tokens(),
             *self._causes(),
             *self._causes_of_lag(),
@@ -135,7 +137,15 @@ class ComparisonTable:
     def _capacity(self) -> Iterator[str]:
         """Equal latencies would suggest that more nodes gain nothing."""
         if any(row.figure == BUSIEST and self._choice.tells_of_scale(row) for row in self.rows):
-            yield "Capacity is not modelled; the busiest server shows whether the work spreads."
+            yield "The busiest server shows whether the work spreads. For what each size can take: set capacity=100"
+
+    def _overloads(self) -> Iterator[str]:
+        """Who is still full at the end, and why, in the median run of the design that served least."""
+        for row in (row for row in self.rows if row.figure == OVERLOAD):
+            lasting = [run for run in self._median_runs(row) if run[1].is_lower_bound(OVERLOAD)]
+            if lasting:
+                heading, figures = min(lasting, key=lambda run: run[1].availability or 0)
+                yield _under(heading, f"{row.service}: {lasting_overload(figures)}")
 
     def _full_copies(self) -> Iterator[str]:
         """Why a small ring is even whatever its tokens are: under all designs, or beside a row on its balance."""

@@ -26,6 +26,7 @@ from playground.runs.playing.run import Run
 from playground.runs.playing.weaknesses import DesignFinding
 from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.runs.steps.show import ReportBlock
+from playground.session.language.figures import OF_LOAD
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording
 from playground.status.backlog import NEVER_READ, READ_TWICE
@@ -44,7 +45,7 @@ HARM = ("lost_writes", NEVER_READ, READ_TWICE, "stale_reads")
 REQUESTS = {"served": "requests served", "failed": "requests failed", "unknown": "outcomes unknown"}
 """The labels of the counts behind the availability, by their field of `ServiceFigures`."""
 ELECTIONS = "elections"
-KEPT_AT_ZERO = (*MEASURES, *REQUESTS, ELECTIONS, "messages", "messages-lost")
+KEPT_AT_ZERO = (*MEASURES, *OF_LOAD, *REQUESTS, ELECTIONS, "messages", "messages-lost")
 """Any other figure that is 0 in all runs gets no row."""
 OBJECTIVES = ("served_in_time", "outage_count", "total_outage")
 """These have a row only if they add something in some run."""
@@ -240,7 +241,7 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str]) -> Iterator
     if (figures := run.services.get(service)) is None:
         return
     for name, value in numbers_of(figures).items():
-        is_open = name in figures.at_least
+        is_open = figures.is_lower_bound(name)
         when = " at start" if name == OUTAGE and service in run.starting else ""
         yield name, Reading(value, written(name, value, is_open) + when, measure_of(name).label, is_open)
     for each in balance_of(figures):

@@ -16,7 +16,7 @@ from playground.figures.measure.intervals import Interval
 from playground.figures.measure.summary import OutageLog, kind_of
 from playground.figures.measure.witness import Witness
 from playground.figures.record import CausePhase, Outage
-from playground.status.causes import DISCONNECTED, Cause, Missing, Reason, common_cause
+from playground.status.causes import DISCONNECTED, OVERLOADED, Cause, Missing, Reason, common_cause
 from playground.status.patience import SILENCE
 from playground.status.servers import CUT_OFF
 from playground.status.state import WHOLE
@@ -45,7 +45,13 @@ def phases_of(interval: Interval, witness: Witness, clients: Collection[str]) ->
             until = min(time.stop, interval.since + timeout.length + SILENCE)
             if time.start < interval.since + timeout.length and (old := _silent_leader(interval, first, diagnosis)):
                 _extend(phases, CausePhase(replace(old, timeout=timeout.words), time.start, until))
-    return phases or _hold_ups(interval, witness)
+    return phases or _hold_ups(interval, witness) or _full_queues(interval, witness)
+
+
+def _full_queues(interval: Interval, witness: Witness) -> list[CausePhase]:
+    """Servers that drop nothing can be so far behind that each answer comes too late."""
+    full = tuple(Missing(name, OVERLOADED) for name in witness.congested(range(interval.since, interval.until)))
+    return [CausePhase(Cause(Reason.OVERLOAD, full), interval.since, interval.until)] if full else []
 
 
 def _hold_ups(interval: Interval, witness: Witness) -> list[CausePhase]:

@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from algorithms.units import MS, SECOND
 from playground.figures.measure.load import FULL, LoadLog
-from playground.figures.record import LoadWindow, Overload
+from playground.figures.record import LoadWindow, Overload, ServiceFigures
 
-SHORTEST = 500 * MS
+SHORTEST = 400 * MS
 """A shorter window has too few requests for a rate."""
 
 
@@ -22,6 +22,8 @@ class OverloadPart(NamedTuple):
     """The servers that are full for much of this part."""
     begins_late: bool
     ends: bool
+    is_news: bool
+    """Whether the busiest server was not full before the step."""
     is_draining: bool
     """Whether the servers only work off what an earlier step has queued."""
 
@@ -42,8 +44,26 @@ def load_in(log: LoadLog, time: range) -> StepLoad:
     calm_since = parts[-1].overload.until if parts else time.start
     if not parts and time.start > log.time.start and len(time) >= 2 * SECOND:
         calm_since += len(time) // 2  # A failover or a join would blur what the step has led to.
-    calm = log.window(calm_since, time.stop) if time.stop - calm_since >= SHORTEST else None
-    return StepLoad(tuple(parts), calm if calm and calm.peak else None)
+    if time.stop - calm_since < SHORTEST:
+        return StepLoad(tuple(parts))
+    calm = log.window(calm_since, time.stop)
+    return StepLoad(tuple(parts), calm if calm.peak else None)
+
+
+def last_part(figures: ServiceFigures) -> OverloadPart:
+    """Return the end of an overload that has not ended, for those who have a run's figures and not its log."""
+    window = figures.latest_load
+    assert window is not None, "An overload is found by measuring the load."
+    full = tuple(name for name, share in window.utilization.items() if share > FULL)
+    return OverloadPart(
+        overload=figures.overloads[-1],
+        window=window,
+        full=full or (window.busiest,),
+        begins_late=False,
+        ends=True,
+        is_news=True,
+        is_draining=False,
+    )
 
 
 def _belongs(log: LoadLog, overload: Overload, time: range) -> bool:
@@ -64,11 +84,13 @@ def _part(log: LoadLog, overload: Overload, time: range) -> OverloadPart:
         full_for[own.servers[0]] += len(own.within(inside))
     certain = {name for name, length in full_for.items() if 2 * length > max(full_for.values())}
     full = [name for name in log.samples[-1].gauges if name in certain or window.utilization.get(name, 0) > FULL]
+    just_before = range(time.start - SECOND, time.start - SHORTEST)
     return OverloadPart(
         overload=overload,
         window=window,
         full=tuple(full),
         begins_late=overload.since - time.start >= SHORTEST,
         ends=overload.until <= time.stop,
+        is_news=not any(own.servers == (window.busiest,) and own.within(just_before) for own in log.of_servers),
         is_draining=overload.since < time.start and window.peak < FULL,
     )

@@ -100,6 +100,8 @@ class Gaps:
 
     def _witnessed(self, time: range, asked: Collection[Part]) -> tuple[str, ...]:
         """The shards that were asked in this time, or that the servers could not serve; none if that may be all."""
+        if self._witness.congested(time):
+            return ()
         shards = {shard for shard, _ in asked}
         for _, diagnosis in self._witness.diagnoses.between(time.start, time.stop):
             shards.update(diagnosis.down_for_writes, diagnosis.down_for_reads)

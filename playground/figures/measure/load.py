@@ -20,6 +20,7 @@ from playground.status.gauges import Gauge, Gauges
 TICK = 100 * MS
 MOST_SAMPLES = 4_000
 """Beyond that, every second one of the older half is forgotten."""
+GOOD_PART = 1 / 3
 NEVER = 1 << 62
 FULL = 100
 """The utilization at which a server has no time left, in percent."""
@@ -135,8 +136,7 @@ class LoadMeter:
         self._gauges = gauges
         self._patience = patience
         self.next_sample = NEVER
-        self.congestion = Spans(SECOND)
-        """When some queue was long enough to make requests slow, or dropped any. That may be short of an overload."""
+        self._congestion: dict[str, Spans] = {}
         self._asked = 0
         self._served = 0
         self._waited = 0
@@ -170,11 +170,20 @@ class LoadMeter:
 
             has_dropped = gauge.dropped > previous.gauges.get(name, Gauge()).dropped
             if gauge.runs and (has_dropped or 2 * gauge.wait >= self._patience):
-                self.congestion.add(previous.at, now + TICK)
+                self._congestion.setdefault(name, Spans(SECOND)).add(previous.at, now + TICK)
 
         self._samples.append(sample)
         if len(self._samples) > MOST_SAMPLES:
             del self._samples[1 : MOST_SAMPLES // 2 : 2]
+
+    def congested(self, time: range) -> list[str]:
+        """List the servers whose queues made requests slow, or dropped any, for a good part of this time."""
+        names = []
+        for name, spans in self._congestion.items():
+            length = sum(len(range(max(since, time.start), min(until, time.stop))) for since, until in spans.all)
+            if length > GOOD_PART * len(time):
+                names.append(name)
+        return sorted(names)
 
     def log(self, now: int) -> LoadLog | None:
         """Return what was measured; None until there is a window of time to sum up."""

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 
 from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis, DiagnosisCache
 from playground.figures.measure.down_shards import DownShards
+from playground.figures.measure.load import LoadMeter
 from playground.figures.measure.stoppages import Stoppages
 from playground.figures.measure.witness import Witness
 from playground.status.timeline import Timeline
@@ -17,14 +18,14 @@ LOOK = 50_000
 class ServerWatch:
     """Looks at the servers at fixed instants, and after each command that changes what they can do.
 
-    `on_change` gets the previous diagnosis and the time. `congestion` is that of the `Witness`.
+    `on_change` gets the previous diagnosis and the time. `load` is that of the `Witness`.
     """
 
     def __init__(
         self,
         timeline: Timeline,
         on_change: Callable[[Diagnosis, int], None],
-        congestion: Callable[[], Iterable[tuple[int, int]]] = tuple,
+        load: LoadMeter | None = None,
     ) -> None:
         self._cache = DiagnosisCache(timeline)
         self._on_change = on_change
@@ -39,7 +40,7 @@ class ServerWatch:
             diagnoses=Diagnoses(),
             clients_take_turns=state.clients_take_turns,
             timeouts=timeouts,
-            congestion=congestion,
+            load=load,
         )
         self.down = DownShards(timeline.patience)
         self.stoppages = Stoppages(timeline)

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from typing import NamedTuple
+from collections.abc import Callable, Collection, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
 from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis
 from playground.figures.measure.intervals import Part
 from playground.status.patience import PAUSE
 from playground.status.state import WHOLE
+
+if TYPE_CHECKING:
+    from playground.figures.measure.load import LoadMeter
 
 SEVERAL = 3
 """So many bad requests in a row are no accident of a lossy link."""
@@ -25,8 +28,8 @@ class Witness(NamedTuple):
     clients_take_turns: bool = False
     timeouts: Mapping[str, ClientTimeout] = {}
     """By client."""
-    congestion: Callable[[], Iterable[tuple[int, int]]] = tuple
-    """Gives the times in which the queues of servers with a capacity were long."""
+    load: LoadMeter | None = None
+    """The meter of the queues, if the servers have a capacity."""
 
     def is_down(self, part: Part) -> bool:
         """Whether the servers cannot serve the part now."""
@@ -70,10 +73,12 @@ class Witness(NamedTuple):
     def were_overloaded(self, time: range) -> bool:
         return any(each.overloaded for each in self._during(time))
 
+    def congested(self, time: range) -> list[str]:
+        return self.load.congested(time) if self.load else []
+
     def was_only_congested(self, part: Part, time: range) -> bool:
         """Whether queues were long for a good part of this time, while the part was up and within reach."""
-        congested = sum(len(range(max(since, time.start), min(until, time.stop))) for since, until in self.congestion())
-        if SEVERAL * congested <= len(time):
+        if not self.congested(time):
             return False
         return not any(seen.of_servers(*part) or seen.unreached or seen.disconnected for seen in self._during(time))
 

@@ -28,8 +28,8 @@ def overload_sentence(figures: ServiceFigures) -> str:
     last = figures.overloads[-1]
     total = lasting(figures.overloaded_for or 0)
     if len(figures.overloads) > 1:
-        ending = "and still is" if last.is_open else f"until {instant(last.until)}"
-        when = f"{len(figures.overloads):,} times, for {total} in all, {ending}"
+        ending = "to the end" if last.is_open else f"until {instant(last.until)}"
+        when = f"{len(figures.overloads):,} times ({total} in all), the last time {ending}"
     elif last.is_open:
         when = f"from {instant(last.since)} to the end"
     else:
@@ -65,11 +65,20 @@ def load_headline(services: Sequence[ServiceFigures]) -> str:
     return f"No server was overloaded. {limit}"
 
 
+def lasting_overload(figures: ServiceFigures) -> str:
+    """Tell the end of an overload that has lasted to the last step."""
+    from playground.figures.explain.step_load import StepLoad, last_part  # The screen starts without that layer.
+
+    return " ".join(step_sentences(StepLoad((last_part(figures),))))
+
+
 def of_load(service: str, figures: ServiceFigures) -> Iterator[str]:
     """Explain a figure on load, below a condition that has failed."""
     if figures.overloads:
         yield f"{service}: {overload_sentence(figures)}"
-    if figures.latest_load and figures.latest_load.peak:
+    if figures.is_lower_bound("overloaded_for"):
+        yield f"{service}: {lasting_overload(figures)}"
+    elif figures.latest_load and figures.latest_load.peak:
         yield f"{service}: {busiest_sentence(figures.latest_load)}"
 
 
@@ -116,13 +125,13 @@ def _where_work_goes(part: OverloadPart) -> Iterator[str]:
     retries = 100 * window.retried / (window.asked + window.retried) if window.retried else 0
     if retries >= MUCH:
         yield f"Retries add {window.retried:,.0f} a second, and are {retries:.0f}% of all tries."
-    elif window.passing_on >= MUCH:
+    elif part.is_news and window.passing_on >= MUCH:
         yield f"Passing copies on is {window.passing_on:.0f}% of {window.busiest}'s work."
     if window.bulk >= MUCH_BULK:
         yield f"Hints, moves and catching up take {window.bulk:.0f}% of {window.busiest}'s time."
 
     others = {name: share for name, share in window.utilization.items() if name not in part.full}
-    if not others:
+    if not others or not part.is_news:
         return
     subject = f"The other {len(others)} servers are" if len(others) > 1 else they(list(others), "is", "are")
     highest = round(max(others.values()))

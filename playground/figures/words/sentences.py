@@ -50,8 +50,6 @@ def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
 
 def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
     """Its longest outages, the longest first, and that of each client that fared worse. Then its other requests."""
-    if figures.has_capacity and figures.overloads:
-        yield from of_load(service, figures)
     periods = sorted(figures.periods, key=lambda each: (bool(each.client), not each.is_asked, -each.longest))
     told: Counter[tuple[str, bool]] = Counter()
     for period in periods:
@@ -59,6 +57,9 @@ def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
         if told[period.client, period.is_asked] < (1 if is_minor else MOST_OUTAGES):
             told[period.client, period.is_asked] += 1
             yield f"{service}: {of_period(period, figures.shard_noun)}"
+    if figures.has_capacity and figures.overloads:
+        yield from of_load(service, figures)
+        return
     has_waited_long = (figures.longest_wait or 0) >= SECOND or figures.slow >= MANY
     if (
         not figures.outage

@@ -132,6 +132,8 @@ def with_unit(call: Call, value: Value) -> str:
         unit = UNITS[call.function]
         if unit == "%":  # Rounded down, so that a share just below the goal does not seem to meet it.
             return f"{math.floor(value * 100) / 100:g}%"
+        if unit == "/s":
+            return f"{math.floor(value * 10) / 10:g}/s"
         if value >= SECOND / MS:
             return f"{math.ceil(value) * MS / SECOND:,.3f} s"
         return f"{round(value, 3) if value < ROUNDED else math.ceil(value):g} ms"

@@ -15,17 +15,20 @@ from playground.session.language.conditions import (
     ValueComparison,
     Word,
 )
-from playground.session.language.figures import BY_QUESTION, Unit
+from playground.session.language.figures import BY_QUESTION, Figure, Unit
 from playground.session.language.write import write_term
 from playground.session.plugin.catalogue import BUILT_IN, all_forms
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 
-UNITS = {
-    name: "ms" if figure.unit.is_time else "%"
-    for name, figure in BY_QUESTION.items()
-    if figure.unit not in (Unit.COUNT, Unit.RATE)
-}
+
+def _unit_of(figure: Figure) -> str:
+    if figure.unit is Unit.RATE:
+        return "/s"
+    return "ms" if figure.unit.is_time else "%"
+
+
+UNITS = {name: _unit_of(figure) for name, figure in BY_QUESTION.items() if figure.unit is not Unit.COUNT}
 """By question: the unit of its answer."""
 NEED_CAPACITY = ("utilization", "overloaded-for", "ceiling")
 
@@ -85,14 +88,13 @@ def _has_limits(spec: Spec) -> bool:
 
 
 def _unit(call: Call, other: Term) -> str:
-    figure = BY_QUESTION.get(call.function)
-    if figure and figure.unit is Unit.RATE and isinstance(other, Constant) and other.with_unit:
-        return f"{write_term(call)} is in requests a second; compare it with a number such as 100"
     unit = UNITS.get(call.function)
     if unit is None or not isinstance(other, Constant) or isinstance(other.value, bool | str | None):
         return ""
     if BY_QUESTION[call.function].unit is Unit.OF_MEAN:  # Released scripts may compare it with any number.
         return ""
+    if unit == "/s":
+        return f"{write_term(call)} is a rate; compare it with a plain number such as 100" if other.with_unit else ""
     if unit == "ms":
         return f"{write_term(call)} is a time; compare it with one such as 500ms" if _is_percent(other) else ""
     if not other.with_unit and 0 < other.value <= 1:

@@ -24,14 +24,17 @@ HANDOUT = "README.md"
 RULES = "rules.py"
 
 TOPICS = {
-    "Ring, Raft and Kafka": ("one-crash", "network-partition", "add-node", "more-nodes", "random-faults"),
-    "The hash ring": ("hash-mod-n", "virtual-nodes", "allocated-tokens", "hot-key", "stale-reads", "store-a-file"),
+    "Ring, Raft and Kafka": ("one-crash", "network-partition", "add-node", "random-faults"),
+    "The hash ring": ("hash-mod-n", "virtual-nodes", "allocated-tokens", "stale-reads", "store-a-file"),
     "Raft and Paxos": ("three-or-five", "election-timeout", "paused-leader", "replace-member", "raft-or-paxos"),
     "Kafka": ("acks", "add-consumer", "rolling-restart", "zone-outage"),
+    "Load and overload": ("scale-out", "lose-a-node", "cure-overload", "hot-spot", "stop-retry-storm"),
     "Locks and load balancing": ("paused-lock-holder", "slow-worker"),
 }
 EXAMPLES = tuple(chain.from_iterable(TOPICS.values()))
 """The built-in chaos scripts, in the order of the list. Each asks one question, and is meant to be copied."""
+SCRIPTS = (*EXAMPLES, "more-nodes", "hot-key")
+"""With those that `scale-out` and `hot-spot` have replaced in that list. They keep their names and their runs."""
 
 
 @cache
@@ -42,17 +45,17 @@ def built_in() -> tuple[str, ...]:
 
 def all_names() -> tuple[str, ...]:
     """The examples, and then the scenarios in TOML."""
-    return (*EXAMPLES, *built_in())
+    return (*SCRIPTS, *built_in())
 
 
 def is_built_in(name: str) -> bool:
     """Whether the name stands for one of ours. A user's file wins over an example, whose name it may have had first."""
-    return name in built_in() or (name in EXAMPLES and not os.path.isfile(name))
+    return name in built_in() or (name in SCRIPTS and not os.path.isfile(name))
 
 
 def source_of(name: str) -> str:
     """The text of a built-in scenario or an example."""
-    path = FOLDER / "examples" / f"{name}{SCRIPT_SUFFIX}" if name in EXAMPLES else FOLDER / f"{name}{SUFFIX}"
+    path = FOLDER / "examples" / f"{name}{SCRIPT_SUFFIX}" if name in SCRIPTS else FOLDER / f"{name}{SUFFIX}"
     return path.read_text(encoding="utf-8")
 
 

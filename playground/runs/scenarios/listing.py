@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
-from playground.runs.scenarios.built_in import EXAMPLES, TOPICS, all_names, question_of, source_of
+from playground.runs.scenarios.built_in import EXAMPLES, SCRIPTS, TOPICS, all_names, question_of, source_of
 from playground.session.plugin.catalogue import (
     BUILT_IN,
     INTRODUCTIONS,
@@ -54,7 +54,7 @@ def entries(words: Sequence[str] = ()) -> list[Entry]:
 def entry_of(name: str) -> Entry:
     """What the beginning of a built-in scenario or an example says."""
     source = source_of(name)
-    if name in EXAMPLES:
+    if name in SCRIPTS:
         question, story = question_of(source)
         chosen = re.search(r"^set services=(\[.*\])", source, re.MULTILINE)
         assert chosen, "An example names its services."
@@ -80,7 +80,7 @@ def _uses(name: str) -> list[str]:
     return [
         f"Run one:        playground run {name}",
         f"Watch one:      playground play {name}",
-        f"Copy one:       playground run {name} --show-script > mine.{'chaos' if name in EXAMPLES else 'toml'}",
+        f"Copy one:       playground run {name} --show-script > mine.{'chaos' if name in SCRIPTS else 'toml'}",
     ]
 
 

@@ -65,12 +65,12 @@ def _served(message: FetchResponse, is_to_server: bool) -> Cost:
 
 
 class BrokerGauges(Gauges):
-    """Counts a record that its producer holds back as asked of the partition's replicas, until it is sent."""
+    """Counts a record that its producer holds back as asked of the partition's replicas, until the leader has it."""
 
     def __init__(self, world: World, service: str) -> None:
         super().__init__(world, service)
         self._counted: Counter[tuple[str, int, TopicPartition]] = Counter()
-        """By client, life and partition: the records that were `never_sent` at the last reading."""
+        """By client, life and partition: the records that no broker had seen at the last reading."""
         self._copies: defaultdict[str, float] = defaultdict(float)
         self._passing_on: defaultdict[str, float] = defaultdict(float)
         """By broker: the time that those records would take."""
@@ -95,19 +95,30 @@ class BrokerGauges(Gauges):
         return gauges
 
     def _held_back(self) -> Iterator[tuple[PartitionMetadata, int, int]]:
-        """Yield each producer's partitions, with the change in the records never sent, and those that wait now."""
+        """Yield each producer's partitions, with the change in the records not seen, and those that wait now."""
+        in_sockets = self._in_sockets()
         for name, node in self.world.nodes.items():
             client = client_of(self.world, name, self.service)
             if not isinstance(client, BrokerClient):
                 continue
             accumulator = client.producer.accumulator
-            for partition, count in accumulator.never_sent.items():
+            for partition, never_sent in accumulator.never_sent.items():
+                count = never_sent + in_sockets[name, partition]
                 further = count - self._counted[name, node.life, partition]
                 self._counted[name, node.life, partition] = count
                 known = client.session.known(partition)
                 if known is not None and known.leader:
                     batches = accumulator.queues.get(partition, ())
                     yield known, further, sum(len(batch.records) for batch in batches)
+
+    def _in_sockets(self) -> Counter[tuple[str, TopicPartition]]:
+        """Count the records in TCP's buffers, by producer. A broker reads one request of a connection at a time."""
+        counts: Counter[tuple[str, TopicPartition]] = Counter()
+        for packet in self.world.transport.waiting() if self.world.transport else ():
+            if packet.service == self.service and type(packet.message) is ProduceRequest:
+                for part in packet.message.batches:
+                    counts[packet.source, part.partition] += len(part.batch.records)
+        return counts
 
 
 class BrokerCapacity(Capacity):

@@ -9,7 +9,7 @@ from helpers.releases import playground
 from helpers.tiers import cases
 
 from playground.cli.main import _main
-from playground.runs.scenarios.built_in import EXAMPLES, FOLDER, built_in, source_of
+from playground.runs.scenarios.built_in import EXAMPLES, FOLDER, SCRIPTS, built_in, source_of
 from playground.runs.scenarios.scenario import load
 
 
@@ -25,8 +25,8 @@ def copy(name):
 
 
 def test_every_file_is_listed_and_no_scenario_has_its_name():
-    assert sorted(each.stem for each in (FOLDER / "examples").iterdir()) == sorted(EXAMPLES)
-    assert set(EXAMPLES).isdisjoint(built_in())
+    assert sorted(each.stem for each in (FOLDER / "examples").iterdir()) == sorted(SCRIPTS)
+    assert set(SCRIPTS).isdisjoint(built_in())
 
 
 @pytest.mark.parametrize("name", EXAMPLES)

@@ -29,7 +29,7 @@ def each_of(figures):
 
 
 def after_a_kill():
-    return script("wait 300ms\nkill n3\nwait 1200ms", 'services=["broker"]')
+    return script("wait 300ms\nkill n3\nwait 1200ms", 'services=["broker"]', "capacity=100")
 
 
 def test_each_number_that_can_be_unmeasured_is_declared():
@@ -58,7 +58,8 @@ def test_a_condition_gets_the_figure_and_tells_it_with_its_unit(figure):
         assert look_up(call, run.session) is value is None
         return
     assert look_up(call, run.session) == (value / MS if figure.unit.is_time else value)
-    unit = {Unit.COUNT: "", Unit.OF_MEAN: "%", Unit.PERCENT: "%", Unit.SHARE: "%"}.get(figure.unit, " m?s")
+    units = {Unit.COUNT: "", Unit.OF_MEAN: "%", Unit.PERCENT: "%", Unit.SHARE: "%", Unit.RATE: "/s"}
+    unit = units.get(figure.unit, " m?s")
     assert re.search(rf" is [\d.,]+{unit}$", explain(call, run.session))
 
 

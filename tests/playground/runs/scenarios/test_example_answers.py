@@ -178,3 +178,40 @@ def test_a_rolling_restart_loses_nothing_and_leaves_the_last_broker_without_lead
     figures = result_of("rolling-restart", seed).figures["broker"]
     assert figures.lost_writes == figures.failed == 0
     assert [each.idle for each in figures.holdings if each.kind is Held.LEADERS] == [["n3"]]
+
+
+def test_more_nodes_take_more_load_except_in_raft(seed):
+    results = designs("scale-out", seed)
+    ring, raft, broker = ([each.figures[name].ceiling for each in results] for name in ("ring", "raft", "broker"))
+    assert ring == sorted(ring)
+    assert broker == sorted(broker)
+    assert raft == sorted(raft, reverse=True)
+
+
+def test_a_ring_without_headroom_is_overloaded_once_it_loses_a_node(seed):
+    result = result_of("lose-a-node", seed)
+    figures = result.figures["ring"]
+    assert figures.overloads[-1].is_open
+    assert figures.overloads[0].until > result.overview.faults[0].since
+    assert figures.failed
+
+
+def test_new_nodes_cure_an_overloaded_ring(seed):
+    result = result_of("cure-overload", seed)
+    (overload,) = result.figures["ring"].overloads
+    assert overload.since < result.overview.faults[0].since < overload.until
+    assert not overload.is_open
+
+
+def test_more_nodes_help_only_if_no_key_is_hot(seed):
+    hot_three, hot_nine, three, nine = compared("hot-spot", "ring", seed)
+    for hot in (hot_three, hot_nine):  # Each of the key's replicas has every request, and can do 100.
+        assert hot.ceiling == pytest.approx(100, rel=0.12)
+        assert hot.overloads
+    assert nine.ceiling > 2 * three.ceiling
+    assert not nine.overloads
+
+
+def test_a_budget_or_shedding_ends_a_retry_storm(seed):
+    lasts = [figures.overloads[-1].is_open for figures in compared("stop-retry-storm", "raft", seed)]
+    assert lasts == [True, False, False, False]

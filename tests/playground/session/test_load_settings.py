@@ -1,0 +1,107 @@
+"""The settings on load reach every service, survive a file, and are refused where they would do nothing."""
+
+import json
+
+import pytest
+import trio
+from helpers.measured import SECOND, scenario_of
+
+from playground import BadInput, open_cluster, run_simulated
+from playground.runs.scenarios.planned_load import long_run_notice, planned_requests
+from playground.session.capacity import under_load
+from playground.session.recording import Recording, load, save
+from playground.session.spec import LoadSpec, with_gateways
+
+
+def read(lines):
+    return scenario_of(lines.replace(" / ", "\n") + "\nwait 1s")
+
+
+@pytest.mark.parametrize(
+    ("lines", "words"),
+    [
+        ('set services=["keeper"] / set capacity=100', "cannot apply to keeper"),
+        ("set capacity=100000", "2,000 a second at most"),
+        ("set traffic=100000", "5,000 a second at most"),
+        ("set traffic=1000 / load 10", "line 2: the traffic can be 5,000"),
+        ("set capacity=-1", "at least 0"),
+        ("set shed_after=1s", "needs a capacity"),
+        ("capacity n2 15", "line 1: .*set capacity=100"),
+        ("set capacity=100 / capacity n2 0", "from 1 to"),
+        ("expect ceiling(raft) > 10", "set capacity=100"),
+        ("expect throughput(raft) > 90%", "is a rate"),
+        ('use production / set services=["etcd"] / set capacity=100 / set retries=3', "repeats no request"),
+        ('set services=["kafka"] / set capacity=100 / set shed_after=1s', "hold their producers back"),
+    ],
+)
+def test_what_cannot_work_is_refused_before_the_run(lines, words):
+    with pytest.raises(BadInput, match=words):
+        read(lines)
+
+
+def test_real_clients_get_no_capacity():
+    with pytest.raises(BadInput, match="only for simulated clients"):
+        with_gateways(read("set capacity=100").spec)
+
+
+@pytest.mark.parametrize(
+    ("lines", "words"),
+    [
+        ("set traffic=50 / load 2 / load 3", "set capacity=100"),
+        ("load 2", "set capacity=100"),
+        ("set workload.raft.rate=200", "set capacity=100"),
+        ("set capacity=10", "below 30"),
+        ("use dashboard / set capacity=100", "does nothing for keeper"),
+        ("set capacity=100 / set traffic=50 / set workload.rate=5", "overrules"),
+        ("set capacity 100", "writes a key"),
+    ],
+)
+def test_what_does_less_than_it_seems_gets_one_remark(lines, words):
+    (remark,) = read(lines).remarks
+    assert words in remark
+
+
+def test_retries_are_kafkas_alone_unless_there_is_a_capacity():
+    assert read("set retries=3").spec.load == LoadSpec()
+    spec = read("set retries=3 / set capacity=100 / set retry_budget=10%").spec
+    ring, raft, broker = (under_load(spec, service).client for service in spec.services)
+    assert (ring.busy_retries, raft.busy_retries, broker.retries) == (3, 3, 3)
+    assert raft.busy_retry_budget == 10
+
+
+def test_a_script_starts_even_unless_it_says_otherwise():
+    even = read("set capacity=100").spec
+    assert (even.work("ring").skew, even.services[0].settings.initial_tokens) == (0, ())
+    chosen = read("set workload.skew=2 / set virtual_nodes=1 / set capacity=100").spec
+    assert {chosen.work(service.name).skew for service in chosen.services} == {2}
+    assert chosen.services[0].settings.virtual_nodes == 1
+    assert not chosen.work("broker").round_robin
+
+
+def test_only_a_run_with_load_needs_the_newer_format():
+    spec = read('set services=["paxos","raft"] / set capacity=80 / set traffic=33 / set shed_after=0ms').spec
+    content = save(Recording(spec, 1, (), SECOND))
+    assert load(content, "run.json").spec == spec
+    assert json.loads(content)["version"] == 11
+    assert json.loads(save(Recording(read("seed 1").spec, 1, (), SECOND)))["version"] == 1
+
+
+def test_a_long_run_is_known_from_its_steps():
+    scenario = read("set traffic=1000 / wait 2s / load 3 for 4s / load 2")
+    requests = planned_requests(scenario.spec, scenario.lines)
+    assert requests == 3 * 1_000 * (2 + 3 * 4 + 2 * 1)
+    assert "48,000 requests" in long_run_notice(requests)
+    assert not long_run_notice(requests / 10)
+
+
+@pytest.mark.parametrize("name", [None, "side-by-side"])
+def test_a_trio_program_can_overload_its_cluster(name):
+    async def main():
+        async with open_cluster(name, services=["raft"], capacity=50, traffic=80, retries=1) as cluster:
+            await trio.sleep(2)
+            return cluster.figures("raft")
+
+    figures = run_simulated(main)
+    assert figures.throughput < 50
+    assert figures.utilization > 100
+    assert 1 < figures.overloaded_for < 2
