@@ -3,8 +3,8 @@
 `spread` is a parallel `map`. A sweep, which must survive the death of a worker, submits to `Workers` itself: to this
 process, a pool of processes, or a Dask cluster.
 
-Only Linux forks its workers, and only up to Python 3.13. Elsewhere a worker starts from nothing, so the work must be a
-function of a module, and its arguments must hold all that it needs.
+Only on Linux can a worker be a fork of this process. Elsewhere it starts from nothing, so the work must be a function
+of a module, and its arguments must hold all that it needs.
 """
 
 from __future__ import annotations
@@ -17,10 +17,11 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Executor, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
-from multiprocessing import active_children, parent_process
+from multiprocessing import active_children, get_context, parent_process
+from multiprocessing.context import BaseContext
 from multiprocessing.process import BaseProcess
 from shutil import rmtree
-from threading import Thread
+from threading import Thread, active_count
 from typing import Any, TypeVar
 
 from playground.io.deadline import check_time, forget_deadline
@@ -72,7 +73,7 @@ class Processes(Workers):
         self._unfinished: set[Future[Any]] = set()
 
     def _new_pool(self) -> ProcessPoolExecutor:
-        return ProcessPoolExecutor(self._jobs, initializer=begin_worker, initargs=(self._scratch,))
+        return ProcessPoolExecutor(self._jobs, _worker_context(), initializer=begin_worker, initargs=(self._scratch,))
 
     def __str__(self) -> str:
         return f"{self._jobs} processes"
@@ -105,6 +106,21 @@ class Processes(Workers):
         end_workers(self._others)
         self._pool.shutdown(wait)
         rmtree(self._scratch, ignore_errors=True)
+
+
+def _worker_context() -> BaseContext:
+    """Choose how workers start, so that they need not import the project again where that is safe.
+
+    From Python 3.14 on, Linux uses a fork server, because a fork would inherit the locks that other threads hold. macOS
+    and Windows keep their own way: the system libraries of the one do not survive a fork, and the other has none.
+    """
+    context = get_context()
+    if sys.platform == "linux" and context.get_start_method() == "forkserver":
+        if active_count() == 1:
+            return get_context("fork")
+        loaded = [name for name in list(sys.modules) if name.startswith("playground.")]
+        context.set_forkserver_preload(["__main__", *loaded])
+    return context
 
 
 def processes(jobs: int) -> Workers:

@@ -144,6 +144,27 @@ def test_cores_are_counted_without_affinities(monkeypatch):
     assert processes.cores() == 7
 
 
+HAS_INHERITED = """
+import multiprocessing, sys, threading
+import playground.io.wording
+from playground.io.processes import spread
+multiprocessing.set_start_method("forkserver")  # The default from Python 3.14 on.
+sys.is_parent = True
+if sys.argv[1] == "thread":
+    threading.Thread(target=threading.Event().wait, daemon=True).start()
+questions = ["hasattr(__import__('sys'), 'is_parent')", "'playground.io.wording' in __import__('sys').modules"]
+print(*spread(eval, questions, 2))
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux forks")
+@pytest.mark.parametrize(("company", "is_forked"), [("none", True), ("thread", False)])
+def test_workers_have_the_project_imported_but_a_process_with_threads_is_not_forked(company, is_forked):
+    ran = python(HAS_INHERITED, company)
+    assert ran.stdout == f"{is_forked} True\n", ran.stderr
+
+
 @pytest.mark.slow
 def test_workers_that_start_from_nothing_get_the_node_and_give_the_same_runs():
     Path("my node.py").write_text(subclass("Echo", "workload = 'echo'"), encoding="utf-8")
