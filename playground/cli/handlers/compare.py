@@ -26,6 +26,7 @@ from playground.io.errors import BUG, BadInput
 from playground.io.output_file import Output
 from playground.io.ranges import COMPARED_SEEDS
 from playground.io.terminal import say, say_json, tell
+from playground.io.wording import listed
 from playground.runs.playing.run import refuse_unknown_checks
 from playground.runs.playing.shortcuts import needs_invariants
 from playground.runs.reports.terminal import MARKS, width_of_tables
@@ -33,13 +34,16 @@ from playground.runs.scenarios.compared_designs import Design, heading_of
 from playground.runs.scenarios.scenario import Scenario, name_for_ci
 from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
 from playground.search.sweeps.batch import SeedResult
-from playground.search.sweeps.progress import SweepProgress
+from playground.search.sweeps.progress import SweepProgress, can_preview
 from playground.search.sweeps.sweep import Sweep
+from playground.search.sweeps.untouched import untouched_services, without_services
 from playground.session.language.steps import Expect, ExpectFor, WaitUntil
 from playground.session.timings import cluster_line, short_timeouts
 from playground.session.variation import in_words
 
 USUAL_SEEDS = 5
+PREVIEW_GROWTH = 1.1
+"""The preview is made again when the seeds have grown by this factor. Each time, it reads all runs."""
 
 
 class Request(NamedTuple):
@@ -83,12 +87,30 @@ class Comparison:
         """What a script asks, with its comment unless other settings may have made that false."""
         self._said = 0
         """How many lines of the report were printed ahead of it."""
+        self._left_out: list[str] = []
+        """The services that are not simulated."""
 
     def run(self, prints_json: bool, verbose: bool, is_exact: bool) -> bool:
         """Returns False if Ctrl-C has stopped it. With `is_exact`, each run is whole and has every check."""
         if not is_exact:
             self._take_shortcuts()
-        return self._sweep("runs")
+        if self._request.each_fault:
+            return self._sweep("runs")
+
+        if any(self._designs) and not is_exact and not verbose:
+            self._left_out = untouched_services(self.scenarios)
+        preview = partial(self._preview, verbose) if can_preview() and not prints_json else None
+        is_complete = self._sweep("runs", preview)
+        if is_complete and self._needs_all_services():
+            self._left_out = []
+            self._results = {typed: {} for typed in self._results}
+            return self._sweep("runs", preview)
+        return is_complete
+
+    def _needs_all_services(self) -> bool:
+        """Whether a run without some services has failed. A failure must be that of the run which `repeat` names."""
+        runs = (run for results in self._results.values() for run in results.values())
+        return bool(self._left_out) and any(run.verdict != "pass" for run in runs)
 
     def _take_shortcuts(self) -> None:
         """All designs have the same checks, so that no cell says "passes" of one that was not made."""
@@ -99,12 +121,20 @@ class Comparison:
         """The scenarios that need runs of their own."""
         return self.scenarios
 
-    def _sweep(self, noun: str) -> bool:
-        scenarios = self._distinct()
+    def _sweep(self, noun: str, preview: Callable[[], list[str]] | None = None) -> bool:
+        scenarios = [without_services(scenario, self._left_out) for scenario in self._distinct()]
         progress = SweepProgress(len(self._seeds) * len(scenarios), math.inf, noun)
+        previewed = 0
 
         def take(results: list[SeedResult]) -> str:
+            nonlocal previewed
             progress.count(list(map(self._keep, results)))
+            if self._needs_all_services():
+                return "failed"
+            finished = len(self._finished()[0])
+            if preview and PREVIEW_GROWTH * previewed < finished < len(self._seeds) and not self._error():
+                progress.preview = preview()
+                previewed = finished
             return ""
 
         with without_secret(), hired(self._request.jobs, self._request.dask, progress.total) as workers:
@@ -126,6 +156,21 @@ class Comparison:
             return f"playground: this is a bug in the playground. {error.complaint}\n  repeat: {error.repeat}"
         return ""
 
+    def _table(self, verbose: bool) -> ComparisonTable:
+        """The table of the seeds that all designs have finished."""
+        columns = [
+            Column(heading_of(design), [run.details.run._replace(repeat=run.repeat) for run in own])
+            for design, own in zip(self._designs, self._finished(), strict=True)
+        ]
+        return ComparisonTable(columns, verbose, self._has_goal and len(columns) > 1)
+
+    def _preview(self, verbose: bool) -> list[str]:
+        """The report so far. Its headline has no verdict, since any later seed may fail."""
+        table = self._table(verbose)
+        headline = f"So far, after {len(table.seeds):,} of {len(self._seeds):,} seeds: {self._name}"
+        _, *body = self._presented(table, "").lines
+        return [headline, *(f"  {line}" for line in body)]
+
     def report(self, outputs: Mapping[str, Output], prints_json: bool, verbose: bool) -> int:
         """Print the table of the seeds that all designs have finished, and write the files. Returns the exit code."""
         if error := self._error():
@@ -136,11 +181,7 @@ class Comparison:
             if not self._said:
                 tell(f"playground: no seed has ended{' under all designs' if any(self._designs) else ''}")
             return EXIT_CODES["undecided"]
-        columns = [
-            Column(heading_of(design), [run.details.run._replace(repeat=run.repeat) for run in own])
-            for design, own in zip(self._designs, results, strict=True)
-        ]
-        table = ComparisonTable(columns, verbose, self._has_goal and len(columns) > 1)
+        table = self._table(verbose)
         decision = decide("unknown" if outcome == "undecided" else outcome for outcome in table.outcomes)
         shown = self._presented(table, self._opening(decision.outcome))
         content = as_json(table, self._name, decision.outcome, self._designs, **shown.facts)
@@ -179,6 +220,8 @@ class Comparison:
     def _presented(self, table: ComparisonTable, opening: str) -> Presentation:
         headline = f"{opening} {_summary(table, self._has_goal)}"
         notes = [*(self._shortcuts() if table.verbose else ()), *self._assumed()]
+        if self._left_out:
+            notes.insert(0, f"Not simulated: {listed(self._left_out)}, which no design changes. -v runs everything.")
         if len(table.seeds) == 1 and not table.has_one_design:
             notes.insert(0, "One seed only; the differences may be chance.")
         question = wrap(self._question, width_of_tables(), break_on_hyphens=False)

@@ -185,6 +185,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """Whether the user has asked for the edition in `typed` with an option."""
     question: str = ""
     """What a script asks in its first line. Its title then begins with that, and not with its name."""
+    eases_at_once: bool = False
+    """Whether the settle phase begins by lowering the load, as it would for a service that was left out."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:

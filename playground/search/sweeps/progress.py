@@ -1,4 +1,7 @@
-"""How far a sweep has come, on standard error: a live line on a terminal, elsewhere a line every half minute."""
+"""How far a sweep has come, on standard error: a live line on a terminal, elsewhere a line every half minute.
+
+A comparison also has a *preview* above the live line: its table so far.
+"""
 
 from __future__ import annotations
 
@@ -8,6 +11,7 @@ import sys
 import time
 from collections.abc import Sequence
 
+from playground.io.escaping import visible
 from playground.io.terminal import tell
 from playground.search.sweeps.batch import SeedResult
 
@@ -15,6 +19,8 @@ LOG_EVERY = 30.0
 """Seconds."""
 BAR = 16
 """Columns."""
+CURSOR_UP = "\x1b[A"
+ERASE_LINE = "\x1b[K"
 
 
 def span(seconds: float) -> str:
@@ -23,6 +29,29 @@ def span(seconds: float) -> str:
     if minutes >= 60:
         return f"{minutes // 60:,} h {minutes % 60} min"
     return f"{minutes} min {rest} s" if minutes else f"{seconds:.{int(seconds < 10)}f} s"
+
+
+def can_preview() -> bool:
+    """Return whether the report goes to a terminal that can replace lines. A pager would share its window."""
+    from rich.console import Console  # A plain sweep does not need Rich.
+
+    console = Console()
+    can_move_cursor = not console.is_dumb_terminal and not console.legacy_windows
+    return sys.stdout.isatty() and sys.stderr.isatty() and can_move_cursor
+
+
+def _fitted(lines: Sequence[str]) -> list[str]:
+    """Cut lines to the window, above the live line. The cursor could not return to one that has scrolled away."""
+    from rich.cells import set_cell_size
+
+    columns, rows = shutil.get_terminal_size()
+    room = rows - 1
+    if room < 2:
+        return []
+    if len(lines) > room:
+        kept = lines[: room - 1]
+        lines = [*kept, f"  ... and {len(lines) - len(kept)} more lines"]
+    return [set_cell_size(visible(line), columns).rstrip() for line in lines]
 
 
 class SweepProgress:
@@ -39,6 +68,9 @@ class SweepProgress:
         self._began = time.monotonic()
         self._logged = 0.0
         self._width = 0
+        self.preview: Sequence[str] = ()
+        """The lines that `show` draws above the live line. Set them only if `can_preview`."""
+        self._drawn_preview: list[str] = []
 
     @property
     def elapsed(self) -> float:
@@ -61,6 +93,8 @@ class SweepProgress:
         """Bring the line up to date."""
         elapsed = self.elapsed
         if sys.stderr.isatty():
+            if self.preview:
+                self._draw_preview(_fitted(self.preview))
             full = round(BAR * min(1.0, max(self.done / self.total, elapsed / self.limit)))
             bar = f"{'█' * full}{'─' * (BAR - full)} " if min(self.total, self.limit) < math.inf else ""
             self._draw(f"{bar}{self.words(elapsed)}"[: shutil.get_terminal_size().columns - 1])
@@ -77,9 +111,19 @@ class SweepProgress:
             tell(words)
 
     def hide(self) -> None:
-        """Clear the live line, before anything else is printed."""
+        """Clear the live line and the preview, before anything else is printed."""
+        self._draw_preview([])
         if self._width:
             self._draw("")
+
+    def _draw_preview(self, lines: list[str]) -> None:
+        if lines == self._drawn_preview:
+            return
+        # Line by line, because tmux copies the window to its history when all of it is erased at once.
+        erase = ERASE_LINE + (CURSOR_UP + ERASE_LINE) * len(self._drawn_preview)
+        text = "".join(f"{line}\n" for line in lines)
+        self._drawn_preview = lines
+        print(f"\r{erase}{text}", end="", file=sys.stderr, flush=True)
 
     def _draw(self, line: str) -> None:
         print(f"\r{line:<{self._width}}\r", end="", file=sys.stderr, flush=True)
