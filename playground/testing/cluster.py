@@ -52,6 +52,7 @@ from playground.session.plugin.registry import load_system
 from playground.session.session import Session
 from playground.testing.balance import Holdings, Move, holdings_of, moves_of
 from playground.testing.events import EventKind, EventSource, EventStream
+from playground.testing.on_demand import OnDemandRun
 from playground.testing.reports import HtmlReport, report_page, report_text
 
 T = TypeVar("T")
@@ -74,13 +75,13 @@ class Cluster(TypedFaults):
 
     host: Host
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Session, on_demand: OnDemandRun | None = None) -> None:
         self.session = session
         self._names: dict[str, Group] = {}
         """The names given by `let`, and `it`."""
         self._blocks = FaultBlocks(session)
         self._block_use = block_use_in(session)
-        self._checked = CheckedSession.around(session)
+        self._checked = on_demand or CheckedSession.around(session)
         self._event_source: EventSource | None = None
         self._is_closed = False
 
@@ -204,12 +205,16 @@ class Cluster(TypedFaults):
         return report_page(self._reported())
 
     def _reported(self) -> Run:
+        if isinstance(self._checked, OnDemandRun):
+            return self._checked.reported(ends=self._is_closed)
         running = self._measured()
         if self._is_closed and not running.has_ended:
             running.play()
         return running
 
     def _measured(self) -> Run:
+        if isinstance(self._checked, OnDemandRun):
+            return self._checked.measured()
         if not isinstance(self._checked, Run):
             raise BadInput("a cluster around a bare Session measures nothing; make it with open_cluster")
         return self._checked

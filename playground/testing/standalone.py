@@ -24,6 +24,7 @@ from playground.session.spec import Spec
 from playground.session.timings import time_to_settle
 from playground.testing.cluster import Cluster
 from playground.testing.markers import read_markers
+from playground.testing.on_demand import OnDemandRun, can_measure_later
 from playground.testing.reports import require_checks
 
 
@@ -34,19 +35,26 @@ async def open_cluster(
     observers: tuple[Observer, ...] = (),
     *,
     checks: bool = False,
+    measure: bool = False,
     **settings: Any,
 ) -> AsyncIterator[Cluster]:
     """Start a cluster that uses Trio's time until the end of the block. It takes a `Spec`, or a name and settings, as
     in `open_cluster("side-by-side", nodes=7)`. With `checks`, the block ends by healing all faults, and can raise
-    ChecksFailed.
+    ChecksFailed. With `measure`, figures and reports are gathered from the start, and not from a replay on demand.
 
     This requires a `SteppingClock`: use `run_simulated`, or a pytest-trio fixture that returns one.
     """
     _require_virtual_clock()
     warn_of_unseeded_tasks()
     scenario, limit = _read_arguments(spec, settings)
-    running = Run(scenario if checks else _without_unknown_checks(scenario), seed, observers=tuple(observers))
-    cluster = Cluster(running.session)
+    if not checks:
+        scenario = _without_unknown_checks(scenario)
+    if checks or measure or not can_measure_later(scenario.spec):
+        running = Run(scenario, seed, observers=tuple(observers))
+        cluster = Cluster(running.session)
+    else:
+        on_demand = OnDemandRun(scenario, seed, tuple(observers))
+        cluster = Cluster(on_demand.session, on_demand)
     async with cluster.opened():
         with trio.move_on_after(limit) as scope:
             yield cluster

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
+from typing import Protocol
 from weakref import WeakValueDictionary
 
 from msgspec.structs import replace
@@ -40,7 +41,15 @@ FIRST_COMMANDS = 32
 LOOK = 100_000
 """Virtual time between two inspections of the world by the checkers, microseconds."""
 
-_CHECKED: WeakValueDictionary[int, CheckedSession] = WeakValueDictionary()
+
+class Measurer(Protocol):
+    """What has the figures of a session, or can work them out."""
+
+    def measured(self) -> CheckedSession:
+        """Return a checked session with the same history so far."""
+
+
+_CHECKED: WeakValueDictionary[int, Measurer] = WeakValueDictionary()
 """By the identity of its session, which it keeps alive. A session is pickled, so it cannot refer to its checkers."""
 
 
@@ -82,7 +91,7 @@ class CheckedSession:
         removed = partial(removed_nodes, session)
         self.balance = {name: BalanceMeter(session, name, meter, removed) for name, meter in meters.items()}
         session.play_head_start()
-        _CHECKED[id(session)] = self
+        self.provide(session, self)
         self._looked_at = 0
         self._last_step: tuple[int, int] | None = None
         """The number of interventions and the time when the settle phase began."""
@@ -109,8 +118,18 @@ class CheckedSession:
 
     @staticmethod
     def around(session: Session) -> CheckedSession | None:
-        """The one whose session this is; None for a bare session, such as the screen's."""
-        return _CHECKED.get(id(session))
+        """The one that measures this session; None for a bare session, such as the screen's."""
+        measurer = _CHECKED.get(id(session))
+        return None if measurer is None else measurer.measured()
+
+    @staticmethod
+    def provide(session: Session, measurer: Measurer) -> None:
+        """Let `around` ask this measurer for as long as it exists. It must keep the session alive."""
+        _CHECKED[id(session)] = measurer
+
+    def measured(self) -> CheckedSession:
+        """As in `Measurer`."""
+        return self
 
     @property
     def operations(self) -> tuple[Operation, ...]:

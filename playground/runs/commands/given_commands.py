@@ -77,8 +77,9 @@ class _Reader:
         if self.found and self._is_part_of(recorded, self.found[-1]):
             self.found[-1].further.append(recorded)
         elif recorded.is_request:
-            self.found.append(Given(recorded, place, is_fault=bool(resized_service(recorded))))
-            if node := added_node(recorded):
+            resizes = bool(resized_service(recorded))
+            self.found.append(Given(recorded, place, is_fault=resizes))
+            if resizes and (node := added_node(recorded)):
                 self._nodes[node] = None
         else:
             self._read_fault_or_repair(recorded, place)

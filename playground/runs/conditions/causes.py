@@ -27,14 +27,15 @@ OF_SERVICE: dict[Topic, Callable[[str, ServiceFigures], Iterator[str]]] = {
 
 def causes_behind(calls: Sequence[Call], session: Session) -> tuple[str, ...]:
     """The sentences on the figures that these questions ask for, as they are now. A bare session has no figures."""
-    if (run := CheckedSession.around(session)) is None:
+    of_figures = [call for call in calls if call.function in BY_QUESTION]
+    run = CheckedSession.around(session) if of_figures else None  # This may cost a replay.
+    if run is None:
         return ()
-    return tuple(dict.fromkeys(sentence for call in calls for sentence in _behind(call, run)))
+    return tuple(dict.fromkeys(sentence for call in of_figures for sentence in _behind(call, run)))
 
 
 def _behind(call: Call, run: CheckedSession) -> Iterator[str]:
-    if (figure := BY_QUESTION.get(call.function)) is None:
-        return
+    figure = BY_QUESTION[call.function]
     words = [argument.text for argument in call.arguments if isinstance(argument, Word)]
     services = [name for name in run.measurements if name in words[:1]] or list(run.measurements)
     if figure.topic is Topic.DELIVERY:

@@ -5,7 +5,9 @@ import html
 
 import pytest
 import trio
+from helpers.tiers import cases
 
+from nodes.faults import Kill
 from playground import BadInput, ChecksFailed, Cluster, Session, Spec, load_scenario, open_cluster, run_simulated
 from playground.runs.checking.checked_session import CheckedSession
 from playground.testing.markers import read_markers
@@ -56,8 +58,48 @@ def test_a_broken_guarantee_raises_only_if_checks_are_asked_for():
 def test_the_checkers_look_at_the_world_while_a_program_sleeps(monkeypatch):
     looks = []
     monkeypatch.setattr(CheckedSession, "look", lambda self: looks.append(self.session.world.now))
-    played(lambda cluster: trio.sleep(1.09))
+    played(lambda cluster: trio.sleep(1.09), measure=True)
     assert [at // 100_000 for at in looks] == list(range(10))
+
+
+def test_a_program_that_asks_for_no_figure_has_no_checker_and_no_meter(monkeypatch):
+    async def body(cluster):
+        await lose_the_leader(cluster)
+        await cluster.do("expect leader(raft)")
+
+    monkeypatch.delattr(CheckedSession, "__init__")
+    played(body)
+
+
+@pytest.mark.parametrize("spec", cases(quick=[None], slow=["side-by-side"]))
+def test_a_replay_on_demand_tells_what_measuring_from_the_start_does(spec):
+    def answers(measure):
+        found = []
+
+        async def body(cluster):
+            await lose_the_leader(cluster)
+            found.append(cluster.figures("raft"))
+            await cluster.do("isolate follower for 50ms")
+            cluster.session.do("raft: get x")  # Its client has yet to take it, in this same instant.
+            found.append(cluster.report())
+            with pytest.raises(AssertionError) as failure:
+                await cluster.do("expect outage(raft) < 1ms")
+            found.append(str(failure.value))
+
+        cluster = played(body, spec, measure=measure)
+        return [*found, cluster.report(verbose=True), cluster.now, cluster.holdings("raft")]
+
+    assert answers(measure=False) == answers(measure=True)
+
+
+def test_a_change_that_no_replay_has_is_refused_with_its_remedy():
+    async def body(cluster):
+        cluster.world.inject(Kill("n1"))
+        await cluster.raft.put("x", 1)
+
+    with pytest.raises(BadInput, match="measure=True"):
+        played(body).figures("raft")
+    assert played(body, measure=True).figures("raft").served == 1
 
 
 def test_a_report_inside_the_block_leaves_the_run_alone():
