@@ -44,6 +44,8 @@ BENCHES = (
     "what_if.py",
     "questions.py",
     "each_fault.py",
+    "comparisons.py",
+    "trio_program.py",
     "grading.py",
     "memory.py",
     "long_page.py",
@@ -75,6 +77,8 @@ COMPARING = (
     "what_if.py",
     "questions.py",
     "each_fault.py",
+    "comparisons.py",
+    "trio_program.py",
 )
 """The benchmarks that take `--before TREE`."""
 TREE = Path(__file__).resolve().parents[2]

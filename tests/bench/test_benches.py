@@ -36,6 +36,8 @@ SMALL = {
     "what_if.py": (["--seconds", "2", "--only", "leader"], "an answer, median"),
     "questions.py": (["--seconds", "2", "--rounds", "1"], "w, the election"),
     "each_fault.py": (["--only", "drawn", "--designs", "1"], "the table"),
+    "comparisons.py": (["--drawn", "0"], "the first table"),
+    "trio_program.py": (["--seconds", "0.5", "--rounds", "1"], "asking for figures"),
     "grading.py": (["--lab", "echo-lab"], "100 of 100 points"),
     "election_time.py": (["--trials", "4", "--no-plot", "--svg", "figure.svg"], "150-155 ms"),
     "ring_lookup.py": (["--nodes", "10", "--keys", "1000", "--rounds", "1"], "ours beside uhashring"),
