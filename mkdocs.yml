@@ -82,6 +82,7 @@ nav:
       - guide/scenarios.md
       - guide/fault-injection.md
       - guide/what-if.md
+      - guide/load.md
       - guide/reports-and-verdicts.md
       - guide/random-faults.md
       - guide/sweeps.md

@@ -18,12 +18,15 @@ if TYPE_CHECKING:
 def charge_for_packet(world: Environment, node: Node, packet: Arrival) -> bool:
     """Queue the work of a packet that has arrived. Returns whether the machine gets the packet at once."""
     queue = node.work.get(packet.service)
-    price = queue.prices.receiving.get(type(packet.message)) if queue else None
-    if price is None:
+    if queue is None or type(packet.message) not in queue.prices.receiving:
         return True
-    cost = price(packet.message, node.machines[packet.service])
-    if not _offer(world, node, packet.service, cost, packet):
+
+    cost = queue.prices.receiving[type(packet.message)](packet.message, node.machines[packet.service])
+    is_taken = _offer(world, node, packet.service, cost, packet)
+    if not is_taken:
         world.lose(packet, SHED)
+    if cost.if_late is not None and (not is_taken or queue.backlog > cost.late_after):
+        world.send_for(node, packet.service, Send(packet.source, cost.if_late))
     return not cost.waits
 
 

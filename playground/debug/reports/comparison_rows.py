@@ -116,6 +116,9 @@ class RowChoice:
             return row.figure in MEASURES
         if row.service == NETWORK or row.figure in REQUESTS:  # The share that was served tells of the requests.
             return False
+        if self._has_capacity(row.service):  # Under random arrivals, tails and counts of repairs vary a lot.
+            is_of_load = row.figure == "latency_p50" or (row.is_clear and row.figure in MEASURES)
+            return is_of_load and self._differs_much(row)
         has_moves = (row.service, "moved_share") in self._rows
         return self._differs_much(row) and not (row.figure == COPIED_KEYS and has_moves)
 
@@ -155,7 +158,7 @@ class RowChoice:
         if self._columns[0].runs[0].shows_holdings or row.figure in (*OF_A_MOVE, EXPIRED):
             return True
         if row.figure == "under_replicated_for":
-            return self._differs_much(row)
+            return self._differs_much(row) and not self._has_capacity(row.service)
         if self._differs_in_damage(row.service) or self._has_capacity(row.service):
             return False
         if row.figure == BUSIEST:

@@ -47,10 +47,10 @@ def _checks(weakness: Weakness) -> set[str]:
 
 
 def may_end_early(scenario: Scenario) -> bool:
-    """Whether nothing counts that grows with the length of its single fault, as goals and lost writes do."""
+    """Whether nothing counts that grows with the length of its single fault, as goals, lost writes and queues do."""
     has_goals = bool(scenario.lines[-1].number)
     can_lose = any(_checks(weakness) & {*HARMS, LINEARIZABLE} for _, weakness in _weaknesses(scenario))
-    return scenario.spec.has_tcp and not has_goals and not can_lose
+    return scenario.spec.has_tcp and not scenario.spec.load.capacity and not has_goals and not can_lose
 
 
 class Steadiness:

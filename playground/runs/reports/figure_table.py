@@ -245,11 +245,11 @@ def _wrap_cell(cell: Cell, width: int) -> list[str]:
 
 
 def _wrap_part(part: str, width: int) -> Iterator[str]:
-    """Break a text after its slashes, then between words, then within a name. A time stays with its unit."""
+    """Break a text after its slashes, then between words, then within a name. A number stays with its unit."""
     glued = _UNBREAKABLE_SPACE.sub(GLUE, part)
     pieces = [glued]
     if len(glued) > width:
-        pieces = glued.replace("/", "/\n").split("\n")
+        pieces = re.split(r"(?<=/)(?!s\b)", glued)
 
     for piece in pieces:
         for line in wrap(piece, width, break_long_words=False):

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from algorithms.ring.messages import Fetch, FetchKeys, KeysFetched, Store
+from algorithms.ring.machine import RingMachine
+from algorithms.ring.messages import Fetch, FetchKeys, KeysFetched, ReplicaBusy, Store
 from nodes.work import ONE_COPY, PASSING_ON, Cost, Prices
 from playground.session.plugin.capacity import Capacity, busy_client_values
 from playground.session.spec import ServiceSpec, Spec
@@ -14,12 +15,14 @@ from playground.systems.ring.workload import RingWorkload
 EVEN_TOKENS = 64
 
 
-def _store(message: Store, machine: object) -> Cost:
-    return Cost(bulk=PASSING_ON) if message.gives_way else ONE_COPY
-
-
-def _fetch(message: Fetch, machine: object) -> Cost:
-    return ONE_COPY
+def _copy(message: Store | Fetch, machine: RingMachine) -> Cost:
+    if type(message) is Store and message.gives_way:
+        return Cost(bulk=PASSING_ON)
+    settings = machine.state.settings
+    if not settings.tells_busy_from_dead:
+        return ONE_COPY
+    # Jobs can take longer than their mean, and the answer has yet to travel.
+    return Cost(copies=1, waits=True, if_late=ReplicaBusy(message.operation), late_after=settings.replica_timeout // 2)
 
 
 def _streamed(message: FetchKeys | KeysFetched, _: object) -> Cost:
@@ -34,7 +37,7 @@ class RingCapacity(Capacity):
     """A busy replica gets no stand-in, and its requests no retry. Both would multiply the work of a full ring."""
 
     prices = Prices(
-        receiving={Store: _store, Fetch: _fetch, FetchKeys: _streamed, KeysFetched: _streamed},
+        receiving={Store: _copy, Fetch: _copy, FetchKeys: _streamed, KeysFetched: _streamed},
         sending={FetchKeys: _streamed, KeysFetched: _streamed},
     )
     workload = RingWorkload(keys=240, get=1, put=1, delete=0)

@@ -152,6 +152,14 @@ def test_retries_keep_requests_failing_long_after_a_burst(retries, seed):
 
 
 @SEEDS
+def test_the_ring_tells_a_busy_replica_from_one_behind_a_lossy_link(seed):
+    hot = figures_of("ring", "wait 2s", "nodes=9", "traffic=150", "workload.keys=1", seed=seed)
+    assert sum(map(bool, hot.latest_load.utilization.values())) == 3  # Nobody stands in.
+    assert hot.error.startswith("OverloadedException")
+    assert not figures_of("ring", "lose n1 -- * 30%\nwait 3s", "traffic=40", seed=seed).failed
+
+
+@SEEDS
 def test_a_budget_limits_the_retries_at_a_full_ring(seed):
     full = ("ring", "wait 3s", "nodes=3", "traffic=150", "retries=2")
     unlimited = figures_of(*full, seed=seed).latest_load

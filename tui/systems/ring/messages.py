@@ -31,6 +31,7 @@ from algorithms.ring.messages import (
     Reconnect,
     Reconnected,
     RepairRequest,
+    ReplicaBusy,
     RingIs,
     RingResponse,
     StartRepair,
@@ -55,6 +56,7 @@ KINDS: dict[type[Record], Kind] = {
     WhoIsDead: Kind.TABLE, DeadNodes: Kind.TABLE,
     Prepare: Kind.PROPOSAL, Accept: Kind.PROPOSAL, Promise: Kind.AGREEMENT, Accepted: Kind.AGREEMENT,
     Ping: Kind.PING, PingRequest: Kind.PING, Ack: Kind.PING, ClientPing: Kind.PING, ClientAck: Kind.PING,
+    ReplicaBusy: Kind.PING,
     Reconnect: Kind.PING, Reconnected: Kind.PING, GossipShutdown: Kind.PING, NodeUp: Kind.PING,
     ConnectionReset: Kind.REFUSAL, Disconnected: Kind.REFUSAL,
 }  # fmt: skip
@@ -79,6 +81,8 @@ def ring_words(message: Record) -> str:
             return command_words(change)
         case RingResponse(status=status):
             return status
+        case ReplicaBusy():
+            return "busy"
         case ClientAck():
             return "is up"
         case ConnectionReset():

@@ -162,6 +162,7 @@ SAYINGS: Sayings = {
     ring.Accept: Saying(lambda it: f"Accept {_table(it.ring)}.", asks=True),
     ring.Accepted: Saying(_vote, answers=True),
     ring.RangesHeld: Saying("I have all my new keys for epoch {epoch}."),
+    ring.ReplicaBusy: Saying("I am busy."),
     ring.HintsKept: Saying("Wait: I still have hints to deliver."),
     ring.Ping: Saying(lambda it: f"Are you alive?{_gossip(it.news)}", asks=True, routine=True),
     # The helper answers only if the target does, and then with the same message. So that cannot say "I".

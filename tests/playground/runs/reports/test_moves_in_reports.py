@@ -84,7 +84,7 @@ def test_a_comparison_of_sizes_shows_that_rafts_leader_does_everything_and_has_a
     table = compared('wait 1s\nshow up(n1) "alive"\nshow up(n2) "alive"', 'services=["raft"]', "nodes=3", "nodes=5")
     cells = {(row.service, row.figure): table.cells(row) for row in table.rows}
     assert cells["raft", "busiest_share"] == ["100%", "100%"]
-    assert any("Capacity is not modelled" in note for note in table.notes())
+    assert any("set capacity=100" in note for note in table.notes())
     assert cells[SHOWN, "alive"] == cells[SHOWN, "alive (2)"] == ["true", "true"]
 
 
