@@ -143,12 +143,12 @@ IN_SENTENCES = re.findall(r"`(playground run [^`]+)`", PAGES["README.md"])
     ("command", "code"),
     cases(
         slow=[(each, 0) for each in IN_SENTENCES if "--each-fault" not in each],
-        # The README's cluster has a weakness.
+        # The guide's cluster has a weakness.
         long=[(each, 1) for each in IN_SENTENCES if "--each-fault" in each],
     ),
 )
 def test_a_command_in_a_sentence_of_the_readme_works(command: str, code: int, tmp_path: Path) -> None:
-    [script] = [each for each in blocks("text", PAGES["README.md"]) if "min.insync.replicas=" in each]
+    [script] = [each for each in blocks("text", PAGES["docs/guide/what-if.md"]) if "replication.factor=2" in each]
     write_files({"mine.chaos": script}, tmp_path)
     ran = run(command.replace("PATH", __file__), tmp_path)
     assert ran.returncode == code, ran.stdout + ran.stderr

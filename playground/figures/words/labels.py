@@ -55,7 +55,7 @@ _FORMATS: dict[Unit, Callable[[Any], str]] = {
     Unit.DURATION: _time_or_none,
     Unit.LATENCY: lasting,
     Unit.SHARE: _share,
-    Unit.RATE: "{:,.0f}/s".format,
+    Unit.RATE: "{:.0f}/s".format,
     Unit.OF_MEAN: "{:,}%".format,
 }
 

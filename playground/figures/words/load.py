@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from algorithms.machine import counted
+from algorithms.units import SECOND
 from playground.figures.measure.load import FULL
 from playground.figures.record import LoadWindow, ServiceFigures
 from playground.figures.words.outages import instant
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
 
 MUCH = 20
 """From this share on, retries or the passing on of copies are worth a sentence (percent)."""
+FAR_FEWER = 2 / 3
 MUCH_BULK = 5
 """The same for bulk work, which never takes more than a tenth."""
 
@@ -41,6 +43,8 @@ def overload_sentence(figures: ServiceFigures) -> str:
         text += f", and {figures.failed:,} of its {requests} failed"
     elif late := figures.slow + figures.waiting:
         text += f"; none of its {requests} failed, but {late:,} {'was' if late == 1 else 'were'} slow"
+        if figures.waiting:
+            text += " or had no answer yet"
     else:
         text += f" at {listed(last.servers)}, but no request was slow or failed"
     return f"{text[0].upper()}{text[1:]}."
@@ -118,6 +122,12 @@ def _who_is_full(part: OverloadPart) -> str:
     return f"{subject} full{when}: {rates}."
 
 
+def _wastes_work(window: LoadWindow) -> bool:
+    """Whether full servers serve far fewer requests than their capacity would allow."""
+    is_long = window.until - window.since >= 2 * SECOND
+    return is_long and window.peak > FULL and window.served < FAR_FEWER * FULL * window.asked / window.peak
+
+
 def _where_work_goes(part: OverloadPart) -> Iterator[str]:
     window = part.window
     if part.is_draining:
@@ -125,6 +135,9 @@ def _where_work_goes(part: OverloadPart) -> Iterator[str]:
     retries = 100 * window.retried / (window.asked + window.retried) if window.retried else 0
     if retries >= MUCH:
         yield f"Retries add {window.retried:,.0f} a second, and are {retries:.0f}% of all tries."
+    elif _wastes_work(window):
+        possible = FULL * window.asked / window.peak
+        yield f"There is room for {possible:,.0f} a second, but work also goes into requests that are not served."
     elif part.is_news and window.passing_on >= MUCH:
         yield f"Passing copies on is {window.passing_on:.0f}% of {window.busiest}'s work."
     if window.bulk >= MUCH_BULK:

@@ -13,7 +13,7 @@ from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 
 HEAVY_RATE = 100
-"""Whoever sets a workload to so many requests a second probably asks about load."""
+"""Whoever sets a workload to more requests a second probably asks about load."""
 MANY_REQUESTS = 40_000
 """A request takes one or two milliseconds to simulate and check, so these take about a minute."""
 
@@ -27,7 +27,7 @@ def capacity_hint(spec: Spec, lines: Sequence[Line]) -> Iterator[str]:
     factors = [command.factor for line in lines for command in commands_in(line.step) if isinstance(command, SetLoad)]
     if factors and spec.production:
         return  # Its assumptions say the same.
-    is_heavy = any(usual_rate(spec, service) >= HEAVY_RATE for service in unlimited)
+    is_heavy = any(usual_rate(spec, service) > HEAVY_RATE for service in unlimited)
     if spec.load.traffic or is_heavy or max(factors, default=1) > 1:
         yield 'The servers have no capacity, so load costs them next to nothing. To give them one: "set capacity=100"'
 

@@ -218,6 +218,7 @@ _CONDITIONS = (
     Spelling(r"\|\|", " or "),
     Spelling(r"!(?!=)|\b(NOT|Not)\b", " not "),
     Spelling(r"(?<=\d) records?\b", ""),  # As reports print a lag.
+    Spelling(r"(?<=\d)/s\b", "", r"\b(throughput|ceiling|capacity)\b"),  # And a rate.
 )
 
 _CLUSTER = r"(?:the )?(?:cluster|everything|all(?: systems| services)?)"

@@ -29,7 +29,7 @@ def each_of(figures):
 
 
 def after_a_kill():
-    return script("wait 300ms\nkill n3\nwait 1200ms", 'services=["broker"]', "capacity=100")
+    return script("wait 300ms\nkill n3\nwait 1500ms", 'services=["broker"]', "capacity=100")
 
 
 def test_each_number_that_can_be_unmeasured_is_declared():

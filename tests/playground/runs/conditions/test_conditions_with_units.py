@@ -17,6 +17,7 @@ SAMPLES = {
     Unit.LATENCY: {9_000: 9, 1_200_000: 1_200},
     Unit.SHARE: {0.5: 0.5, 17: 17, 150: 150},
     Unit.OF_MEAN: {100: 100, 130: 130},
+    Unit.RATE: {17: 17, 1_500: 1_500},
 }
 """By unit: values of a figure, each with the number that it is in a condition."""
 RAFT = '[cluster]\nservices = ["raft"]\n'
@@ -26,7 +27,7 @@ RAFT = '[cluster]\nservices = ["raft"]\n'
 def test_each_figure_can_be_compared_with_what_a_report_prints_for_it(figure):
     question = figure.question.example.partition(")")[0] + ")"
     for value, number in SAMPLES[figure.unit].items():
-        scenario = scenario_of(f"expect {question} <= {written(figure.field, value)}")
+        scenario = scenario_of(f"set capacity=100\nexpect {question} <= {written(figure.field, value)}")
         assert scenario.lines[-1].step.condition.right.value == number
 
 

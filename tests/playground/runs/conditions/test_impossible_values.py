@@ -10,6 +10,7 @@ from playground.runs.scenarios.scenario import read_scenario
 from playground.session.language import parse_condition
 from playground.session.language.table import language
 from playground.session.session import Session
+from playground.session.variation import varied
 
 
 def scenario(steps: str = "wait 1ms", services: str = '["raft", "ring", "broker", "keeper", "synod"]'):
@@ -59,7 +60,8 @@ def test_a_value_that_can_occur_is_left_alone(condition: str, session: Session) 
     assert impossible(parse_condition(condition), session, ("old",)) == ""
 
 
-def test_no_example_of_a_question_is_a_mistake(session: Session) -> None:
+def test_no_example_of_a_question_is_a_mistake() -> None:
+    session = Session(varied(scenario().spec, ["capacity=100"]), 1)
     assert [each.name for each in language().questions if impossible(parse_condition(each.example), session)] == []
 
 

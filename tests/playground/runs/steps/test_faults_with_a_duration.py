@@ -13,7 +13,7 @@ from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.steps import Now
 from playground.session.load import load_of
 from playground.session.session import Session
-from playground.session.spec import Spec
+from playground.session.spec import LoadSpec, Spec
 from playground.session.workload import WorkloadSpec
 
 SECOND = 1_000_000
@@ -46,7 +46,8 @@ def is_calm(world):
 
 @pytest.mark.parametrize("fault", LASTING)
 def test_a_fault_is_in_force_for_its_time_and_no_longer(fault):
-    script = begun(f"{fault} for 200ms")
+    load = LoadSpec(capacity=100) if fault.startswith("capacity") else LoadSpec()
+    script = begun(f"{fault} for 200ms", Spec(load=load))
     assert not is_calm(world_at(script, 0.199))
     assert is_calm(world_at(script, 0.21))
 
