@@ -8,10 +8,12 @@ from __future__ import annotations
 
 from array import array
 from itertools import islice
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from nodes.observation import Observer
+from nodes.faults import StopService
+from nodes.observation import NO_SERVICE, Injected, Observation, Observer, Watch
 from nodes.world import World
 from playground.io.errors import BadInput
 from playground.runs.checking.checked_session import CheckedSession
@@ -30,6 +32,14 @@ def can_measure_later(spec: Spec) -> bool:
     return is_ours and not spec.gateways and not planted_now()
 
 
+class _DirectFault(NamedTuple):
+    """A fault that the program has given to the world itself, after so many commands and turns."""
+
+    injected: Injected
+    commands: int
+    turns: int
+
+
 class OnDemandRun:
     """A bare `session`, and the checked run that repeats it on demand."""
 
@@ -41,7 +51,21 @@ class OnDemandRun:
         self._looks = array("q")
         """The times at which checkers would have inspected the world. What they count and find depends on those."""
         self._repeated_looks = 0
+        self._direct_faults: list[_DirectFault] = []
+        self._repeated_faults = 0
+        self.session.world.add_observer(Watch(self._note_fault, NO_SERVICE, after_faults=self._forget_commanded))
         CheckedSession.provide(self.session, self)
+
+    def _note_fault(self, seen: Observation) -> None:
+        """Keep a fault unless a replay causes it too. A service also stops by itself, as on a full disk."""
+        world = self.session.world
+        if type(seen) is Injected and not (world.firing or world.is_exiting or type(seen.fault) is StopService):
+            self._direct_faults.append(_DirectFault(seen, len(self.session.interventions), world.turns))
+
+    def _forget_commanded(self) -> None:
+        """The faults since the latest command began were its own."""
+        while self._direct_faults and self._direct_faults[-1].commands == len(self.session.interventions):
+            self._direct_faults.pop()
 
     def look(self) -> None:
         """Stand in for `CheckedSession.look`."""
@@ -59,6 +83,7 @@ class OnDemandRun:
         if self._run is None or self._run.scenario.is_lean:
             self._run = Run(self._scenario, self.session.seed)
             self._repeated_looks = 0
+            self._repeated_faults = 0
         self._catch_up(self._run)
         if ends and not self._run.has_ended:
             play_again(self.session, self._run.play().recording)
@@ -73,16 +98,28 @@ class OnDemandRun:
         latest_requests = islice(reversed(self.session.answers.requests.values()), len(commands))
         parsed = {write(request): request for request in latest_requests}
         for command in commands:
+            self._repeat_direct_faults(run)
             self._play_before(run, command.at)
             run.session.run_until(command.at)
             run.session.do(parsed.get(command.text) or parse(command.text))
             run.session.interventions[-1] = command  # Reports tell how it was typed, and how long it was to last.
+        self._repeat_direct_faults(run)
         self._play_before(run, world.now)
         _play_last_instant(run.session.world, world)
 
         if _state(run.session.world) != _state(world):
             problem = "the cluster was changed through its world or its machines, so it cannot be measured afterwards"
             raise BadInput(f"{problem}; use open_cluster(measure=True)")
+
+    def _repeat_direct_faults(self, run: Run) -> None:
+        """Inject those that come before the run's next command."""
+        for direct in self._direct_faults[self._repeated_faults :]:
+            if direct.commands > len(run.session.interventions):
+                return
+            self._play_before(run, direct.injected.at)
+            _play_turns(run.session.world, direct.injected.at, direct.turns)
+            run.session.world.inject(direct.injected.fault)
+            self._repeated_faults += 1
 
     def _play_before(self, run: Run, instant: int) -> None:
         """Play all that comes before this instant, with the checkers' inspections."""
@@ -97,9 +134,14 @@ def _play_last_instant(copy: World, world: World) -> None:
     """Play as much of the present instant as the world has. A task can wake between two turns of one instant."""
     if world.next_at() != world.now:
         copy.run_until(world.now)
-    while copy.turns < world.turns and copy.next_at() == world.now:
+    _play_turns(copy, world.now, world.turns)
+
+
+def _play_turns(copy: World, instant: int, turns: int) -> None:
+    """Play the items of this instant until the world has had so many turns."""
+    while copy.turns < turns and copy.next_at() == instant:
         copy.step()
-    copy.now = world.now
+    copy.now = instant
 
 
 def _state(world: World) -> tuple[int, list[bool]]:

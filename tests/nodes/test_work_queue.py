@@ -120,9 +120,8 @@ def test_a_request_that_would_wait_too_long_is_dropped_and_still_counts_as_asked
     reasons = losses(world)
     burst(world, 20)
     world.run_until(SECOND)
-    # One is in progress, and the others have 0 to 5 waiting jobs before them.
-    assert len(took(world)) == 7
-    assert reasons == [SHED] * 13
+    assert len(took(world)) == 6  # They had 0 to 5 jobs before them.
+    assert reasons == [SHED] * 14
     assert world.node("n1").work["s"].time_for_copies == 20 * JOB
 
 

@@ -116,8 +116,8 @@ class RowChoice:
             return row.figure in MEASURES
         if row.service == NETWORK or row.figure in REQUESTS:  # The share that was served tells of the requests.
             return False
-        if self._has_capacity(row.service):  # Under random arrivals, tails and counts of repairs vary a lot.
-            is_telling = self._is_credible(row) and row.figure in MEASURES and not self._is_resized(row.service)
+        if self._has_capacity(row.service):  # Counts of repairs would distract, and so would tails beside sizes.
+            is_telling = row.figure in MEASURES and not self._is_resized(row.service)
             return (is_telling or row.figure == "latency_p50") and self._differs_much(row)
         has_moves = (row.service, "moved_share") in self._rows
         return self._differs_much(row) and not (row.figure == COPIED_KEYS and has_moves)

@@ -11,6 +11,9 @@ from playground.figures.record import LoadWindow, Overload, ServiceFigures
 
 SHORTEST = 400 * MS
 """A shorter window has too few requests for a rate."""
+LONG = 3 * SECOND
+CLEARLY = 0.15
+"""By so much the share that is served must change within a long overload, or one mean stands for all of it."""
 
 
 class OverloadPart(NamedTuple):
@@ -26,6 +29,8 @@ class OverloadPart(NamedTuple):
     """Whether the busiest server was not full before the step."""
     is_draining: bool
     """Whether the servers only work off what an earlier step has queued."""
+    changed: LoadWindow | None = None
+    """The second half of a long part, if a clearly other share of the requests is served than in the first."""
 
 
 class StepLoad(NamedTuple):
@@ -93,4 +98,15 @@ def _part(log: LoadLog, overload: Overload, time: range) -> OverloadPart:
         ends=overload.until <= time.stop,
         is_news=not any(own.servers == (window.busiest,) and own.within(just_before) for own in log.of_servers),
         is_draining=overload.since < time.start and window.peak < FULL,
+        changed=_changed_half(log, inside),
     )
+
+
+def _changed_half(log: LoadLog, time: range) -> LoadWindow | None:
+    middle = (time.start + time.stop) // 2
+    first = log.window(time.start, middle)
+    second = log.window(middle, time.stop)
+    if len(time) < LONG or not first.asked or not second.asked:
+        return None
+    change = second.served / second.asked - first.served / first.asked
+    return second if abs(change) >= CLEARLY else None

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 MUCH = 20
 """From this share on, retries or the passing on of copies are worth a sentence (percent)."""
-FAR_FEWER = 2 / 3
+FAR_FEWER = 0.8
 MUCH_BULK = 5
 """The same for bulk work, which never takes more than a tenth."""
 
@@ -101,6 +101,9 @@ def step_sentences(load: StepLoad) -> Iterator[str]:
     yield _who_is_full(longest)
     if where := " ".join(_where_work_goes(longest)):
         yield where
+    if latest := longest.changed:
+        level = f"the busiest server is at {latest.peak:,.0f}%"
+        yield f"From {instant(latest.since)}, {latest.asked:,.0f} are asked and {latest.served:,.0f} served; {level}."
     if others := len(load.overloads) - 1:
         yield f"Servers are full {counted(others, 'more time')} in this step."
 
@@ -117,7 +120,7 @@ def _who_is_full(part: OverloadPart) -> str:
     if part.is_draining:
         return f"{subject} still working off {'their queues' if part.full[1:] else 'its queue'}{when}."
     if window.peak > FULL:
-        when += f", at up to {window.peak:,.0f}%" if part.full[1:] else f", at {window.peak:,.0f}%"
+        when += f", with {window.busiest} at {window.peak:,.0f}%" if part.full[1:] else f", at {window.peak:,.0f}%"
     rates = f"{window.asked:,.0f} requests a second are asked, and {window.served:,.0f} served"
     return f"{subject} full{when}: {rates}."
 

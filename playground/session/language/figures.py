@@ -330,7 +330,7 @@ DECLARED = (
     ),
     Figure(
         "utilization",
-        "utilization at end",
+        "busiest server at end",
         Unit.SHARE,
         Topic.LOAD,
         _question(

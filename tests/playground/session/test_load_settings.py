@@ -50,6 +50,7 @@ def test_real_clients_get_no_capacity():
         ("set traffic=50 / load 2 / load 3", "set capacity=100"),
         ("load 2", "set capacity=100"),
         ("set workload.raft.rate=200", "set capacity=100"),
+        ('set capacity=100 / set shed_after=1s / set services=["ring"]', "time out after 250ms"),
         ("set capacity=10", "below 30"),
         ("use dashboard / set capacity=100", "does nothing for keeper"),
         ("set capacity=100 / set traffic=50 / set workload.rate=5", "overrules"),

@@ -92,9 +92,21 @@ def test_a_replay_on_demand_tells_what_measuring_from_the_start_does(spec):
     assert answers(measure=False) == answers(measure=True)
 
 
+def test_a_fault_that_is_given_to_the_world_itself_is_replayed_too():
+    async def body(cluster):
+        await cluster.do("slow n1 -- n2 5ms")
+        cluster.world.inject(Kill(await cluster.raft.leader()))
+        await cluster.raft.put("x", 1)
+        await cluster.do("heal")
+        cluster.world.inject(Kill("n1"))
+        cluster.figures("raft")
+
+    assert played(body).report(verbose=True) == played(body, measure=True).report(verbose=True)
+
+
 def test_a_change_that_no_replay_has_is_refused_with_its_remedy():
     async def body(cluster):
-        cluster.world.inject(Kill("n1"))
+        cluster.world.end(cluster.world.node("n1"), "unplugged")
         await cluster.raft.put("x", 1)
 
     with pytest.raises(BadInput, match="measure=True"):

@@ -67,7 +67,7 @@ def test_each_figure_is_labelled_after_its_name_and_only_more_served_is_better()
     labels = {"availability": "served", "served_in_time": "served in 1 s", "outage_count": "outages"}
     labels |= {"unread_for": "consumer lag", "moved_share": "data moved", "imbalance": "fullest node vs. average"}
     labels |= {"under_replicated_for": "under-replicated for", "busiest_share": "requests on busiest node"}
-    labels |= {"ceiling": "first server full at", "utilization": "utilization at end"}
+    labels |= {"ceiling": "first server full at", "utilization": "busiest server at end"}
     for name in (*MEASURES, *DETAILS, "copied-keys"):
         label = labels.get(name, name.replace("_", " ").replace("-", " "))
         counts_served = label.startswith("served") or name in ("throughput", "ceiling")
