@@ -7,6 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from nodes.world import World
+from playground.session.capacity import under_load
 from playground.session.plugin.registry import system_of
 from playground.session.settings_in_force import timeout_in_words
 from playground.status.patience import patience_on
@@ -43,7 +44,7 @@ def timelines_of(world: World, spec: Spec) -> dict[str, Timeline]:
     for each in spec.services:
         kind = state_of(system_of(each.kind))
         timeline: type[Timeline] = getattr(kind, "timeline_class", Timeline)
-        found[each.name] = timeline(kind, Servers(world, each.name, spec.clients), each, patience)
+        found[each.name] = timeline(kind, Servers(world, each.name, spec.clients), under_load(spec, each), patience)
         found[each.name].name_timeout = partial(timeout_in_words, each)
         found[each.name].take()
     return found

@@ -242,6 +242,8 @@ def _background(scenario: Scenario) -> list[str]:
         busy = [name for name in spec.clients if any(name in (each.clients or spec.clients) for each in works)]
         who = "each client sends" if len(busy) == len(spec.clients) > 1 else they(busy, "sends", "each send")
         how_many = f"{max(rates):g} requests a second" if len(rates) == 1 and all(rates) else "requests"
+        if spec.load.traffic and all(rates):
+            how_many = f"a share of {spec.load.traffic:,} requests a second"
         is_alike = len(works) == len(spec.services) > 1 and len({each.clients for each in works}) == 1
         start = min(each.start for each in works)
         ends = [each.until for each in works]

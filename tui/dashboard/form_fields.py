@@ -66,12 +66,16 @@ class Field:
             return max(1, len(zone_names(spec)))
         if self.variable is LATENCY:
             return write_latency(spec.network.latency)
+        if self.variable is LOAD and self.usual.load.traffic:
+            return max(1, round(spec.load.traffic / self.usual.load.traffic))
         if self.variable is LOAD:
             return max(1, round(sum(_rates(spec).values()) / sum(_rates(self.usual).values())))
         return len(spec.nodes)
 
     def settings(self, value: str) -> tuple[str, ...]:
         """The settings that give it this value, as `--set` takes them."""
+        if self.variable is LOAD and self.usual.load.traffic:
+            return (f"traffic={self.usual.load.traffic * int(value)}",)
         if self.variable is LOAD:
             return tuple(f"workload.{name}.rate={rate * int(value)}" for name, rate in _rates(self.usual).items())
         if self.variable is ZONES and value == "1" and not self.usual.zones:

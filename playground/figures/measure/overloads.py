@@ -92,7 +92,7 @@ def of_service(of_servers: Iterable[Overload]) -> tuple[Overload, ...]:
     for overload in sorted(of_servers, key=lambda overload: overload.since):
         if merged and overload.since <= merged[-1].until:
             last = merged.pop()
-            servers = tuple(dict.fromkeys((*last.servers, *overload.servers)))
+            servers = tuple(sorted({*last.servers, *overload.servers}))
             overload = Overload(last.since, max(last.until, overload.until), servers, last.is_open or overload.is_open)
         merged.append(overload)
     return tuple(merged)

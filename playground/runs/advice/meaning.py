@@ -15,7 +15,7 @@ from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.names import words_in
 from playground.session.language.spellings import UNITS, VERBS
 from playground.session.language.table import STEPS, language
-from playground.session.load import busy_clients
+from playground.session.load import busy_clients, random_rate
 from playground.session.setting_names import meanings_of
 from playground.session.shorthands import is_shorthand
 from playground.session.spec import Spec
@@ -140,7 +140,8 @@ def _filled(usage: str, typed: str, nodes: Collection[str]) -> str:
 def about_load(typed: str, spec: Spec) -> tuple[str, str]:
     """For a load that is given as a rate: what the usual rate is, and the line for the wanted one. Otherwise empty."""
     wanted = re.fullmatch(rf"(?:set )?load\D*({_NUMBER}) ?(?:\w* ?/ ?s\w*|rps|qps|.*\b(?:per|a) second)", typed.lower())
-    rates = [work.rate for _, service in busy_clients(spec) if (work := spec.work(service))]
+    services = [service for _, service in busy_clients(spec)]
+    rates = [random_rate(spec, service) or work.rate for service in services if (work := spec.work(service))]
     if not (wanted and sum(rates)):
         return "", ""
     usual = f"load is a factor, and at 1 the clients send {sum(rates):g} requests a second in all"

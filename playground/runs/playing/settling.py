@@ -11,6 +11,7 @@ from playground.runs.chaos.drawing import CORE_TIMEOUTS
 from playground.runs.playing import easing
 from playground.runs.playing.result import IDLE_CORE, LIVENESS
 from playground.runs.steps.loops_and_triggers import Watchful
+from playground.session.capacity import under_load
 from playground.session.language import write_duration
 from playground.session.own_code import is_hosted
 from playground.session.plugin.checking import NeverIdle, Settling, WithOvertime
@@ -148,6 +149,7 @@ class _SettlePhase:
         """Ease the load, and put the deadline off. That happens a second time only if the load was still noticeable."""
         settling = self._waiting[name]
         service = next(each for each in self._session.spec.services if each.name == name)
+        service = under_load(self._session.spec, service)
         has_own_time = isinstance(settling, WithOvertime)
         # Without a workload there is nothing to ease, and users' servers must recover under their load.
         if not has_own_time and (is_hosted(self._session.spec) or not self._has_workload(name)):

@@ -90,6 +90,7 @@ _BARE_SET = re.compile(
     r'\s*set\s+([\w.-]+)(?:\s*:)?\s+(?:to\s+)?("[^"]*"|\[[^\]]*\]|[^\s=]\S*)\s*(?:\s#.*)?', re.IGNORECASE
 )
 """A `set` without `=`, such as `set nodes 3` or `set nodes to 3`. The groups are the name and the value."""
+_STEPS_FOR_SETTINGS = {"traffic": "load 3", "capacity": "capacity all 200"}
 _SEED = re.compile(r"-?[0-9]{1,20}")
 
 _BETWEEN_STEPS = re.compile(
@@ -247,10 +248,10 @@ def _read_header(texts: list[NumberedText], first_step_line: int, where: str) ->
         keyword = header_line[1].lower()
         argument = header_line[2].strip()
         place = f"{where}, line {number}"
-        if number > first_step_line:
-            raise _misplaced_header_line(keyword, place, first_step_line)
-
         name, _, value = argument.partition("=")
+        if number > first_step_line:
+            raise _misplaced_header_line(keyword, name.strip(), place, first_step_line)
+
         if keyword == "use":
             cluster = argument.strip('"')
             if cluster not in specs:
@@ -268,9 +269,11 @@ def _read_header(texts: list[NumberedText], first_step_line: int, where: str) ->
     return _Header(cluster, specs[cluster], seed, settle, settings, alternatives)
 
 
-def _misplaced_header_line(keyword: str, place: str, first_step_line: int) -> BadInput:
+def _misplaced_header_line(keyword: str, name: str, place: str, first_step_line: int) -> BadInput:
     message = f'{place}: "{keyword}" applies to the whole run, so move it above line {first_step_line}'
-    if keyword == "set":
+    if step := _STEPS_FOR_SETTINGS.get(name):
+        message += f'; to change it later, use a step such as "{step}"'
+    elif keyword == "set":
         message += '; to write a key, use "put x 1"'
     return BadInput(message)
 

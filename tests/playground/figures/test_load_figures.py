@@ -1,5 +1,7 @@
 """The figures on load have the values that the prices of the work give, and an overload is told as one."""
 
+import pickle
+
 import pytest
 from helpers.drawn_overloads import SYSTEMS, drawn_overload
 from helpers.measured import SECOND, report, scenario_of, script
@@ -10,7 +12,9 @@ from playground.figures.measure.load import TICK
 from playground.figures.measure.overloads import OverloadWatch
 from playground.runs.playing.run import played
 from playground.runs.reports.headline import headline
+from playground.session.digest import Digest
 from playground.session.recording import load, save
+from playground.session.session import Session
 from playground.status.gauges import Gauge
 
 SEEDS = pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3]))
@@ -233,3 +237,17 @@ def test_overload_and_faults_raise_no_false_alarm_and_their_run_replays(seed):
     assert result.outcome == "pass"
     assert "busiest server" in report(result)
     assert played(load(save(run.recording), "run.json")).digest == run.digest
+
+
+@pytest.mark.slow
+def test_a_keyframe_has_the_work_that_waits():
+    session = Session(scenario_of("set capacity=50\nset traffic=100\nwait 1s").spec, 1)
+    session.run_until(SECOND)
+    assert any(node.queued_packets() for node in session.world.nodes.values())
+    digests = []
+    for world in (pickle.loads(pickle.dumps(session.world)), session.world):
+        digest = Digest()
+        world.add_observer(digest.observe)
+        world.run_until(3 * SECOND // 2)
+        digests.append(digest.hexdigest())
+    assert digests[0] == digests[1]

@@ -24,6 +24,8 @@ def read(lines):
         ("set capacity=100000", "2,000 a second at most"),
         ("set traffic=100000", "5,000 a second at most"),
         ("set traffic=1000 / load 10", "line 2: the traffic can be 5,000"),
+        ("wait 1s / set traffic=200", "load 3"),
+        ("set ring.capacity=100", "did you mean: capacity=100"),
         ("set capacity=-1", "at least 0"),
         ("set shed_after=1s", "needs a capacity"),
         ("capacity n2 15", "line 1: .*set capacity=100"),

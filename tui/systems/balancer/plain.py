@@ -37,7 +37,7 @@ def demand(scene: Scene) -> str:
             continue
         has_ended = 0 < client.spec.until <= now
         if client.spec.start <= now and not has_ended:
-            rate += client.spec.rate * client.load
+            rate += client.rate
     return f"about {counted(round(rate), 'request')} a second" if rate else ""
 
 
