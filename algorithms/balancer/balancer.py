@@ -97,9 +97,17 @@ class Balancer(Explaining):
         """What is left for retries, of which each takes `RETRY_COST`."""
         return self.retry_budget.left
 
+    @budget.setter
+    def budget(self, left: int) -> None:
+        self.retry_budget.left = left
+
     @property
     def retries(self) -> int:
         return self.retry_budget.retries
+
+    @retries.setter
+    def retries(self, count: int) -> None:
+        self.retry_budget.retries = count
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         """Take one turn."""

@@ -1,8 +1,8 @@
-"""What `--each-fault` and `--compare` cost: the README's example, and drawn designs of Kafka, etcd and Cassandra.
+"""What `--each-fault` and `--compare` cost: the guide's example, and drawn designs of Kafka, etcd and Cassandra.
 
 With `--before`, another commit runs the same commands. The targets are ratios to the release cdfbf4b6.
 
-Run alone: python tests/bench/each_fault.py [--only readme compare drawn] [--designs 0 1 2] [--before ../a-worktree]
+Run alone: python tests/bench/each_fault.py [--only guide compare drawn] [--designs 0 1 2] [--before ../a-worktree]
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from figures import Figure
 
 TREE = Path(__file__).resolve().parents[2]
 KAFKA = 'use production\nset services=["broker"]\nset nodes=3\n'
-README = f"{KAFKA}set default.replication.factor=2\nset min.insync.replicas=2\n"
+GUIDE = f"{KAFKA}set default.replication.factor=2\nset min.insync.replicas=2\n"
 FAIL_OVER = f"{KAFKA}kill partition-leader(orders/0)\nwait 15s\n"
-PARTS = ("readme", "compare", "drawn")
+PARTS = ("guide", "compare", "drawn")
 
 
 class Cost(NamedTuple):
@@ -72,10 +72,10 @@ def main() -> int:
     options.add_argument("--before", type=Path, help="a worktree of the commit to compare with")
     chosen = options.parse_args()
     met = []
-    if "readme" in chosen.only and (found := ratios("README", chosen.before, README, "--each-fault")):
-        met.append(Figure("README: the table / the command before", found.table, at_most=0.15).report())
-        met.append(Figure("README: the command / before", found.whole, at_most=0.4).report())
-        met.append(Figure("README: memory / before", found.memory, at_most=1).report())
+    if "guide" in chosen.only and (found := ratios("guide", chosen.before, GUIDE, "--each-fault")):
+        met.append(Figure("guide: the table / the command before", found.table, at_most=0.15).report())
+        met.append(Figure("guide: the command / before", found.whole, at_most=0.4).report())
+        met.append(Figure("guide: memory / before", found.memory, at_most=1).report())
     if "compare" in chosen.only and (found := ratios("--compare", chosen.before, FAIL_OVER, "--compare", "acks=1,all")):
         met.append(Figure("--compare: the command / before", found.whole, at_most=1).report())
     drawn = []

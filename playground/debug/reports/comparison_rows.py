@@ -38,6 +38,8 @@ LARGE = 1.25
 """The ratio of two medians above which any other figure gets a row, unless the difference may be chance."""
 VERY_LARGE = 2
 """The ratio of two medians above which a figure gets a row although the difference may be chance."""
+NEAR_CEILING = 0.1
+"""By this share, the throughput of an overloaded design may differ from its ceiling without an explanation."""
 FEW_POINTS = 5
 """By so many points the busiest server's share must differ for a row, if the difference is clear."""
 MANY_POINTS = 20
@@ -138,6 +140,18 @@ class RowChoice:
             return self._is_resized(row.service) and not self._has_failed_over(row.service)
         if row.figure == "latency_p50":
             return self._is_resized(row.service) and len(self._own_medians(row)) > 1
+        return False
+
+    def strays_from_ceiling(self, row: Row) -> bool:
+        """Whether this is the throughput of several sizes, and an overloaded one serves far from its ceiling."""
+        ceilings = self._rows.get((row.service, CEILING))
+        if row.figure != "throughput" or ceilings is None or not self._is_resized(row.service):
+            return False
+        overloads = self._rows[row.service, OVERLOAD]
+        for served, ceiling, overload in zip(row.cells, ceilings.cells, overloads.cells, strict=True):
+            distance = abs(served.median_value - ceiling.median_value)
+            if overload.median_value and distance > NEAR_CEILING * ceiling.median_value:
+                return True
         return False
 
     def _has_capacity(self, service: str) -> bool:

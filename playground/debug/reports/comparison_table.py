@@ -10,11 +10,11 @@ from msgspec.structs import replace
 
 from playground.checks.decision import Outcome, decide
 from playground.debug.reports.comparison_layout import grid_lines
-from playground.debug.reports.comparison_rows import OVERLOAD, SHARED, RowChoice, has_full_copies
+from playground.debug.reports.comparison_rows import CEILING, OVERLOAD, SHARED, RowChoice, has_full_copies
 from playground.debug.travel.balance_readings import BUSIEST, OF_THE_SPREAD
 from playground.debug.travel.differences import OUTAGE, Column, Row, differences
 from playground.figures.record import ServiceFigures
-from playground.figures.words.labels import MEASURES
+from playground.figures.words.labels import MEASURES, measure_of
 from playground.figures.words.load import lasting_overload
 from playground.figures.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
 from playground.io.escaping import visible
@@ -98,6 +98,7 @@ class ComparisonTable:
             yield f"Left out of the table: {', '.join(labels)}. -v has all rows."
         reasons = (
             *self._capacity(),
+            *self._past_the_ceiling(),
             *self._overloads(),
             *self._tokens(),
             *self._causes(),
@@ -138,6 +139,14 @@ class ComparisonTable:
         """Equal latencies would suggest that more nodes gain nothing."""
         if any(row.figure == BUSIEST and self._choice.tells_of_scale(row) for row in self.rows):
             yield "The busiest server shows whether the work spreads. For what each size can take: set capacity=100"
+
+    def _past_the_ceiling(self) -> Iterator[str]:
+        """Overloaded clusters of different sizes can seem to gain more than their share from each node."""
+        for row in filter(self._choice.strays_from_ceiling, self.rows):
+            yield (
+                f'{row.service}: judge the sizes by "{measure_of(CEILING).label}". Past that, other servers may still '
+                "have room, and full ones may waste work, so the throughput can be higher or lower."
+            )
 
     def _overloads(self) -> Iterator[str]:
         """Who is still full at the end, and why, in the median run of the design that served least."""

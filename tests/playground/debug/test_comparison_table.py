@@ -166,6 +166,19 @@ def test_the_busiest_voter_has_no_row_after_an_election(elections):
     assert ("requests on busiest node" in rows(voters("abc", 100), voters("abcde", 50))) == (not elections)
 
 
+@pytest.mark.parametrize(
+    ("throughput", "overloaded_for", "is_explained"), [(260, 1, True), (120, 1, True), (195, 1, False), (120, 0, False)]
+)
+def test_a_throughput_far_from_the_ceiling_is_explained_among_sizes(throughput, overloaded_for, is_explained):
+    def size(names, **fields):
+        votes = Shares(Held.VOTES, dict.fromkeys(names, 1))
+        return design(names, {"holdings": (votes,), "has_capacity": True, **fields})
+
+    small = size("abc", ceiling=100, throughput=100, overloaded_for=1)
+    large = size("abcdef", ceiling=200, throughput=throughput, overloaded_for=overloaded_for)
+    assert any("judge the sizes" in note for note in ComparisonTable([small, large]).notes()) == is_explained
+
+
 def ring(of_keys, of_ranges, **fields):
     """A design with these imbalances."""
     copies = Shares(Held.COPIES, {"a": of_keys, "b": 200 - of_keys}, range_imbalance=of_ranges)

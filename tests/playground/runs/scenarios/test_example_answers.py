@@ -205,11 +205,21 @@ def test_new_nodes_cure_an_overloaded_ring(seed):
 
 def test_more_nodes_help_only_if_no_key_is_hot(seed):
     hot_three, hot_nine, three, nine = compared("hot-spot", "ring", seed)
-    for hot in (hot_three, hot_nine):  # Each of the key's replicas has every request, and can do 100.
-        assert hot.ceiling == pytest.approx(100, rel=0.12)
-        assert hot.overloads
+    assert hot_nine.ceiling == pytest.approx(hot_three.ceiling, rel=0.12)
+    assert hot_three.overloads
+    assert hot_nine.overloads
     assert nine.ceiling > 2 * three.ceiling
     assert not nine.overloads
+
+
+def test_a_hot_key_can_take_the_capacity_of_one_server_less_its_read_repairs(seed):
+    def ceiling(read_repair):
+        design = ["workload.keys=1", "nodes=9", f"ring.read_repair={read_repair}"]
+        return passing(edited(load("hot-spot"), design), seed).figures["ring"].ceiling
+
+    without_repairs = ceiling("false")
+    assert without_repairs == pytest.approx(100, rel=0.03)
+    assert ceiling("true") < without_repairs
 
 
 def test_a_budget_or_shedding_ends_a_retry_storm(seed):
