@@ -3,20 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple, Protocol
 
 from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis
 from playground.figures.measure.intervals import Part
 from playground.status.patience import PAUSE
 from playground.status.state import WHOLE
 
-if TYPE_CHECKING:
-    from playground.figures.measure.load import LoadMeter
-
 SEVERAL = 3
 """So many bad requests in a row are no accident of a lossy link."""
 MANY = 10
 """So many requests in a row do not go to a minority of the servers by chance."""
+
+
+class Queues(Protocol):
+    """What a witness asks a `LoadMeter`."""
+
+    def congested(self, time: range) -> list[str]: ...
 
 
 class Witness(NamedTuple):
@@ -28,7 +31,7 @@ class Witness(NamedTuple):
     clients_take_turns: bool = False
     timeouts: Mapping[str, ClientTimeout] = {}
     """By client."""
-    load: LoadMeter | None = None
+    load: Queues | None = None
     """The meter of the queues, if the servers have a capacity."""
 
     def is_down(self, part: Part) -> bool:
