@@ -84,7 +84,9 @@ def test_a_file_survives_a_node_with_two_copies_and_not_with_one(seed):
 def test_a_dead_member_is_replaced_without_an_outage_only_after_its_removal(seed):
     result = result_of("replace-member", seed)
     assert ["unhealthy cluster" in each.reason for each in result.not_done] == [True]
-    assert not result.figures["raft"].longest_outage
+    # The member that dies may be the leader, which costs an election before anything is replaced.
+    first_change = result.overview.faults[1].since
+    assert not result.overview.experiences["raft"].summary(first_change, result.overview.until).longest_outage
 
 
 def test_only_five_voters_survive_two_crashes(seed):
