@@ -14,6 +14,12 @@ ROOT = Path(__file__).parents[2]
 
 ONLY_OUR_PLUGIN = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "cluster_playground.pytest_plugin"}
 """The environment in which pytest starts quickly."""
+NO_SCAN_FOR_CONSTANTS = """
+from hypothesis.internal.conjecture import providers
+
+providers._get_local_constants = providers.Constants
+"""
+"""As in our own conftest.py. Parsing this checkout counts as slow input, which fails an example on a busy machine."""
 
 
 def blocks(kind: str, text: str) -> list[str]:
@@ -50,6 +56,9 @@ def write_files(contents: dict[str, str], folder: Path) -> None:
     for name, content in contents.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(content, encoding="utf-8")
+    if any("from hypothesis import" in text for text in contents.values()):
+        with (folder / "conftest.py").open("a", encoding="utf-8") as conftest:
+            conftest.write(NO_SCAN_FOR_CONSTANTS)
 
 
 PATH = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
