@@ -2,7 +2,7 @@
 
 With `--before`, another commit runs the same commands. The targets are ratios to the release cdfbf4b6.
 
-Run alone: python tests/bench/each_fault.py [--only guide compare drawn] [--designs 0 1 2] [--before ../a-worktree]
+Run alone: python tests/bench/each_fault.py [--only readme compare drawn] [--designs 0 1 2] [--before ../a-worktree]
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ TREE = Path(__file__).resolve().parents[2]
 KAFKA = 'use production\nset services=["broker"]\nset nodes=3\n'
 GUIDE = f"{KAFKA}set default.replication.factor=2\nset min.insync.replicas=2\n"
 FAIL_OVER = f"{KAFKA}kill partition-leader(orders/0)\nwait 15s\n"
-PARTS = ("guide", "compare", "drawn")
+PARTS = ("readme", "compare", "drawn")
 
 
 class Cost(NamedTuple):
@@ -72,7 +72,7 @@ def main() -> int:
     options.add_argument("--before", type=Path, help="a worktree of the commit to compare with")
     chosen = options.parse_args()
     met = []
-    if "guide" in chosen.only and (found := ratios("guide", chosen.before, GUIDE, "--each-fault")):
+    if "readme" in chosen.only and (found := ratios("guide", chosen.before, GUIDE, "--each-fault")):
         met.append(Figure("guide: the table / the command before", found.table, at_most=0.15).report())
         met.append(Figure("guide: the command / before", found.whole, at_most=0.4).report())
         met.append(Figure("guide: memory / before", found.memory, at_most=1).report())
