@@ -3,6 +3,7 @@
 A `meter.ServiceMeter` observes the clients of one service, live or in a run without a screen. It turns their turns into
 `requests.Request`s, and sums these up in one `record.ServiceFigures`, in which None means "not measured". Its
 `tally` has the running totals, `startup` decides when the boot is over, and `consumer_lag` adds the consumer groups.
+`server_load` adds the figures on load.
 
 The meter uses three layers. Each imports only the earlier ones, so no cause and no sentence can change a figure:
 

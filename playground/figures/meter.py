@@ -32,6 +32,7 @@ from playground.figures.measure.requests import End, Kind, OpenRequest, Request
 from playground.figures.measure.server_watch import ServerWatch
 from playground.figures.measure.summary import OutageLog, is_further, longest_of, peak_of, present_outage, summary
 from playground.figures.record import Cost, Outage, ServiceFigures
+from playground.figures.server_load import with_load, with_throughput
 from playground.figures.startup import Startup
 from playground.figures.tally import Tally
 from playground.session.plugin.capacity import capacity_of
@@ -491,7 +492,8 @@ class ServiceMeter:
         figures = self._with_latencies(figures, now)
         figures = self._with_longest_wait(figures, now)
         figures = with_consumer_lag(figures, self.backlog, now)
-        figures = self._with_load(figures, now)
+        figures = with_throughput(figures, self._first_asked_at, now)
+        figures = with_load(figures, self.load_log(now), self._has_capacity)
 
         stayed_down, stayed_down_for = self._servers.stoppages.present(now)
         figures = replace(
@@ -542,23 +544,6 @@ class ServiceMeter:
             longest_full_outage=longest_full if figures.requests else None,
             client_outages=of_clients,
             at_least=tuple(at_least),
-        )
-
-    def _with_load(self, figures: ServiceFigures, now: int) -> ServiceFigures:
-        """Add the throughput, and how full the servers were if they have a limit."""
-        if self._first_asked_at is not None and now > self._first_asked_at:
-            figures = replace(figures, throughput=figures.served * SECOND / (now - self._first_asked_at))
-        load = self.load_log(now)
-        if load is None:
-            return figures
-        return replace(
-            figures,
-            utilization=load.last_second().peak,
-            overloaded_for=sum(overload.length for overload in load.overloads),
-            ceiling=load.ceiling(),
-            overloads=load.overloads,
-            latest_load=load.latest(),
-            has_capacity=self._has_capacity,
         )
 
     def _with_latencies(self, figures: ServiceFigures, now: int) -> ServiceFigures:

@@ -131,8 +131,10 @@ class Comparison:
             progress.count(list(map(self._keep, results)))
             if self._needs_all_services():
                 return "failed"
+            if preview is None:
+                return ""
             finished = len(self._finished()[0])
-            if preview and PREVIEW_GROWTH * previewed < finished < len(self._seeds) and not self._error():
+            if PREVIEW_GROWTH * previewed < finished < len(self._seeds) and not self._error():
                 progress.preview = preview()
                 previewed = finished
             return ""
@@ -158,10 +160,10 @@ class Comparison:
 
     def _table(self, verbose: bool) -> ComparisonTable:
         """The table of the seeds that all designs have finished."""
-        columns = [
-            Column(heading_of(design), [run.details.run._replace(repeat=run.repeat) for run in own])
-            for design, own in zip(self._designs, self._finished(), strict=True)
-        ]
+        columns = []
+        for design, results in zip(self._designs, self._finished(), strict=True):
+            runs = [result.details.run._replace(repeat=result.repeat) for result in results]
+            columns.append(Column(heading_of(design), runs))
         return ComparisonTable(columns, verbose, self._has_goal and len(columns) > 1)
 
     def _preview(self, verbose: bool) -> list[str]:

@@ -17,9 +17,10 @@ if TYPE_CHECKING:
 
 MUCH = 20
 """From this share on, retries or the passing on of copies are worth a sentence (percent)."""
-FAR_FEWER = 0.8
 MUCH_BULK = 5
 """The same for bulk work, which never takes more than a tenth."""
+FAR_FEWER = 0.8
+"""Full servers waste work if they serve less than this share of what they have room for."""
 
 
 # ---------------------------------------------------------------- a whole run
@@ -125,10 +126,15 @@ def _who_is_full(part: OverloadPart) -> str:
     return f"{subject} full{when}: {rates}."
 
 
+def _room(window: LoadWindow) -> float:
+    """Return the requests a second that would just fill the busiest server."""
+    return FULL * window.asked / window.peak
+
+
 def _wastes_work(window: LoadWindow) -> bool:
     """Whether full servers serve far fewer requests than their capacity would allow."""
     is_long = window.until - window.since >= 2 * SECOND
-    return is_long and window.peak > FULL and window.served < FAR_FEWER * FULL * window.asked / window.peak
+    return is_long and window.peak > FULL and window.served < FAR_FEWER * _room(window)
 
 
 def _where_work_goes(part: OverloadPart) -> Iterator[str]:
@@ -139,8 +145,7 @@ def _where_work_goes(part: OverloadPart) -> Iterator[str]:
     if retries >= MUCH:
         yield f"Retries add {window.retried:,.0f} a second, and are {retries:.0f}% of all tries."
     elif _wastes_work(window):
-        possible = FULL * window.asked / window.peak
-        yield f"There is room for {possible:,.0f} a second, but work also goes into requests that are not served."
+        yield f"There is room for {_room(window):,.0f} a second, but work also goes into requests that are not served."
     elif part.is_news and window.passing_on >= MUCH:
         yield f"Passing copies on is {window.passing_on:.0f}% of {window.busiest}'s work."
     if window.bulk >= MUCH_BULK:

@@ -34,7 +34,7 @@ TOPICS = {
 EXAMPLES = tuple(chain.from_iterable(TOPICS.values()))
 """The built-in chaos scripts, in the order of the list. Each asks one question, and is meant to be copied."""
 SCRIPTS = (*EXAMPLES, "more-nodes", "hot-key")
-"""With those that `scale-out` and `hot-spot` have replaced in that list. They keep their names and their runs."""
+"""All built-in chaos scripts. Two are not in that list, where `scale-out` and `hot-spot` ask their questions."""
 
 
 @cache
