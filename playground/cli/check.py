@@ -23,7 +23,7 @@ Your own model is a Python file with init() and step(state, op)."""
 @click.command(epilog=MODELS)
 @click.argument("files", nargs=-1, required=True, metavar="FILE...")
 @click.option(
-    "--model", "-m", metavar="NAME", help="A name from below, or FILE.py. Guessed from the operations by default."
+    "--model", "-m", metavar="NAME", help="A built-in model, or FILE.py. Guessed from the operations by default."
 )
 @click.option("--initial", metavar="VALUE", help="What registers and counters start with, in JSON or EDN.")
 @click.option("--key", "keys", multiple=True, metavar="KEY", help="Check only this key; may be repeated.")

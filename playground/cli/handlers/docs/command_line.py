@@ -11,7 +11,6 @@ import click
 
 from playground.cli.commands import RUN
 from playground.cli.contents import MainCommands
-from playground.cli.handlers.docs.only_named import OPTIONS, names_in
 
 Table = Callable[[Iterable[str], Iterable[Iterable[str]]], str]
 Row = tuple[str, str]
@@ -68,14 +67,11 @@ def _section(context: click.Context, shared: Mapping[str, Row]) -> Iterator[str]
     yield f"`{' '.join((path, *command.collect_usage_pieces(context)))}`\n"
     yield _first_paragraph(command.help or "")
     options = _options(command)
-    groups = OPTIONS.get(path, ())
-    own = {name: row for name, row in options.items() if shared.get(name) != row and name not in names_in(groups)}
+    own = {name: row for name, row in options.items() if shared.get(name) != row}
     if own:
         yield _listed(_without_shared_text(row, shared.get(name)) for name, row in own.items())
-    written = {name: option for name, (option, _) in options.items()}
-    yield from (group.sentence(written) for group in groups)
     if others := [f"`{name}`" for name, row in options.items() if shared.get(name) == row]:
-        yield f"[Also](#shared-options)  {', '.join(others)}.\n"
+        yield f"[Also](#shared-options) {', '.join(others)}.\n"
     for name, each in command.commands.items() if isinstance(command, click.Group) else ():
         yield from _section(click.Context(each, context, name), shared)
 
@@ -110,7 +106,8 @@ def _option(option: click.Option) -> Row:
     value = "" if option.is_flag else option.metavar or choices or ("NUMBER" if is_number else "TEXT")
     has_default = option.show_default is not False and not option.is_flag and type(option.default) in (int, float, str)
     default = f" Default: `{option.default}`." if has_default and option.default else ""
-    return f"`{', '.join(option.opts)} {value}".rstrip() + "`", _as_markdown(option.help or "") + default
+    names = ", ".join((*option.opts, *option.secondary_opts))
+    return f"`{names} {value}".rstrip() + "`", _as_markdown(option.help or "") + default
 
 
 def _as_markdown(text: str) -> str:

@@ -25,7 +25,6 @@ from playground.cli.handlers.docs import clusters
 from playground.cli.handlers.docs.api import described
 from playground.cli.handlers.docs.command_line import command_line
 from playground.cli.handlers.docs.limits import limits
-from playground.cli.handlers.docs.only_named import SETTINGS, names_in
 from playground.io.errors import BadInput, nearest
 from playground.io.ranges import COUNT, TIME, Ranges, range_of
 from playground.io.terminal import say
@@ -114,7 +113,7 @@ def terms() -> str:
 
 def settings() -> str:
     """A section for each system, with the settings of its servers and of its clients."""
-    first_table: dict[type[Record] | tuple[str, str, str], str] = {}
+    first_table: dict[type[Record], str] = {}
     parts = []
     for system in (*BUILT_IN, PROGRAM):
         machines = system_of(system).machines
@@ -127,11 +126,7 @@ def settings() -> str:
             if first_table.setdefault(record, where) != where:
                 parts.append(f"{where} has the settings of {first_table[record]}.\n")
             else:
-                groups = SETTINGS.get(key, ())
-                homes = {row: first_table.setdefault(row, where) for row in _rows(record, ranges, names_in(groups))}
-                parts += _table_of_settings(where, homes)
-                written = {name: f"`{name}`" for name in record.__struct_fields__}
-                parts += (group.sentence(written) for group in groups)
+                parts.append(table((where, "default", "meaning"), _rows(record, ranges)))
     return "\n".join(parts)
 
 
@@ -144,20 +139,10 @@ def named_clusters() -> str:
     )
 
 
-def _table_of_settings(where: str, homes: Mapping[tuple[str, str, str], str]) -> Iterable[str]:
-    """`homes` has the first table with each row. A row that is the same as in an earlier table is only named."""
-    yield table((where, "default", "meaning"), (row for row, home in homes.items() if home == where))
-    for earlier in dict.fromkeys(home for home in homes.values() if home != where):
-        names = ", ".join(name for (name, _, _), home in homes.items() if home == earlier)
-        yield f"As in {earlier}: {names}.\n"
-
-
-def _rows(record: type[Record], ranges: Ranges, left_out: set[str]) -> Iterable[tuple[str, str, str]]:
+def _rows(record: type[Record], ranges: Ranges) -> Iterable[tuple[str, str, str]]:
     kinds = get_type_hints(record, include_extras=True)
     texts = docstrings(record)
     for each in msgspec.structs.fields(record):
-        if each.name in left_out:
-            continue
         kind = kinds[each.name]
         default = _default(each.default, kind)
         others = _values(ranges, each.name, kind, each.default)
