@@ -1,7 +1,7 @@
 """Parses text into values, and explains a syntax error in one sentence.
 
 The grammar is `language.lark`. An error states the place, line, column and the nearest valid word. A line that it
-refuses may still have only one meaning; see `respelling`. The parser is built when the first line is read.
+refuses may still have only one meaning; see `spellings`. The parser is built when the first line is read.
 """
 
 from __future__ import annotations

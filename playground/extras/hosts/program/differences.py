@@ -63,7 +63,11 @@ DIFFERENCES = (
         "Between two programs, more than 1,400 bytes arrive in several pieces, even at `localhost`.",
         "Each program has a machine of its own.",
     ),
-    Difference("The backlog of `listen` is never full.", "Overload is not simulated.", ("backlog_fills",)),
+    Difference(
+        "The backlog of `listen` is never full.",
+        "Programs have no [capacity](../guide/load.md#limits).",
+        ("backlog_fills",),
+    ),
     Difference("A datagram to a closed port causes no error.", "There is no ICMP.", ("udp_refused",)),
     Difference(
         "There is no IPv6. A server that binds `::` gets IPv4, and with `one_host`, `::1` stands for 127.0.0.1.",
