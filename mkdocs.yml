@@ -47,7 +47,6 @@ plugins:
         guide/teach.md: guide/lessons.md
         guide/test.md: guide/pytest-plugin.md
         guide/time.md: guide/time-travel.md
-        guide/trio-programs.md: guide/python-services.md
         guide/watch.md: guide/dashboard.md
         guide/ways-to-test.md: guide/test-your-code.md
         guide/why.md: guide/finding-the-cause.md

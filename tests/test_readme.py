@@ -35,7 +35,7 @@ from playground.runs.playing.evidence import run_scenario
 from playground.runs.scenarios.scenario import Expectations, built_in, load, read_scenario
 from playground.session.default_cluster import side_by_side
 from playground.session.language import write_duration
-from playground.session.plugin.catalogue import BUILT_IN
+from playground.session.plugin.catalogue import BUILT_IN, PROGRAM
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import System
 from playground.session.session import Session
@@ -218,6 +218,12 @@ def test_the_settings_of_runs_are_listed_with_their_defaults(
     assert [name for name in fields if f"`{name}`" not in PAGES[page]] == []
 
 
+@pytest.mark.parametrize("system", [*BUILT_IN, PROGRAM])
+def test_every_setting_of_a_server_has_its_row(system: str) -> None:
+    listed = rows("docs/reference/settings.md", f"`[cluster.{system}]`")
+    assert tuple(listed) == system_of(system).machines.settings.__struct_fields__
+
+
 def test_every_kind_of_fault_in_a_fault_schedule_is_listed() -> None:
     kinds = kinds_for(side_by_side())
     assert [kind for kind in kinds if f"`{kind}`" not in PAGES["docs/reference/settings.md"]] == []
@@ -389,8 +395,18 @@ def test_a_page_is_named_by_words_of_its_title() -> None:
     assert sorted(misnamed) == ["README", "index"]
 
 
+def redirects() -> dict[str, str]:
+    """The site's former pages, each with the page that it leads to."""
+    return dict(re.findall(r"^ +(\S+\.md): (\S+\.md)$", (ROOT / "mkdocs.yml").read_text("utf-8"), re.MULTILINE))
+
+
+def test_no_redirect_replaces_a_page() -> None:
+    # MkDocs writes the redirect over the page, and does not warn.
+    assert [page for page in redirects() if f"docs/{page}" in PAGES] == []
+
+
 def test_the_address_of_every_released_page_leads_to_a_page() -> None:
-    moved = dict(re.findall(r"^ +(\S+\.md): (\S+\.md)$", (ROOT / "mkdocs.yml").read_text("utf-8"), re.MULTILINE))
+    moved = redirects()
     released = [page for path in ROOT.glob("tests/surface/*-pages.list") for page in path.read_text("utf-8").split()]
     assert "guide/storms.md" in released
     assert [page for page in released if f"docs/{moved.get(page, page)}" not in PAGES] == []
