@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable
 from contextlib import suppress
 
@@ -145,6 +146,14 @@ async def test_leaving_gives_the_thread_back() -> None:
 
 
 def test_trio_runs_again_after_the_screen() -> None:
+    async def open_and_quit() -> None:
+        async with opened() as (_, pilot):
+            # The screen's own Trio has the thread, so a second one cannot start yet.
+            with pytest.raises(RuntimeError, match="from inside a run"):
+                trio.run(_nothing)
+            await pilot.press("q")
+
+    asyncio.run(open_and_quit())
     trio.run(_nothing)
 
 
