@@ -24,13 +24,16 @@ from tui.control.refusals import starts_programs
 LANGUAGES = (ENGLISH, "zh")
 LIST = "<!-- lessons -->"
 PLAY = "<!-- play -->"
+NOT_LINKED = ("retries", "repair")
+"""Lessons with the name of a setting or a command, which is what the pages mean by it."""
 
 
 @cache
 def _kinds() -> dict[str, str]:
     """Whether each name is a lesson or a scenario, for those that a browser can run."""
     scenarios = (name for name in built_in() if not starts_programs(load(name).spec))
-    return dict.fromkeys(names(), "lesson") | dict.fromkeys(scenarios, "scenario")
+    lessons = (name for name in names() if name not in NOT_LINKED)
+    return dict.fromkeys(lessons, "lesson") | dict.fromkeys(scenarios, "scenario")
 
 
 def _covers(language: str) -> list[Cover]:
