@@ -37,7 +37,8 @@ def learn(lessons: tuple[str, ...], **options: Any) -> int:
 
     Example: playground learn first-look
 
-    LESSON is a name or a number from the list, a file, or a system such as kafka for the first lesson about it.
+    LESSON is a name or a number from the list, a file, a system such as kafka for the first lesson about it, or a
+    topic such as consistent hashing.
     """
     from playground.cli.handlers.learn import learn_lessons
 

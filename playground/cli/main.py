@@ -256,13 +256,17 @@ def list_scenarios(json: bool, words: tuple[str, ...] = (), shows_all: bool = Fa
     Example: playground list kafka
 
     Each WORD narrows the list. It is a system (raft, kafka, zookeeper, etcd, ...), or a part of a name or a title.
-    Without one, a terminal gets only the examples.
+    Without one, a terminal gets only the examples. With words, a terminal also gets the lessons on that topic.
     """
     from playground.runs.scenarios.listing import example_list, scenario_list
 
     if json:
         say_json(scenario_list(True, words))
-    elif words or shows_all or not sys.stdout.isatty():
+    elif words and sys.stdout.isatty():
+        from playground.cli.handlers.listing import with_lessons
+
+        say(with_lessons(words))
+    elif shows_all or not sys.stdout.isatty():
         say(scenario_list(False, words))
     else:
         say(example_list())

@@ -10,6 +10,7 @@ from helpers.screen.piloting import opened, press, shown, texts
 from playground.runs.scenarios.built_in import EXAMPLES, all_names
 from playground.teaching.first_steps import SHORT_PATH, UNLISTED
 from playground.teaching.lessons import names
+from playground.teaching.lessons.library import Course
 from tui.screens.lesson import LessonScreen
 from tui.screens.shelves import search, shelves, short_list
 
@@ -89,6 +90,12 @@ async def test_every_sign_in_the_short_list_can_be_typed_into_the_search():
     async with opened((80, 24)) as (app, pilot):
         await press(pilot, "L", *signs)
         assert app.screen.words == signs
+
+
+@pytest.mark.parametrize("topic", ["consistent hashing", "2PC", "gossip", "cap", "leader election", "lineariz"])
+def test_the_library_selects_the_lesson_that_learn_opens(topic):
+    first = next(iter(search(topic).values()))[0]
+    assert first.command == f"playground learn {Course().search(topic)[0].key.name}"
 
 
 def test_a_word_is_not_found_inside_another():

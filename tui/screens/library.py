@@ -45,7 +45,7 @@ class Library(Sheet):
 
     def _search(self, words: str) -> None:
         self.words = words[:LONGEST_SEARCH]
-        found = search(self.words) if self.words or self._shows_all else short_list()
+        found = search(self.words, self._course.language) if self.words or self._shows_all else short_list()
         found = in_language(found, self._course)
         self._rows: list[Row] = [row for heading, items in found.items() for row in (None, heading, *items)][1:]
         self._places = [place for place, row in enumerate(self._rows) if isinstance(row, Item)]

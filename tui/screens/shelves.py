@@ -1,10 +1,11 @@
-"""The built-in lessons and scenarios, grouped by system for the library. Only their headings are read."""
+"""The built-in lessons and scenarios, grouped by system for the library."""
 
 from __future__ import annotations
 
-import re
+import tomllib
 from collections.abc import Mapping
 from functools import cache
+from itertools import chain
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -14,10 +15,11 @@ from playground.runs.scenarios.listing import entry_of
 from playground.runs.scenarios.scenario import load
 from playground.session.plugin.catalogue import BUILT_IN, PRACTICE
 from playground.teaching.first_steps import FIRST_STEPS, SECOND_HOUR
-from playground.teaching.lessons.blocks import front_matter
+from playground.teaching.lessons.blocks import Block, blocks, front_matter
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.lesson import ENGLISH
 from playground.teaching.lessons.library import Course
+from playground.teaching.topics import Document, TopicIndex, keywords
 from tui.systems.registry import HEADINGS, Heading
 
 COURSE = Path("/course")
@@ -90,9 +92,9 @@ def shelves() -> Shelves:
         found[OWN] = own_items(COURSE)
     course = Course()
     for number, cover in course.listed.items():
-        front = front_matter(course.path(cover.name).read_text(encoding="utf-8"), cover.name)
-        item = Item(cover.name, cover.title, cover.about, _systems(front.values), number, cover.minutes)
-        if cover.name in SECOND_HOUR:  # Its first cluster may be only a prop, as a balancer is for causality.
+        cluster = _last_cluster(course.path(cover.name))
+        item = Item(cover.name, cover.title, cover.about, _systems(cluster), number, cover.minutes)
+        if cover.name in SECOND_HOUR:  # Its cluster may be only a prop, as a balancer is for causality.
             found[GOES_WRONG].append(item)
         else:
             found[FIRST if cover.part == course.covers[0].part else _shelf(item)].append(item)
@@ -150,6 +152,13 @@ def own_items(folder: Path) -> list[Item]:
     return items
 
 
+def _last_cluster(lesson: Path) -> Mapping[str, Any]:
+    """The first may be there for contrast, as a primary and its backup are in the lessons on Raft."""
+    text = lesson.read_text(encoding="utf-8")
+    later = [part for part in blocks(text, lesson.name) if isinstance(part, Block) and part.kind == "cluster"]
+    return tomllib.loads(later[-1].source) if later else front_matter(text, lesson.name).values
+
+
 def _systems(table: Mapping[str, Any]) -> tuple[Heading, ...]:
     cluster = table.get("cluster", {})
     kinds = (cluster.get(name, {}).get("kind", name) for name in cluster.get("services", BUILT_IN[:1]))
@@ -160,35 +169,31 @@ def _shelf(item: Item) -> Heading:
     return item.systems[0] if len(item.systems) == 1 else TOGETHER
 
 
-def search(words: str) -> Shelves:
-    """The items in whose text, or names of systems, each of the words begins a word.
+def search(words: str, language: str = ENGLISH) -> Shelves:
+    """The items on a topic, with the best match first on the first shelf; everything if the words name no topic."""
+    if not keywords(words):
+        return shelves()
+    found: dict[Heading, list[Item]] = {}
+    ranked = [hit.key for hit in _index(language).search(words)]
+    named = [(heading, item) for heading, item in ranked if item.name == words]
+    for heading, item in dict.fromkeys((*named, *ranked)):
+        found.setdefault(heading, []).append(item)
+    return {heading: tuple(items) for heading, items in found.items()}
 
-    A match in a shelf's heading ranks first, and a match in an item's title second.
-    """
-    wanted = words.lower().split()
-    lines = {(each.is_lesson, each.name): each.line for some in FIRST_STEPS.values() for each in some}
 
-    def has_all(*texts: str) -> bool:
-        text = " ".join(texts).lower()
-        return all(re.search(rf"(?<![a-z]){re.escape(word)}", text) for word in wanted)
-
-    def names(item: Item) -> list[str]:
-        return [
-            item.name,
-            item.title,
-            lines.get((item.number > 0, item.name), item.line),
-            item.sort,
-        ]
-
-    found = {}
-    for heading in shelves():
-        items = [
-            item
-            for item in shelves()[heading]
-            if has_all(*names(item), item.about, *heading, *(name for each in item.systems for name in each))
-        ]
-        if items:
-            in_order = items if has_all(*heading) else sorted(items, key=lambda item: not has_all(*names(item)))
-            found[heading] = tuple(in_order)
-    order = sorted(found, key=lambda each: (not has_all(*each), not has_all(*names(found[each][0]))))
-    return {heading: found[heading] for heading in order}
+@cache
+def _index(language: str) -> TopicIndex[tuple[Heading, Item]]:
+    """An item is also found by its line in the short list, its sort, its shelf and its systems."""
+    built_in = Course(language=language)
+    lines = {item.command: item.line for items in short_list().values() for item in items}
+    documents = {}
+    for heading, items in shelves().items():
+        for item in items:
+            if item.number:
+                course = Course(item.folder) if item.folder else built_in
+                document = course.document(course.listed[item.number])
+            else:
+                document = Document(f"{item.name} {item.title}", "", body=item.about)
+            labels = chain((lines.get(item.command, ""), item.sort), heading, *item.systems)
+            documents[heading, item] = document._replace(body=" ".join((document.body, *labels)))
+    return TopicIndex(documents)

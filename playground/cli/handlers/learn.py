@@ -12,7 +12,7 @@ import msgspec
 
 from playground.cli.handlers.screen import announce
 from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, visible
+from playground.io.escaping import as_argument, brief, visible
 from playground.io.input_file import replies
 from playground.io.notices import inform
 from playground.io.output_file import Output
@@ -42,6 +42,9 @@ def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     """Do what the mode among the `options` asks for. Returns the exit code."""
     mode = _mode(options)
     course = Course(options["course"], options["lang"])
+    # A guess may choose what is shown, but not whose progress is reported or discarded.
+    if mode in ("", "plain", "text", "html") and not options["restart"]:
+        lessons = _by_topic(course, lessons)
     if mode != "new" and options["course"] is None:
         lessons = tuple(map(_lesson_for, lessons))
     if mode == "check":
@@ -63,6 +66,24 @@ def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     else:
         return _play(course, lessons[0], options)
     return 0
+
+
+def _by_topic(course: Course, words: tuple[str, ...]) -> tuple[str, ...]:
+    """The lesson on the topic in `words`, unless they name lessons or a system already."""
+    if all(map(course.has, words)):
+        return words
+    if course.folder == HOME and system_called("-".join(words)):
+        return ("-".join(words),)
+    topic = " ".join(words)
+    if topic in ("list", "all"):  # Whoever types these wants the list, although lessons use both words.
+        return ()
+    hits = course.search(topic)
+    if not hits or not hits[0].is_on_topic:
+        return (topic,)  # The course refuses it, with a suggestion.
+    best, *others = (hit.key.name for hit in hits[:3] if hit.is_on_topic)
+    see_also = f"; see also {' and '.join(others)}" if others else ""
+    inform(f'the closest lesson to "{brief(topic)}" is {best}{see_also}')
+    return (best,)
 
 
 def _lesson_for(word: str) -> str:

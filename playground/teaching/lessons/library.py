@@ -4,28 +4,34 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import tarfile
 from collections.abc import Container
+from difflib import get_close_matches
 from functools import cache, cached_property
 from pathlib import Path
 
 from msgspec.structs import replace
 
-from playground.io.errors import BadInput, nearest
+from playground.io.errors import BadInput, did_you_mean, nearest
 from playground.io.escaping import brief, visible, visible_lines
 from playground.io.input_file import read_text
 from playground.io.release import VERSION
-from playground.teaching.first_steps import MERGED, WHOLE_COURSE
-from playground.teaching.lessons.blocks import EDGE, front_matter
+from playground.session.plugin.catalogue import INTRODUCTIONS, other_names, system_called
+from playground.teaching.first_steps import MERGED, SHORT_PATH, WHOLE_COURSE
+from playground.teaching.lessons.blocks import EDGE, Prose, blocks, front_matter
 from playground.teaching.lessons.catalogue import HOME, Phrases, read_catalogue, released_paragraphs, translated
 from playground.teaching.lessons.lesson import ENGLISH, Cover, Lesson
 from playground.teaching.lessons.parser import read_cover, read_lesson
+from playground.teaching.topics import Document, Hit, TopicIndex
 
 ENDING = ".md"
 RELEASED = HOME / "released.tar.gz"
 """Every released edition of the built-in lessons, as NAME/EDITION.md. `tests/tools/release_files.py` adds to it."""
 INDEX = "releases.json"
 """The file in that archive which has each lesson's edition by release, the oldest release first."""
+TERM = re.compile(r"\*\*?([^*\s][^*]*)\*\*?")
+"""A lesson emphasises the terms that it introduces. With a full stop, it is only the label of a rule."""
 
 
 class Course:
@@ -72,6 +78,10 @@ class Course:
             if each not in order[:place]
         ]
 
+    def has(self, name: str) -> bool:
+        """Whether `name` is a lesson's, or has the form of its number or path."""
+        return name.isdecimal() or name.lower().endswith(ENDING) or os.path.isfile(self.folder / f"{name}{ENDING}")
+
     def path(self, name: str) -> Path:
         """The file of a lesson, given by its name, its number in the list or a path. Raises BadInput."""
         if name.lower().endswith(ENDING):
@@ -80,9 +90,35 @@ class Course:
             return path
         known = {str(number): cover.name for number, cover in enumerate(self.covers, 1)}
         if name not in known:
-            hint = nearest(name, known.values()) or '; "playground learn" lists them'
-            raise BadInput(f'there is no lesson "{brief(name)}"{hint}')
+            raise BadInput(f'there is no lesson "{brief(name)}"{self._suggestion(name)}')
         return self.folder / f"{known[name]}{ENDING}"
+
+    def _suggestion(self, name: str) -> str:
+        # A looser likeness would take "scalability" for a misspelling of "causality".
+        if misspelt := get_close_matches(brief(name), [cover.name for cover in self.covers], cutoff=0.75):
+            return did_you_mean(misspelt[0])
+        if hits := self.search(name):
+            best = hits[0]
+            return did_you_mean(best.key.name) if best.is_on_topic else f'; "{best.key.name}" comes closest'
+        return '; "playground learn" lists them'
+
+    def search(self, topic: str) -> list[Hit[Cover]]:
+        """The listed lessons on a topic, the best first. A number is no topic. Raises BadInput."""
+        if not any(map(str.isalpha, topic)):
+            return []
+        return TopicIndex({cover: self.document(cover) for cover in self.listed.values()}).search(topic)
+
+    def document(self, cover: Cover) -> Document:
+        """What a search reads of a lesson: its captions and their translation. Raises BadInput."""
+        path = self.path(cover.name)
+        text = visible_lines(read_text(path))
+        original = read_cover(front_matter(text, _shown(path)), cover.name)
+        captions = [part.text for part in blocks(text, _shown(path)) if isinstance(part, Prose)]
+        body = "\n".join((*captions, *self.catalogue(cover.name).values()))
+        key = self.key(cover.name)
+        systems = _systems_introduced_by(key)
+        title = " ".join((cover.name, original.title, cover.title, SHORT_PATH.get(key, ""), *systems))
+        return Document(title, f"{original.about} {cover.about}", (*_terms_in(body), *systems), body)
 
     def key(self, name: str) -> str:
         """What progress is kept under: the name of a built-in lesson, and the absolute path of any other."""
@@ -132,6 +168,20 @@ class Course:
             return None
         passed = keys.index(after) + 1 if after else 0
         return next((covers[key] for key in keys[passed:] if key not in done), None)
+
+
+def _systems_introduced_by(lesson: str) -> list[str]:
+    """Their own names, and those of the real products."""
+    return [name for name in (*INTRODUCTIONS, *other_names()) if INTRODUCTIONS[system_called(name)].lesson == lesson]
+
+
+def _terms_in(text: str) -> tuple[str, ...]:
+    """The terms that a lesson's text introduces, and their synonyms."""
+    terms = [" ".join(term.lower().split()) for term in TERM.findall(text) if not term.endswith(".")]
+    for term, synonyms in read_catalogue(HOME / ENGLISH / "synonyms.toml").items():
+        if term in terms:
+            terms += synonyms.split(", ")
+    return tuple(terms)
 
 
 def _shown(path: Path) -> str:

@@ -1,0 +1,29 @@
+"""What `playground list WORD` prints on a terminal. A pipe gets only the scenarios, which scripts go on to run."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from playground.io.errors import BadInput
+from playground.runs.scenarios.listing import scenario_list
+from playground.teaching.lessons.library import Course
+
+MOST_LESSONS = 5
+KINDS = ("all", "scenarios", "example", "examples")
+"""Words that ask for a kind of scenario, and are no topic."""
+
+
+def with_lessons(words: Sequence[str]) -> str:
+    """The scenarios that match the words, and the lessons on them. Raises BadInput if there are neither."""
+    topic = " ".join(words)
+    hits = [] if topic.casefold() in KINDS else Course().search(topic)
+    covers = [hit.key for hit in hits if hit.is_on_topic][:MOST_LESSONS]
+    if not covers:
+        return scenario_list(False, words)
+    width = max(len(cover.name) for cover in covers)
+    rows = [f"  {cover.name:<{width}}  {cover.title}" for cover in covers]
+    lessons = "\n".join(("lessons", *rows, "", f"Take one:       playground learn {covers[0].name}"))
+    try:
+        return f"{scenario_list(False, words)}\n\n{lessons}"
+    except BadInput:  # No scenario matches.
+        return lessons

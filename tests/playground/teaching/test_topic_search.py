@@ -1,0 +1,82 @@
+"""A learner finds a lesson by its topic."""
+
+import sys
+
+import pytest
+from helpers.lesson_texts import source
+from helpers.releases import playground
+
+from playground.cli.main import _main
+from playground.teaching.lessons.catalogue import HOME, read_catalogue
+from playground.teaching.lessons.library import Course
+from playground.teaching.topics import Hit, TopicIndex
+
+
+@pytest.fixture(scope="module")
+def index():
+    course = Course()
+    return TopicIndex({cover.name: course.document(cover) for cover in course.listed.values()})
+
+
+@pytest.mark.parametrize(
+    ("topic", "name"),
+    [
+        ("consistent-hashing", "modulo-and-ring"),
+        ("load-balancing", "hot-keys"),
+        ("fault-tolerance", "first-look"),
+        ("scalability", "scaling-out"),
+        ("cap", "one-cut-five-reactions"),
+        ("high watermark", "leader-epochs"),
+        pytest.param("2PC", "two-phase-commit", id="initials"),
+        pytest.param("failure detection", "slow-or-dead", id="another form of a word"),
+        pytest.param("consensus", "raft-log-replication", id="the exact term before a longer one"),
+        pytest.param("gossip protocols", "slow-or-dead", id="a word too many"),
+        pytest.param("splitbrain", "raft-election", id="two words as one"),
+        pytest.param("vector clo", "causality", id="half typed"),
+        pytest.param("mutual exclusion", "lock-and-fencing-token", id="a synonym"),
+    ],
+)
+def test_a_topic_leads_to_the_lesson_that_teaches_it(index, topic, name):
+    assert index.search(topic)[0] == Hit(name, is_on_topic=True)
+
+
+def test_every_synonym_is_for_a_term_that_a_lesson_introduces():
+    course = Course()
+    terms = {term for cover in course.listed.values() for term in course.document(cover).terms}
+    assert read_catalogue(HOME / "en" / "synonyms.toml").keys() <= terms
+
+
+def test_a_translated_lesson_is_found_in_its_language():
+    assert Course(language="zh").search("一致性哈希")[0].key.name == "modulo-and-ring"
+
+
+def test_learn_finds_a_topic_in_a_teachers_course(tmp_path):
+    (tmp_path / "a.md").write_text(source("Chain replication comes later.\n"))
+    (tmp_path / "b.md").write_text(source("This is *chain replication*.\n"))
+    ran = playground("learn", "chain", "replication", "--course", tmp_path, "--text")
+    assert "This is *chain" in ran.out
+
+
+@pytest.mark.parametrize(
+    ("line", "sentence"),
+    [
+        ("pacelc --text", '"one-cut-five-reactions" comes closest'),
+        ("mapreduce --text", '"playground learn" lists them'),
+        ("the --text", '"playground learn" lists them'),
+        ("first-look zab --text", "name one lesson"),
+        ("scalability --plain --restart", 'did you mean "scaling-out"'),
+    ],
+)
+def test_learn_opens_no_lesson_on_a_weak_or_costly_guess(line, sentence):
+    ran = playground("learn", *line.split())
+    assert ran.code == 2
+    assert sentence in ran.err
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("word", ["gossip", "election"])
+@pytest.mark.parametrize("is_terminal", [True, False])
+def test_list_adds_lessons_only_on_a_terminal(word, is_terminal, capsys, monkeypatch):
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: is_terminal)
+    _main(["list", word])
+    assert ("playground learn" in capsys.readouterr().out) == is_terminal
