@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from contextlib import closing
 from functools import cache
 from pathlib import Path
 
@@ -11,7 +12,7 @@ import pytest
 from helpers.lesson_texts import as_in_0_8, as_released
 from helpers.tiers import cases
 
-from playground.session.language import write
+from playground.session.language import parse_condition, write
 from playground.session.language.steps import commands_in
 from playground.teaching.first_steps import DEEPER, FIRST_HOUR, MERGED, SECOND_HOUR, SHORT_PATH
 from playground.teaching.lessons import library, names
@@ -20,6 +21,7 @@ from playground.teaching.lessons.check import play_once, prove
 from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.prediction import Bet
+from playground.teaching.lessons.scene import scene_at
 from playground.teaching.lessons.sheet import steps_of, verdict
 from playground.teaching.lessons.slides import paragraphs_of
 from playground.teaching.lessons.text import text_of
@@ -63,6 +65,19 @@ def test_the_reply_to_each_typed_answer_quotes_it_unless_it_is_exact():
 @pytest.mark.slow
 def test_no_lesson_needs_a_shell_because_its_reader_may_be_in_a_browser() -> None:
     assert [name for name in SHIPPED if re.search(r"`playground\s", text_of(load(name)))] == []
+
+
+@pytest.mark.parametrize(
+    ("name", "shown"),
+    [
+        ("first-look", "value(hats, n2) == 9"),
+        ("modulo-and-ring", "keys(n1) == 0"),
+        ("keeper-tree", "not znode(/job, n1)"),
+    ],
+)
+def test_the_scene_after_a_goal_shows_its_effect_on_the_slower_servers_too(name: str, shown: str) -> None:
+    with closing(scene_at(load(name), max(load(name).goals) + 1)) as scene:
+        assert scene.holds(parse_condition(shown))
 
 
 def tasks_of(lesson: Lesson) -> list[tuple[type, int, type]]:
