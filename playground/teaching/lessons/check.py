@@ -15,11 +15,11 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import calls_in, explain, named
+from playground.runs.conditions.evaluation import Value, calls_in, explain, named
 from playground.runs.conditions.impossible import impossible
 from playground.session.failure import crash_handler
 from playground.session.language import write_condition
-from playground.session.language.conditions import Both, Condition, Either, Negation, ValueComparison, Word, asks
+from playground.session.language.conditions import Both, Call, Condition, Either, Negation, ValueComparison, Word, asks
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.teaching.lessons.lesson import CounterRun, DeadEnd, Demonstration, Goal, Lesson, Page, Setup
@@ -33,6 +33,7 @@ from playground.teaching.lessons.wording import lacking, unmet, why_refused
 
 SAMPLE = 20_000
 """The longest time between two looks whether the truth has changed during a run, microseconds."""
+ANSWER = Call("answer", ())
 
 
 class Flaw(Struct):
@@ -204,6 +205,7 @@ class _Checker:
         scene = player.scene
         questions = player.lesson.answered_by(player.number)
         unchanged = {at: truths(asked, scene) for at, asked in questions.items() if self.is_strict}
+        earlier_answer = scene.value(ANSWER)
         player.advance()
         while unchanged := {at: was for at, was in unchanged.items() if truths(questions[at], scene) == was}:
             if player.stage is not Stage.RUNNING or player.wants_at is None:
@@ -222,7 +224,10 @@ class _Checker:
             if len(bet.truths) != 1:
                 self.flaw(line, f'"{asked.text}" has {len(bet.truths)} right answers')
             elif bet.page in unchanged:
-                self.flaw(line, f'"{asked.text}" has the same answer before its run and all through it')
+                sentence = f'"{asked.text}" has the same answer before its run and all through it'
+                if asked.options and option_of(asked, bet.truths[0]).condition is None:
+                    sentence += _instead_of_otherwise(earlier_answer, scene.value(ANSWER))
+                self.flaw(line, sentence)
 
     def _failures(self, scene: Scene) -> None:
         for each in scene.failures:
@@ -323,6 +328,14 @@ class _Checker:
                 scene.perform(page)
             if scene.is_reached:
                 self.flaw(page.line, f'the solution of the goal "{goal.text}" reaches it without the bug too')
+
+
+def _instead_of_otherwise(before: Value, after: Value) -> str:
+    """Advice for a right option that is `{otherwise}`, given the client's answer before the run and after it."""
+    advice = "; replace {otherwise} with a condition that the run makes true"
+    if after != before and after in ("done", "failed", "unknown"):
+        advice += f", such as {{answer() == {after}}}"
+    return advice
 
 
 def _asked_by(goal: Goal) -> list[Condition]:

@@ -21,6 +21,14 @@ def test_a_misconception_needs_no_counter_and_the_report_says_what_happened() ->
     assert '"yes" is true in no run; what happened is "no"' in proof.report()
 
 
+def test_the_condition_that_is_suggested_for_otherwise_makes_the_question_true() -> None:
+    question = "```predict\nStored?\n- yes {value(x) == 1}\n- no {otherwise}\n```\n"
+    body = f"{ELECT}{question}```run\nkill all\nput x 1\nwait 5s\n```\n"
+    (flaw,) = prove(lesson(body), seeds=1).flaws
+    suggested = flaw.sentence.partition("such as ")[2]
+    assert prove(lesson(body.replace("{otherwise}", suggested)), seeds=1).ok
+
+
 PLANTS = {
     "an untrue claim": (ELECT + "```claim\nup(n1) and not up(n2)\n```\n", "line 11: up(n1) and not up(n2): n2 is up"),
     "an expectation that is not met": ("```run\nkill n1\nexpect up(n1)\n```\nSo.\n", "line 9: expect up(n1)"),
