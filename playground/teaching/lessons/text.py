@@ -9,7 +9,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.teaching.first_steps import SECTIONS
 from playground.teaching.lessons.catalogue import HOME, Phrases
-from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Lesson, Page, Predict
+from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Lesson, Predict
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import next_to_take
 from playground.teaching.lessons.progress import AttemptSummary
@@ -92,8 +92,11 @@ def table_text(records: list[dict[str, object]]) -> str:
 def text_of(lesson: Lesson) -> str:
     """The lesson as Markdown, without answers, hints and solutions."""
     say = Phrases(lesson.language)
-    pages = enumerate(lesson.pages)
-    parts = (part for number, page in pages for part in (*_parts(page, say), _walk(lesson, number, say)))
+    parts: list[str] = []
+    for number in range(len(lesson.pages)):
+        parts += _parts(lesson, number, say)
+        parts.append(_walk(lesson, number, say))
+    parts += _how_to_hand_in(lesson, say)
     return "\n\n".join([f"# {lesson.cover.title}", f"*{lesson.cover.about}*", *filter(None, (lesson.notice, *parts))])
 
 
@@ -107,15 +110,32 @@ def _walk(lesson: Lesson, number: int, say: Phrases) -> str:
     return "\n".join(f"{each.label} {each.text}".strip() for each in told(steps, say))
 
 
-def _parts(page: Page, say: Phrases) -> Iterator[str]:
+def _how_to_hand_in(lesson: Lesson, say: Phrases) -> list[str]:
+    goals = lesson.goals.values()
+    sentences = []
+    if lesson.questions:
+        sentences.append(say("hand-in-answers"))
+    if any(goal.exercise is None for goal in goals):
+        sentences.append(say("hand-in-commands"))
+    if sentences:
+        sentences.insert(0, say("hand-in-file", f"{lesson.name}.txt"))
+    files = dict.fromkeys(goal.exercise.file for goal in goals if goal.exercise is not None)
+    sentences += [say("hand-in-code", file) for file in files]
+    return [f"## {say('hand-in-heading')}", "\n".join(sentences)] if sentences else []
+
+
+def _parts(lesson: Lesson, index: int, say: Phrases) -> Iterator[str]:
+    page = lesson.pages[index]
     yield page.text
     if isinstance(page.task, Demonstration):
         yield say("runs-next")
         yield textwrap.indent(preview(page.task), "    ")
     if page.question is not None:
+        yield f"**{say('question-number', list(lesson.questions).index(index) + 1)}**"
         yield f"**{say('predict' if isinstance(page.question, Predict) else 'quiz')}** {page.question.text}"
         yield "\n".join(f"{number}. {option.text}" for number, option in enumerate(page.question.options, 1))
     if isinstance(page.task, Goal):
+        yield f"**{say('goal-number', list(lesson.goals).index(index) + 1)}**"
         yield f"**{say('your-turn')}** {page.task.text}"
         yield from (each.text for each in needed(page.task, say))
         listed = (*demands(page.task, say), *(each.text for each in rules(page.task, say)))

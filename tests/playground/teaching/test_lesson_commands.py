@@ -62,6 +62,13 @@ def test_check_advises_of_guessable_options_unless_the_questions_are_few(shell: 
     assert bool(json.loads(shell(f"{check} --json"))["advice"]) == is_advised
 
 
+def test_the_text_numbers_its_tasks_as_a_hand_in_does(shell: Shell) -> None:
+    Path("both.md").write_text(source(ELECT + ASK + AIM + AIM.replace("n2", "n4")))
+    text, how = shell("learn both.md --text").split("## Handing in")
+    assert re.findall(r"\*\*(\w+ \d)\*\*", text) == ["Question 1", "Goal 1", "Goal 2"]
+    assert re.findall("`(.+?)`", how)[:3] == ["both.txt", "answer 1 2", "goal 1"]
+
+
 def test_the_text_gives_nothing_away(shell: Shell) -> None:
     text = shell("learn one.md --text")
     assert "Will n1 be up?" in text
