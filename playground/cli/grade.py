@@ -35,7 +35,7 @@ def grade(**options: Any) -> int:
 
     SOLUTION is a file of commands for the lesson's goals, or the output of `playground learn --record`. Exit code 1 if
     the commands miss something, or if the record claims other marks than it earns; 3 if another release made the
-    record, and this one cannot repeat its run.
+    record, and this one cannot repeat its run. With --csv, it has such a file from each student of a class.
 
     For a lab, SOLUTION is the folder with the learner's Python file, which runs in a sandbox; or give a program with
     --node. Exit code 1 if a test fails, 3 if the search is undecided. With --csv, it is the submissions of a whole

@@ -22,6 +22,7 @@ ROOT = re.compile(rb"(?:\s|<[?!][^>]*>)*+<(\w+)([^>]*)>")
 
 REPORT_HEADING = "Lab report for "
 """How a student's report begins."""
+LESSON_REPORT_HEADING = "Lesson report for "
 SEQUENCE_HEADING = "Playground sequence diagram of "
 MERMAID_HEADING = "sequenceDiagram\n    %% Written by playground trace."
 """How a sequence diagram begins, as text and for Mermaid."""
@@ -91,7 +92,9 @@ FORMATS: dict[str, tuple[Format, ...]] = {
     # Jepsen numbers its processes, and a history of a real system cannot be made again.
     "--history": (_json(process=str, type=str, f=str, key=_UNREAD, value=_UNREAD),),
     "--gradescope": (_json(score=float, output=str, tests=_UNREAD),),
-    "--reports": (lambda content: content[:HEAD].startswith(REPORT_HEADING.encode()),),
+    "--reports": (
+        lambda content: content[:HEAD].startswith((REPORT_HEADING.encode(), LESSON_REPORT_HEADING.encode())),
+    ),
     "--events-to": (_json(at=int, nodes=_UNREAD, what=str, why=_UNREAD),),
     "--svg": (_root("svg", "class", "history"),),
     "--html": (_root("html", "data-made-by", "playground"),),

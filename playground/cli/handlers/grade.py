@@ -13,10 +13,11 @@ from playground.checks.decision import decide
 from playground.extras.labs import reports, solutions
 from playground.extras.labs.archives import ARCHIVE
 from playground.extras.labs.exported_gradebook import Export, read_export
-from playground.extras.labs.gradebook import ERROR, Gradebook, Row, as_csv, report_of
+from playground.extras.labs.gradebook import ERROR, Gradebook, Row, as_csv
 from playground.extras.labs.grading import Mark, grade
 from playground.extras.labs.lab import find, is_lab
 from playground.extras.labs.layouts import LAYOUTS
+from playground.extras.labs.lesson_gradebook import LessonGradebook
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_lines
 from playground.io.output_file import Output, outputs
@@ -25,6 +26,7 @@ from playground.io.terminal import confirm, say, say_file, say_json, tell
 from playground.session.own_code import OPTIONS
 from playground.teaching.lessons import grading
 from playground.teaching.lessons.consent import ask_about_programs
+from playground.teaching.lessons.lesson import Lesson
 from playground.teaching.lessons.library import Course
 
 FILLED = "gradebook.csv"
@@ -54,20 +56,25 @@ def grade_work(
             raise BadInput(f"{option} goes with --csv")
     if column is not None and gradebook is None:
         raise BadInput("--column goes with --gradebook")
-    if edition is not None and (check or csv or (course is None and is_lab(name))):
+    is_lesson = course is not None or not is_lab(name)
+    if edition is not None and (check or not is_lesson):
         raise BadInput("--edition is for a lesson, and not for a lab")
     options = OPTIONS.get()
-    is_for_one = course or json or junit or gradescope or full or options.node or options.changes
+    is_for_one = json or junit or gradescope or full or options.node or options.changes
     if check:
-        if solution is None or csv or is_for_one:
+        if solution is None or csv or course or is_for_one:
             raise BadInput("a lab is checked like this: grade LAB SOLUTIONS --check, with no other option than --part")
         return _check_lab(name, solution, part)
     if csv:
         if solution is None or is_for_one:
-            raise BadInput("a class is graded like this: grade LAB FOLDER --csv, without the options for one student")
+            raise BadInput("a class is graded like this: grade NAME FOLDER --csv, without the options for one student")
         export = None if gradebook is None else read_export(gradebook, column)
-        return _grade_class(name, solution, part, reports, layout, export)
-    if course is None and is_lab(name):
+        folder = reports or f"{ARCHIVE.sub('', Path(os.path.abspath(solution)).name)}-reports"
+        if not is_lesson or not (course or Course().has(name)):  # An unknown name is more likely a lab's.
+            return _grade_class(Gradebook(find(name), solution, part, folder, layout), folder, export)
+        lesson = _lesson(name, course, part)
+        return _grade_class(LessonGradebook(lesson, solution, edition, folder, layout), folder, export)
+    if not is_lesson:
         return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope}, full)
     if solution is None or part or junit or gradescope or full:
         raise BadInput(
@@ -76,9 +83,16 @@ def grade_work(
     return _grade_lesson(name, solution, course, json, edition)
 
 
+def _lesson(name: str, course: str | None, part: str | None = None) -> Lesson:
+    lesson = Course(course).load(name)
+    if part:
+        raise BadInput("--part is for a lab, and not for a lesson")
+    ask_about_programs(lesson, confirm)
+    return lesson
+
+
 def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool, edition: str | None) -> int:
-    ask_about_programs(lesson := Course(course).load(name), confirm)
-    result = grading.grade(lesson, solution, edition)
+    result = grading.grade(_lesson(name, course), solution, edition)
     say_json(msgspec.json.encode(result).decode()) if as_json else say(result.report())
     return result.code
 
@@ -94,13 +108,9 @@ def _check_lab(name: str, folder: str, part: str | None) -> int:
     return int(expected < len(found))
 
 
-def _grade_class(
-    name: str, download: str, part: str | None, folder: str | None, layout: str | None, export: Export | None
-) -> int:
-    lab = find(name)
+def _grade_class(book: Gradebook | LessonGradebook, folder: str, export: Export | None) -> int:
     rows = list[Row]()
-    folder = folder or f"{ARCHIVE.sub('', Path(os.path.abspath(download)).name)}-reports"
-    with closing(Gradebook(lab, download, part, folder, layout)) as book:
+    with closing(book):
         places = export.places(book.submissions, book.layout) if export else []
         try:
             os.makedirs(folder, exist_ok=True)
@@ -112,7 +122,7 @@ def _grade_class(
         tell(f"Grading {counted(len(files), 'submission')}. The reports go to {visible(folder)}.")
         for row in book.rows(cores()):
             rows.append(row)
-            files[row.report].write(visible_lines(report_of(lab, row)).encode())
+            files[row.report].write(visible_lines(book.report(row)).encode())
             outcome = reports.summary(row.marks) + ("" if row.status == "graded" else f", {row.status}")
             outcome = row.note if row.status == ERROR else outcome
             tell(f"{len(rows)}/{len(files)} {visible(row.submission.student)}: {outcome}")

@@ -70,10 +70,13 @@ class Gradebook:
             files = in_download(download, reports_folder, opened)
             self.layout, self.submissions = read_class(files, download, lab.skeleton.name, layout)
             self._open = opened.pop_all()
-        self.report_names = _report_names(self.submissions)
+        self.report_names = report_names(self.submissions)
 
     def close(self) -> None:
         self._open.close()
+
+    def report(self, row: Row) -> str:
+        return report_of(self._lab, row)
 
     def rows(self, jobs: int) -> Iterator[Row]:
         """In the order of the submissions. Each is graded in a copy, where the sandbox lets it read no other."""
@@ -145,7 +148,7 @@ def status_of(marks: Sequence[Mark]) -> str:
     return "broken" if never_ran else "graded"
 
 
-def _report_names(submissions: Sequence[Submission]) -> list[str]:
+def report_names(submissions: Sequence[Submission]) -> list[str]:
     """Names that every system can store, and that differ in more than their case."""
     names: dict[str, str] = {}
     for each in submissions:

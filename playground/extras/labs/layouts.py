@@ -19,9 +19,9 @@ import msgspec
 
 from playground.extras.labs.archives import ARCHIVE, File
 from playground.extras.labs.submissions import (
-    PYTHON,
     Submission,
     defines_a_node,
+    ending_for,
     imports,
     is_python,
     listed,
@@ -40,7 +40,7 @@ LAYOUTS = {
     "blackboard": "a student is the files ASSIGNMENT_LOGIN_attempt_TIME_FILE",
     "gradescope": f"the students are in {METADATA}",
     "classroom": "a student is a folder ASSIGNMENT-LOGIN",
-    "plain": "each folder, archive or Python file is a student",
+    "plain": "each folder, archive or solution file is a student",
 }
 MOODLE = re.compile(r"(?P<name>.+?)(?:_(?P<id>\d+))?_assignsubmission_[a-z]+(?:_(?P<file>.*))?", re.DOTALL)
 CANVAS = re.compile(
@@ -100,16 +100,18 @@ def read_class(files: Sequence[File], download: str, wanted: str, layout: str | 
     if not named and chosen not in ("plain", "classroom"):
         raise BadInput(f"no name in {visible(download)} fits the layout {chosen}, in which {LAYOUTS[chosen]}")
     if not named and wanted in top.loose and not any(file.name == wanted for file in files if file.path[1:]):
-        raise BadInput(f"{visible(download)} is one submission, not a class; grade its folder without --csv")
+        work = "its folder" if is_python(wanted) else f"its {wanted}"
+        raise BadInput(f"{visible(download)} is one submission, not a class; grade {work} without --csv")
     others = top.by_their_names([name for name in top.entries if name not in named], is_class=not named)
     if layout is None:
         top.refuse_splits(named, others, chosen)
         _refuse_merges(files, others, wanted, chosen)
     if left_out := [brief(name) for name in top.entries if name not in named | others and name != METADATA]:
         warn(f"nobody's submission, and left out: {listed(left_out)}")
-    submissions = _collected(files, named | others)
+    submissions = _collected(files, named | others, wanted)
     if not submissions:
-        raise BadInput(f"{visible(download)} has no submissions; each is a folder, a zip or a Python file")
+        kind = "Python" if is_python(wanted) else "text"
+        raise BadInput(f"{visible(download)} has no submissions; each is a folder, a zip or a {kind} file")
     strays = {(place.student, place.id) for places in others.values() for place in places} if named else set()
     for submission in submissions:
         if (submission.student, submission.id) in strays:
@@ -134,7 +136,7 @@ class _Top:
             if self.places(layout):
                 return layout
         canvas = self.places("canvas")
-        code = [name for name in self.entries if name not in self.loose or may_hold_code(name)]
+        code = [name for name in self.entries if name not in self.loose or may_hold_code(name, self.wanted)]
         if not canvas or 2 * len(canvas) < len(code) or not _could_be_canvas(canvas):
             return "classroom" if self.prefix else "plain"
         if len({place.student for (place,) in canvas.values()}) == 1:
@@ -169,11 +171,13 @@ class _Top:
         found = {name: [Place(name.removeprefix(self.prefix) or name)] for name in names if name not in self.loose}
         # Python files beside the lab's own file are the teacher's.
         is_teachers = self.wanted in self.loose
-        code = [name for name in names if name in self.loose and may_hold_code(name) and self.loose[name].open]
+        readable = [name for name in names if name in self.loose and self.loose[name].open]
+        code = [name for name in readable if may_hold_code(name, self.wanted)]
         for name in code:
-            student = PYTHON.sub("", ARCHIVE.sub("", name)).removeprefix(self.prefix) or name
-            if not (is_python(name) and is_teachers):
-                found[name] = [Place(student, file=self.wanted if is_python(name) else name)]
+            student = ending_for(self.wanted).sub("", ARCHIVE.sub("", name)).removeprefix(self.prefix) or name
+            is_for_lab = is_python(name) and is_python(self.wanted)
+            if not (is_for_lab and is_teachers):
+                found[name] = [Place(student, file=self.wanted if is_for_lab else name)]
         for main, other, called in self._siblings(names):
             if main in found and (imports(self.loose[main], called) or not may_hold_code(other)):
                 found[other] = [found[main][0]._replace(file=called)]
@@ -227,7 +231,7 @@ def _one_or_two(first: str, second: str) -> str:
 
 def _wrapper(files: Sequence[File], wanted: str) -> str:
     """The name of a folder that holds the whole class, if that is all there is."""
-    tops = {file.path[0] for file in files if file.path[1:] or _may_be_work(file.name)}
+    tops = {file.path[0] for file in files if file.path[1:] or _may_be_work(file.name, wanted)}
     if len(tops) != 1 or _is_exported(top := tops.pop()) or any(_is_the_file(file.path[1:], wanted) for file in files):
         return ""
     below = [name for file in files for name in file.path[1:]]
@@ -238,8 +242,8 @@ def _wrapper(files: Sequence[File], wanted: str) -> str:
     return top if len(has_code) > 1 or below.count(wanted) > 1 else ""
 
 
-def _may_be_work(name: str) -> bool:
-    return may_hold_code(name) or _is_exported(name) or name == METADATA
+def _may_be_work(name: str, wanted: str) -> bool:
+    return may_hold_code(name, wanted) or _is_exported(name) or name == METADATA
 
 
 def _refuse_merges(files: Sequence[File], others: Places, wanted: str, layout: str) -> None:
@@ -263,7 +267,7 @@ def _is_exported(name: str) -> bool:
 
 
 def _may_be_code(file: File, wanted: str) -> bool:
-    is_at_top = len(file.path) == 2 and is_python(file.name)
+    is_at_top = len(file.path) == 2 and bool(ending_for(wanted).search(file.name))
     return is_at_top or _is_the_file(file.path[-1:], wanted) or bool(ARCHIVE.search(file.name))
 
 
@@ -271,7 +275,7 @@ def _is_the_file(path: Sequence[str], wanted: str) -> bool:
     return len(path) == 1 and original_name(path[0]).casefold() == wanted.casefold()
 
 
-def _collected(files: Sequence[File], places: Places) -> list[Submission]:
+def _collected(files: Sequence[File], places: Places, wanted: str) -> list[Submission]:
     """Of several attempts, the last one with code counts."""
     by_student: defaultdict[tuple[str, str, str], list[Place]] = defaultdict(list)
     entries: defaultdict[Place, list[File]] = defaultdict(list)
@@ -285,7 +289,7 @@ def _collected(files: Sequence[File], places: Places) -> list[Submission]:
     for (student, id, email), own in by_student.items():
         submission = Submission(student, id, any(place.is_late for place in own), email=email)
         attempts = sorted({place.attempt for place in own})
-        attempt = max((place.attempt for place in own if may_hold_code(place.file)), default=attempts[-1])
+        attempt = max((place.attempt for place in own if may_hold_code(place.file, wanted)), default=attempts[-1])
         if len(attempts) > 1:
             submission.notes.append(f"attempt {attempts.index(attempt) + 1} of {len(attempts)} counts")
         for place in dict.fromkeys(place for place in own if place.attempt == attempt):

@@ -19,6 +19,8 @@ from playground.io.input_file import MB
 
 PYTHON = re.compile(r"(?:\.py)+(?:\.txt)?$", re.IGNORECASE)
 """The ending of a Python file. Windows hides endings, so its editors add a second one unseen."""
+HAND_IN = re.compile(r"(?:\.(?:txt|json|py))+$", re.IGNORECASE)
+"""The ending of the work for a lesson: answers and commands, a record, or code."""
 COPY = re.compile(r"(?:-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|-\d+| ?\(\d+\))+(?=(?:\.\w+)+$)")
 """What Canvas adds to the name of a file that is handed in again, from the eighth time on a UUID, and what a browser
 adds to one that is saved again."""
@@ -54,8 +56,13 @@ def is_python(name: str) -> bool:
     return bool(PYTHON.search(name))
 
 
-def may_hold_code(name: str) -> bool:
-    return is_python(name) or bool(ARCHIVE.search(name))
+def ending_for(wanted: str) -> re.Pattern[str]:
+    """The ending of the files that can stand for the `wanted` one, which is Python for a lab and text for a lesson."""
+    return PYTHON if is_python(wanted) else HAND_IN
+
+
+def may_hold_code(name: str, wanted: str = ".py") -> bool:
+    return bool(ending_for(wanted).search(name) or ARCHIVE.search(name))
 
 
 def original_name(name: str) -> str:
@@ -112,6 +119,16 @@ def copy_code(submission: Submission, target: Path) -> None:
                 copy.write(content)
 
 
+def hand_in_of(submission: Submission, wanted: str) -> File:
+    """A student's file for a lesson. One that is named after the lesson comes first. Raises BadInput."""
+    files = [file for file in _unzipped(submission, wanted) if file.open]
+    found = [file for file in files if HAND_IN.search(file.name)]
+    if not found:
+        raise Missing("there is no file that ends in .txt, .json or .py")
+    named = [file for file in found if Path(wanted).stem.casefold() in file.name.casefold()]
+    return _latest(submission, named or found)
+
+
 def _unzipped(submission: Submission, wanted: str) -> list[File]:
     """Archives are opened only until the lab's file is found, the latest first."""
     files = list(submission.files)
@@ -141,7 +158,10 @@ def _main_file(submission: Submission, files: Sequence[File], wanted: str) -> Fi
     found = _named(files, wanted)
     if not found and any(file.flaw and (file.name.lower() == wanted or ARCHIVE.search(file.name)) for file in files):
         raise BadInput(f"no {wanted} could be read")
-    found = found or _under_another_name(files, wanted)
+    return _latest(submission, found or _under_another_name(files, wanted))
+
+
+def _latest(submission: Submission, found: Sequence[File]) -> File:
     best = max(_rank(submission, file) for file in found)
     first, *rivals = sorted((file for file in found if _rank(submission, file) == best), key=lambda file: file.path)
     for rival in rivals:

@@ -112,7 +112,7 @@ def grade(lesson: Lesson, path: str, edition: str | None = None) -> Grade:
     Raises BadInput.
     """
     text = read_text(path, LARGEST)
-    fixed = None if edition is None else _named_edition(lesson, edition)
+    fixed = None if edition is None else named_edition(lesson, edition)
     if text.lstrip().startswith("{"):
         return _grade_record(lesson, text, path, fixed)
     editions = _distinct_editions(lesson)
@@ -138,7 +138,7 @@ def _distinct_editions(lesson: Lesson) -> dict[Edition, Lesson]:
     return found
 
 
-def _named_edition(lesson: Lesson, name: str) -> Lesson:
+def named_edition(lesson: Lesson, name: str) -> Lesson:
     """The lesson of the release with this version, or with this hash. Raises BadInput."""
     releases = by_release(lesson)
     if not releases:
