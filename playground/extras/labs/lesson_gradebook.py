@@ -32,7 +32,7 @@ class LessonGradebook:
         self._edition = edition
         self._wanted = f"{lesson.name}.txt"
         assigned = lesson if edition is None else named_edition(lesson, edition)
-        self._most = len(assigned.questions) + GOAL_POINTS * len(assigned.goals)
+        self._most = _all_points(assigned)
         if not self._most:
             raise BadInput(f"{lesson.name} has no question and no goal to grade")
         with ExitStack() as opened:
@@ -64,7 +64,8 @@ class LessonGradebook:
                 mark = self._unearned(f"no mark, because the playground failed ({type(error).__name__}: {error})")
             else:
                 status = ERROR if result.code == ANOTHER_RUN else "graded"
-                mark = Mark(self._lesson.name, "", "", result.most, share=result.points / result.most)
+                most = self._maximum(result)
+                mark = Mark(self._lesson.name, "", "", most, share=result.points / most)
                 submission.notes += self._notes(result)
                 self._reports[report] = result.report()
             yield Row(submission, status, [mark], report)
@@ -74,6 +75,12 @@ class LessonGradebook:
         copy = Path(self._scratch, "hand-in.py" if is_python(file.name) else "hand-in")
         copy.write_bytes(file.read(LARGEST))
         return grade(self._lesson, str(copy), self._edition)
+
+    def _maximum(self, result: Grade) -> int:
+        """Alone, a file without answers is graded on its goals. In a class, that would reward leaving them out."""
+        if result.verified is not None or result.diverges:  # A record covers its whole lesson.
+            return result.most
+        return _all_points(named_edition(self._lesson, result.edition.hash) if result.edition else self._lesson)
 
     def _unearned(self, cause: str) -> Mark:
         return Mark(self._lesson.name, "", "", self._most, complaint=cause.replace(self._scratch + os.sep, ""))
@@ -85,5 +92,9 @@ class LessonGradebook:
             yield "the record claims other marks than it earns"
         elif self._edition is None and result.edition and result.edition.release != VERSION:
             yield f"graded under the lesson of release {result.edition.release}"
-        elif result.verified is None and result.most < self._most:
-            yield f"it answers no question, so it is graded out of {result.most} points and not {self._most}"
+        if result.most < self._maximum(result):
+            yield f"it covers only {result.most} of the lesson's {self._maximum(result)} points"
+
+
+def _all_points(lesson: Lesson) -> int:
+    return len(lesson.questions) + GOAL_POINTS * len(lesson.goals)

@@ -32,7 +32,7 @@ def graded(tmp_path):
     ("name", "text", "status", "score", "note"),
     [
         ("bob.txt", RIGHT.replace("answer 1 1", "answer 1 2"), "graded", "4", ""),
-        ("bob.txt", "restart n2\nput hats 9", "graded", "3", "out of 3 points and not 5"),
+        ("bob.txt", "restart n2\nput hats 9", "graded", "3", "only 3 of the lesson's 5 points"),
         ("bob.txt", "answer 99 1", "unreadable", "0", "line 1: there is no answer 99"),
         ("bob.json", json.dumps(json.loads(RECORD) | {"marks": {}}), "graded", "4", "claims other marks"),
         ("bob/essay.pdf", "", "missing", "0", "no file"),
@@ -43,6 +43,7 @@ def test_a_students_mistake_shows_only_in_their_own_row(graded, name, text, stat
     rows = graded({name: text, "eve/first-look.txt": RIGHT, "eve/notes.txt": "Hello"})
     assert (rows["bob"]["status"], rows["bob"]["score"], rows["eve"]["score"]) == (status, score, "5")
     assert note in rows["bob"]["note"]
+    assert rows["bob"]["max_score"] == rows["eve"]["max_score"]
 
 
 def test_a_later_upload_counts_and_replaces_the_report(graded, tmp_path):
