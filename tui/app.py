@@ -27,7 +27,7 @@ from playground.io.errors import BUG, BadInput, nearest
 from playground.io.garbage import freeze_loaded_code, with_short_collections
 from playground.io.terminal import Outlet, say
 from playground.runs.scenarios.scenario import Scenario
-from playground.session.default_cluster import showcase
+from playground.session.default_cluster import showcase, unlimited_showcase
 from playground.session.failure import crash_handler, how_to_see
 from playground.session.origin import Origin
 from playground.session.own_code import hosting, is_hosted
@@ -369,7 +369,10 @@ def prepared(
     if given := lesson.lesson if lesson else recording:
         spec = given.spec
         seed = given.seed
-    spec = scenario.spec if scenario is not None else spec or showcase()
+    if scenario is not None:
+        spec = scenario.spec
+    elif spec is None:
+        spec = unlimited_showcase() if settings else showcase()
     what_if = _what_if(scenario or spec, settings) if settings else None
     if what_if is not None:
         changed = what_if.applied()

@@ -271,7 +271,7 @@ class Measurement:
         is_full = len(self._requests) == self._requests.maxlen
         forgotten_until = self._requests[0].ended if is_full else 0
         load = meter.load_log(now)
-        if load and not (figures.has_capacity or load.of_servers):
+        if load and not (figures.shows_load or load.of_servers):
             load = None
 
         return Experience(

@@ -32,11 +32,12 @@ from playground.figures.measure.requests import End, Kind, OpenRequest, Request
 from playground.figures.measure.server_watch import ServerWatch
 from playground.figures.measure.summary import OutageLog, is_further, longest_of, peak_of, present_outage, summary
 from playground.figures.record import Cost, Outage, ServiceFigures
-from playground.figures.server_load import with_load, with_throughput
+from playground.figures.server_load import is_worth_showing, with_load, with_throughput
 from playground.figures.startup import Startup
 from playground.figures.tally import Tally
 from playground.session.plugin.capacity import capacity_of
 from playground.session.plugin.registry import system_of
+from playground.session.spec import LoadSpec
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import Unread
 from playground.status.patience import PAUSE, SILENCE
@@ -44,6 +45,7 @@ from playground.status.stoppage import Stoppage
 from playground.status.timeline import Leadership, Timeline
 from playground.status.values import Health
 
+NO_LIMITS = LoadSpec()
 READING = frozenset((*READS, "read", "exists", "stat", "ls", "poll"))
 """The operations that change nothing, as histories name them."""
 ENDS = {"ok": End.OK, "refused": End.REFUSED, "fail": End.FAILED, "info": End.UNKNOWN}
@@ -65,11 +67,11 @@ class ServiceMeter:
     the same figures for the same run. It keeps no list of requests, so it can run for any time.
 
     The number and the total time of outages leave out the service's `Startup`. With `skips_start`, all figures do.
-    In a cluster that `has_capacity`, it also measures the `load`.
+    If the cluster's `limits` have a capacity, it also measures the `load`.
     """
 
     def __init__(
-        self, timeline: Timeline, workload: WorkloadSpec | None, skips_start: bool = False, has_capacity: bool = False
+        self, timeline: Timeline, workload: WorkloadSpec | None, skips_start: bool = False, limits: LoadSpec = NO_LIMITS
     ) -> None:
         self._system = system_of(timeline.spec.kind)
         self._timeline = timeline
@@ -92,10 +94,11 @@ class ServiceMeter:
         self._abandoned: dict[tuple[str, int], Record] = {}
         """The commands that count no longer, but may still be answered. Their outcomes decide which reads are stale."""
 
+        self._limits = limits
+        has_capacity = limits.capacity > 0
         self.load: LoadMeter | None = None
         if (has_capacity or self._system.has_own_queues) and (part := capacity_of(timeline.spec.kind)):
             self.load = LoadMeter(part.gauges(timeline.servers.world, timeline.servers.service), self.patience)
-        self._has_capacity = has_capacity and self.load is not None
 
         # Without a capacity, the balancer's full queues still count as outages, which scripts may expect.
         self._servers = ServerWatch(timeline, self._on_new_diagnosis, self.load if has_capacity else None)
@@ -493,7 +496,7 @@ class ServiceMeter:
         figures = self._with_longest_wait(figures, now)
         figures = with_consumer_lag(figures, self.backlog, now)
         figures = with_throughput(figures, self._first_asked_at, now)
-        figures = with_load(figures, self.load_log(now), self._has_capacity)
+        figures = with_load(figures, self.load_log(now), self._limits)
 
         stayed_down, stayed_down_for = self._servers.stoppages.present(now)
         figures = replace(
@@ -511,7 +514,8 @@ class ServiceMeter:
         figures = self._figures_since(self.mark(log.until), log)
         figures = with_consumer_lag(figures, self.backlog, log.until)
         further = tuple(self.further_stoppages(log))
-        return replace(figures, title=self.title, further_stoppages=further, has_capacity=self._has_capacity)
+        shows_load = is_worth_showing(self.load_log(log.until), self._limits)
+        return replace(figures, title=self.title, further_stoppages=further, shows_load=shows_load)
 
     def _figures_since(self, mark: Mark, log: OutageLog) -> ServiceFigures:
         """Count the outages since the `mark`, and the requests that have ended since then."""

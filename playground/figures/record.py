@@ -272,8 +272,8 @@ class ServiceFigures(Record, frozen=True):
     overloads: tuple[Overload, ...] = ()
     latest_load: LoadWindow | None = None
     """The later half of the time since the last fault, or change of members or load. Without one, all the time."""
-    has_capacity: bool = False
-    """Whether the setting `capacity` limits its servers. Tables then have the figures on load."""
+    shows_load: bool = False
+    """Whether reports have the figures on load: with a `capacity`, but with the dashboard's only after an overload."""
 
     def is_lower_bound(self, name: str) -> bool:
         """Whether what this figure measures had not ended. `at_least` has only figures of what the clients got."""

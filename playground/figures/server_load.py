@@ -7,6 +7,8 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from playground.figures.measure.load import LoadLog
 from playground.figures.record import ServiceFigures
+from playground.session.default_cluster import SCREEN_LOAD
+from playground.session.spec import LoadSpec
 
 
 def with_throughput(figures: ServiceFigures, first_asked_at: int | None, now: int) -> ServiceFigures:
@@ -16,7 +18,14 @@ def with_throughput(figures: ServiceFigures, first_asked_at: int | None, now: in
     return replace(figures, throughput=figures.served * SECOND / (now - first_asked_at))
 
 
-def with_load(figures: ServiceFigures, load: LoadLog | None, has_capacity: bool) -> ServiceFigures:
+def is_worth_showing(load: LoadLog | None, limits: LoadSpec) -> bool:
+    """Whoever sets a capacity asks about load. The dashboard always has one, and its user mostly asks about faults."""
+    if load is None or not limits.capacity:
+        return False
+    return limits != SCREEN_LOAD or bool(load.of_servers)
+
+
+def with_load(figures: ServiceFigures, load: LoadLog | None, limits: LoadSpec) -> ServiceFigures:
     """Add how full the servers were, if that was measured."""
     if load is None:
         return figures
@@ -28,5 +37,5 @@ def with_load(figures: ServiceFigures, load: LoadLog | None, has_capacity: bool)
         ceiling=load.ceiling(),
         overloads=overloads,
         latest_load=load.latest(),
-        has_capacity=has_capacity,
+        shows_load=is_worth_showing(load, limits),
     )

@@ -19,7 +19,7 @@ from playground.session.plugin.registry import load_system, system_of
 from playground.session.plugin.showing import Showing
 from playground.session.production import in_production
 from playground.session.recording import changed, spec_of
-from playground.session.spec import ServiceSpec, Spec, service_of
+from playground.session.spec import LoadSpec, ServiceSpec, Spec, service_of
 from playground.session.workload import WorkloadSpec
 
 APPLICATION = ("app1", "app2")
@@ -31,11 +31,20 @@ START = 200_000
 LAST = 1_000
 """The place of such a system."""
 
-FOR_SCRIPTS, DASHBOARD, PRODUCTION, SCREEN = CLUSTERS = ("side-by-side", "dashboard", "production", "screen")
-"""The clusters that `use` names: the dashboard's first `TILES` services, all of them, the first with real defaults, and
-what `playground` opens.
+FOR_SCRIPTS = "side-by-side"
+"""The dashboard's first `TILES` services."""
+DASHBOARD = "dashboard"
+"""All its services."""
+PRODUCTION = "production"
+"""The first ones, with real defaults."""
+SCREEN = "screen"
+LIMITED_SCREEN = "screen-with-capacity"
+SCREENS = (SCREEN, LIMITED_SCREEN)
+"""What `playground` opens with `--set`, and without.
 
 Services share their nodes' processors, so only a cluster with all of them can repeat a run of the screen exactly."""
+CLUSTERS = (FOR_SCRIPTS, DASHBOARD, PRODUCTION, *SCREENS)
+"""The clusters that `use` names."""
 TILES = 3
 READS = ("workload.get=1", "workload.rate=20", "workload.skew=1")
 """In the cluster `dashboard`, the ring's clients only write. In the others they also read, and favour a few keys, so
@@ -49,6 +58,16 @@ ON_SCREEN = (
     '"n15=3.5 43.5"]',
 )
 """In what the cluster `screen` differs from `dashboard`. Once released, this never changes either."""
+SCREEN_LOAD = LoadSpec(capacity=80, regular_arrivals=True)
+"""The load 3 fills Raft's leader, and 6 the other systems too. Random bursts would make the gauges come and go."""
+UNDER_LOAD = (
+    "raft.client.busy_retries=1",
+    "raft.client.busy_retry_budget=50",
+    "broker.client.process_time=20ms",
+    "workload.broker.start=400ms",
+)
+"""In what else `screen-with-capacity` differs from `screen`. Raft's clients retry, but so seldom that the leader
+recovers at the usual load. The consumers keep up with the load 3, and the first record finds the brokers ready."""
 
 
 def side_by_side() -> Spec:
@@ -71,7 +90,15 @@ def working(spec: Spec | None = None, rate: int = 4) -> Spec:
 
 
 def showcase() -> Spec:
-    """The cluster that `playground` opens: the same systems, with data, busy clients and timeouts made for watching."""
+    """The cluster that `playground` opens."""
+    return _with_capacity(unlimited_showcase())
+
+
+def unlimited_showcase() -> Spec:
+    """The systems of `side_by_side`, with data, busy clients and timeouts made for watching.
+
+    `--set` builds on this one. A capacity gives some settings another meaning, and would overload a large cluster.
+    """
     services = sorted(side_by_side().services, key=lambda each: _showing(each).place)
     own_clients = dict.fromkeys(name for each in services for name in _showing(each).own_clients)
     spec = Spec(clients=(*APPLICATION, *own_clients), services=tuple(map(_as_shown, services)))
@@ -84,8 +111,14 @@ def named_cluster(name: str, where: str) -> Spec:
         raise BadInput(f"{where}: {no_such('cluster', name, CLUSTERS, CLUSTERS)}")
     if name == PRODUCTION:
         return in_production(named_cluster(FOR_SCRIPTS, where))
+    if name == LIMITED_SCREEN:
+        return _with_capacity(named_cluster(SCREEN, where))
     spec = spec_of(_tables(name), where)
     return spec if name == DASHBOARD else changed(spec, ON_SCREEN if name == SCREEN else READS)
+
+
+def _with_capacity(spec: Spec) -> Spec:
+    return replace(changed(spec, UNDER_LOAD), load=SCREEN_LOAD)
 
 
 def _tables(name: str) -> dict[str, Any]:

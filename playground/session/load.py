@@ -60,7 +60,7 @@ def random_rate(spec: Spec, service: str) -> float:
         return 0
     if spec.load.traffic:
         return spec.load.traffic / max(1, senders_to(spec, service))
-    return work.rate if spec.load.capacity else 0
+    return work.rate if spec.load.capacity and not spec.load.regular_arrivals else 0
 
 
 def why_too_heavy(spec: Spec, factor: float) -> str:

@@ -49,9 +49,13 @@ class Gauges:
                     dropped=queue.dropped,
                     wait=queue.wait,
                     copy_time=queue.time_for(1),
-                    runs=self.service in node.machines and not node.paused,
+                    runs=self.runs(name),
                 )
         return gauges
+
+    def runs(self, name: str) -> bool:
+        node = self.world.nodes[name]
+        return self.service in node.machines and not node.paused
 
     def retries(self) -> int:
         """Return how often requests were repeated at busy servers so far."""

@@ -93,7 +93,7 @@ PROBE = "import asyncio, runpy; print(*asyncio.run(runpy.run_path({file!r})[{pro
 SMOOTHNESS = {
     "kill": (("the first x", "ms", 0.5), ("an election's share of a processor", "%", 0.7)),
     "lesson": (("a lesson's first action", "ms", 0.25),),
-    "calm": (("long gaps in the calm picture", "", 0.5),),
+    "calm": (("long gaps in the calm picture", "", 0.5), ("the calm picture's share of a processor", "%", 1.1)),
 }
 """By probe of smoothness.py: its figures, their units, and the wanted ratios to release 1.0.0."""
 TILES = ("-m", "playground"), b"ring", b"leader", b"p0"

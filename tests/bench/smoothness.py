@@ -57,12 +57,14 @@ async def lesson() -> tuple[float, ...]:
 
 
 async def calm() -> tuple[float, ...]:
-    """How often the calm picture stands for longer than `LONG_GAP`."""
+    """How often the calm picture stands for longer than `LONG_GAP`, and its percentage of a core."""
     async with opened(None) as app:
         await asyncio.sleep(READING)
         painted = [perf_counter()]
+        spent = process_time()
         while painted[-1] < painted[0] + CALM_SECONDS:
             app.painted.clear()
             await app.painted.wait()
             painted.append(perf_counter())
-        return (sum(later - earlier > LONG_GAP for earlier, later in pairwise(painted)),)
+        share = 100 * (process_time() - spent) / (painted[-1] - painted[0])
+        return sum(later - earlier > LONG_GAP for earlier, later in pairwise(painted)), share

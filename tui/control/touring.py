@@ -56,6 +56,7 @@ class Touring:
         self._holds_time = False
         """Whether time stands because the tour has stopped it. The user's next command then lets it run."""
         self._was_covered = False
+        self._ran_before_question = False
         self._was_elsewhere = False
         """Whether the last picture was of the past or of a followed request. The key that ends those does no more."""
         playback.before_new_run.append(self._went_elsewhere)
@@ -67,7 +68,7 @@ class Touring:
         service = next((name for name, display in run.log.displays.items() if ELECTING in display.actions), "")
         if not (service and self._selection.able("grow") and consumers(run.session)):
             return False
-        self.tour = self._left or Tour(service, self._keys)
+        self.tour = self._left or Tour(service, self._keys, has_capacity=run.session.spec.load.capacity > 0)
         self._left = None
         self._commands = len(run.session.interventions)
         self._subject = ""
@@ -132,7 +133,8 @@ class Touring:
 
     def action_what_if(self) -> None:
         """The window opens as usual."""
-        self.opened("what_if")
+        if self.opened("what_if") and not self._playback.run.paused:
+            self._ran_before_question = True
         raise SkipAction
 
     def opened(self, action: str) -> bool:
@@ -188,7 +190,10 @@ class Touring:
         for command in new:
             tour.acted(command.text, run, command.at)
         if self._was_covered and not run.is_covered:
-            tour.closed()
+            tour.closed(run)
+            # An answer stops time, which the next step needs.
+            self._holds_time |= self._ran_before_question and run.paused
+            self._ran_before_question = False
         self._was_covered = run.is_covered
         if new or not tour.is_at_result:
             self._let_time_run()

@@ -12,7 +12,7 @@ from playground.runs.narration.captions.answers import step_answer
 from playground.runs.narration.captions.progress import captions_so_far
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.script import Script
-from playground.session.default_cluster import SCREEN
+from playground.session.default_cluster import SCREENS
 from playground.session.language import verb_of
 from playground.session.language.steps import Wait, WaitUntil
 from playground.session.plugin.followed import Tone
@@ -170,7 +170,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
         if caption.acts and is_done and not caption.is_skipped:
             until = min([run.now + 1, *times[number : number + 1], *typed])
             caused = [each for at, each in outcomes if times[number - 1] <= at < until]
-            for service in picture.shown if scenario.cluster == SCREEN else run.monitor.services:
+            for service in picture.shown if scenario.cluster in SCREENS else run.monitor.services:
                 own = [each for each in caused if each.service == service]
                 worst = sorted(own, key=lambda each: each.health is Health.DOWN)[-most_outcomes:]
                 entries += [_outcome(picture, each) for each in own if each in worst]

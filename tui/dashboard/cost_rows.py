@@ -101,6 +101,7 @@ def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:
     troubles = [(watched.meter.troubled, watched.harm.stale, watched.harm.lost) for watched in monitors]
     # Waits grow without any event.
     is_unsettled = any(watched.meter.overdue(run.now) or watched.meter.behind_by(run.now) for watched in monitors)
+    is_unsettled |= any(run.readings.of(service).outcome.fullness for service in services)
     return run.monitor.told, run.now if is_unsettled else 0, *troubles
 
 
@@ -136,7 +137,9 @@ def _cells(run: LiveRun, step: Step) -> dict[str, list[Fact]]:
     has_faults = any(span.since < run.now <= span.until for span in (*step.faults, *step.earlier))
     cells = {}
     for service, reaction in step.reactions.items():
-        is_at_work = run.readings.of(service).outcome.response.stage is Stage.WORKING
+        outcome = run.readings.of(service).outcome
+        is_at_work = outcome.response.stage is Stage.WORKING
+        is_full = bool(outcome.load and outcome.load.full)
         shard_noun = run.monitor.services[service].meter.shard_noun
-        cells[service] = cell_of(reaction, shard_noun, Present(run.now, has_faults, is_at_work))
+        cells[service] = cell_of(reaction, shard_noun, Present(run.now, has_faults, is_at_work, is_full))
     return cells

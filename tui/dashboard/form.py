@@ -16,7 +16,7 @@ from playground.io.wording import listed
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.language import write_step
 from playground.session.plugin.faults import write_list
-from playground.session.variation import as_options, key_of
+from playground.session.variation import key_of
 from tui.dashboard.about import wrapped
 from tui.dashboard.form_fields import Field, Value, fields_of
 from tui.dashboard.picture import draw_box, draw_hint
@@ -214,7 +214,7 @@ def draw_form(canvas: Canvas, form: Form) -> None:
             below.text(0, y, line, colors.vermilion, bold=True)
     else:
         _draw_actions(below.part(0, 2, below.width, 1), form)
-        options = as_options(form.result.settings).strip().replace("--set ", "--set=")  # So that no row ends between.
+        options = form.result.options.strip().replace("--set ", "--set=")  # So that no row ends between.
         for y, line in enumerate(wrapped(hint(options, ""), below.width, 2), 3):
             below.text(0, y, line.replace("--set=", "--set "))
     draw_hint(canvas, canvas.height - 1, "↑ ↓: select", "← → or digits: change", "Esc: close")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from rich.cells import cell_len
 
+from playground.session.load import load_of
 from tui.dashboard.followed import SIGNS
 from tui.dashboard.layout import RESULT, ROOMY, UPRIGHT
 from tui.dashboard.picture import Picture, Staging, tone_color
@@ -11,7 +12,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.drawing.wrapping import first_fit
-from tui.input.remedies import remedy_for
+from tui.input.remedies import Remedy, remedy_for
 from tui.live.what_if import WHAT_IF
 
 
@@ -105,6 +106,7 @@ def _draw_remedy(row: Canvas, picture: Picture) -> int:
     world = picture.run.session.world
     nodes = [name for name in picture.machines if not stuck.isdisjoint(world.node(name).factories)]
     remedy = remedy_for(world, nodes, view.node) if nodes else None
+    remedy = remedy or _remedy_for_load(picture)
     if remedy is None or remedy.action not in view.keys:
         return _draw_offer(row, picture)
 
@@ -114,6 +116,15 @@ def _draw_remedy(row: Canvas, picture: Picture) -> int:
     x = row.right(0, hint, row.colors.gold, bold=True)
     row.target(x, 0, len(hint), "key", key)
     return x - 1
+
+
+def _remedy_for_load(picture: Picture) -> Remedy | None:
+    """Less load helps any system. Whether more nodes do is for the user to find out."""
+    session = picture.run.session
+    loads = (picture.outcome(service).load for service in picture.view.watched)
+    if any(load and load.full for load in loads) and load_of(session.world, session.spec) > 1:
+        return Remedy("less_load", ("lower the load", "less load"))
+    return None
 
 
 def _draw_offer(row: Canvas, picture: Picture) -> int:

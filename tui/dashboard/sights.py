@@ -5,9 +5,11 @@ A function returns None if the cluster shows nothing that it has words for, as a
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from playground.checks.harm import StaleRead
+from playground.figures.measure.load import FULL, PresentLoad
 from playground.io.escaping import visible
 from playground.status.state import ServiceState
 from playground.status.values import Health
@@ -21,6 +23,9 @@ FELT = 1_000_000
 
 READ = 6_000_000
 """So long a partition is watched for a read of an old value. None may come, as with all clients on one side (us)."""
+
+QUEUED = 2_000_000
+"""So long a higher load is watched at least, for the table to show what it costs (us)."""
 
 BEHIND = 3
 """A server that lacks so many committed entries is seen to lag. Some follower always lacks the very latest."""
@@ -39,6 +44,8 @@ class Situation(NamedTuple):
     """The one that the ring's tile shows, if it has come since the action."""
     has_shards_down: bool = False
     """Whether the tile still counts some shards as down."""
+    loads: Mapping[str, PresentLoad] = {}
+    """Of this service and those beside it, by their titles."""
 
 
 class Sight(NamedTuple):
@@ -133,6 +140,20 @@ def _trade_off(now: Situation, read: StaleRead) -> Sight:
     example = visible(f"{read.client} read {read.key} and got {read.answer}, {read.instead}")
     sentence = f"{now.title}'s minority refuses. The ring {how}: {example}."
     return Sight(sentence, is_final=read.is_plain or now.waited >= READ)
+
+
+def full_leader(now: Situation) -> Sight | None:
+    """After a rise of the load, in the service that elects its leader."""
+    leader = now.state.leader
+    load = now.loads.get(now.title)
+    if not leader or load is None:
+        return None
+    if leader not in load.full:
+        return Sight("A server that is getting full shows a gauge at the top of its tile.")
+    sentence = f"{now.title}'s leader {leader} is full: all requests go through it."
+    if coping := [title for title, other in now.loads.items() if other.window.peak < FULL]:
+        sentence += f" The servers of {listed(coping)} share their work, and cope."
+    return Sight(sentence, is_final=now.waited >= QUEUED)
 
 
 def _dead(state: ServiceState) -> list[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from tui.dashboard.layout import ROOMY
+from tui.dashboard.load_gauges import draw_gauges, getting_full
 from tui.dashboard.modulo import draw_modulo
 from tui.dashboard.picture import Picture, draw_box, draw_hint, gateways_of, outcome_badge
 from tui.dashboard.request_strip import draw_tile_strip
@@ -84,7 +85,10 @@ def _frame(canvas: Canvas, picture: Picture, service: str) -> None:
     zooms_out = view.zoom and view.focus != "node" and picture.followed is None  # The key ends a walk first.
     if zooms_out and view.keys and len(picture.run.log.services) > 1:
         hints.append(f"{view.keys['out']}: zoom out")
-    if model and end + len(model) + sum(len(hint) + 3 for hint in hints) + 2 < canvas.width:
+    if has_status and (shares := getting_full(picture.outcome(service).load)):
+        kept_for_hints = sum(len(hint) + 4 for hint in hints)
+        end = draw_gauges(canvas.part(0, 0, canvas.width - 1 - kept_for_hints, 1), end, shares)
+    elif model and end + len(model) + sum(len(hint) + 3 for hint in hints) + 2 < canvas.width:
         end = canvas.text(end, 0, f"{model} ")
     draw_hint(canvas, 0, *hints, after=end)
     if has_status:

@@ -10,10 +10,13 @@ from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import NamedTuple
 
+from playground.figures.measure.load import PresentLoad
 from playground.runs.commands.topology import topology_of
+from playground.session.load import load_of
 from tui.dashboard import sights
 from tui.dashboard.picture import Spotlight
 from tui.dashboard.sights import NOTICED, Sight, Situation
+from tui.input.actions import LOADS
 from tui.live.live import LiveRun
 
 AT_MOST = 8_000_000
@@ -84,12 +87,24 @@ STEPS = (
     Step(6, "what_if", "choose a question", ask="What if a setting were different? Your faults can be played again."),
     Step(
         7,
+        "more_load",
+        "raise the load",
+        ask="A server can do only so much in a second. What if the clients ask for more?",
+        sight=sights.full_leader,
+    ),
+    Step(7, "less_load", "lower the load again", is_repair=True),
+    Step(
+        8,
         "library",
         "take the first hour of lessons",
         ask="That was the tour. {forth} select a node, {zoom} zooms in, {jump_back} goes back in time, {overview} "
         "shows the report, {save} saves the run, and {help} lists the keys.",
     ),
 )
+
+ON_LOAD = ("more_load", "less_load")
+"""The actions whose steps need servers with a capacity."""
+WITHOUT_LOAD = (*(step for step in STEPS[:-1] if step.action not in ON_LOAD), STEPS[-1]._replace(number=7))
 
 IN_WINDOW = {
     "links": "Choose the other node, and then cut the link.",
@@ -113,7 +128,9 @@ ACTIONS = {
 class Tour:
     """Follows the leader of `service`. `keys` are the keys' names by action."""
 
-    def __init__(self, service: str, keys: Mapping[str, str]) -> None:
+    def __init__(self, service: str, keys: Mapping[str, str], has_capacity: bool = True) -> None:
+        self._steps = STEPS if has_capacity else WITHOUT_LOAD
+        self._load = 1.0
         self._service = service
         self._keys = {action: key.capitalize() if key[1:] else key for action, key in keys.items()}
         self._keys["restart"] = self._keys["kill"]
@@ -130,11 +147,11 @@ class Tour:
 
     @property
     def step(self) -> Step:
-        return STEPS[self._place]
+        return self._steps[self._place]
 
     @property
     def is_at_last_step(self) -> bool:
-        return self._place == len(STEPS) - 1
+        return self._place == len(self._steps) - 1
 
     @property
     def is_at_result(self) -> bool:
@@ -144,12 +161,12 @@ class Tour:
     @property
     def _shown(self) -> Step:
         """The step that the text is about."""
-        return STEPS[self._place - 1] if self.is_at_result else self.step
+        return self._steps[self._place - 1] if self.is_at_result else self.step
 
     def _place_of(self, action: str) -> int | None:
         """The step that this action begins, if it may come next. The user need not wait until it is asked for."""
         first = self._place if self.phase is Phase.ASKING else self._place + 1
-        for place, step in enumerate(STEPS[first:], first):
+        for place, step in enumerate(self._steps[first:], first):
             if step.action == action:
                 return place
             if step.ask:
@@ -162,6 +179,10 @@ class Tour:
         """The user has given this command, resolved, at the instant `at`."""
         verb, *names = command.split()
         action = ACTIONS.get(verb, "")
+        if verb == "load":
+            before = self._load
+            self._load = load_of(run.session.world, run.session.spec)
+            action = "more_load" if self._load > before else "less_load"
         if action == "kill":
             self._killed += names
         place = self._place_of(action)
@@ -186,10 +207,11 @@ class Tour:
         self._has_window = True
         return True
 
-    def closed(self) -> None:
+    def closed(self, run: LiveRun) -> None:
         """The last window has closed. That ends a step which leaves nothing to watch."""
         if self._has_window and self.step.sight is None:
             self._turn_to(self._place + 1, Phase.ASKING)
+            self._skip_needless(run)
         self._has_window = False
 
     def _watch(self, place: int, since: int) -> None:
@@ -202,12 +224,18 @@ class Tour:
         self._has_strayed = self._has_window = False
 
     def _skip_needless(self, run: LiveRun) -> None:
-        """Leave out a repair if the user has made it in another way."""
+        """Leave out what the user has done in another way: a repair, or the highest load."""
+        load = load_of(run.session.world, run.session.spec)
+        if self.phase is Phase.ASKING and self.step.action == "more_load" and load >= LOADS[-1]:
+            self._load = load
+            self._watch(self._place, run.now)
         if self.phase is not Phase.ASKING or not self.step.is_repair:
             return
         session = run.session
         if self.step.action == "restart":
             is_needless = not self.subject(run)
+        elif self.step.action == "less_load":
+            is_needless = load < 1
         else:
             servers = tuple(session.state(self._service).servers)
             is_needless = topology_of(session.world, servers, session.spec.clients).is_whole
@@ -231,6 +259,7 @@ class Tour:
         waited = run.now - self._since
         if step.sight is None:
             is_busy = any(run.monitor.status(name).episode for name in run.watched)
+            is_busy |= any(load.filling or load.full or load.draining for load in _loads(run).values())
             return Sight(
                 "The tiles show how the systems recover, and the table what that costs.",
                 is_final=waited >= NOTICED and not is_busy,
@@ -245,6 +274,7 @@ class Tour:
             waited=waited,
             stale_read=next(filter(None, examples), None),
             has_shards_down=bool(run.monitor.services[service].shards_down()),
+            loads=_loads(run),
         )
         sight = step.sight(situation)
         if sight is not None:
@@ -260,7 +290,7 @@ class Tour:
             words = self.step.ask.format_map(self._keys)
         else:
             words = self._sight(run).sentence
-        return f"Tour, {self._shown.number} of {STEPS[-1].number}: {words}"
+        return f"Tour, {self._shown.number} of {self._steps[-1].number}: {words}"
 
     def subject(self, run: LiveRun) -> str:
         """The node that must be selected for the key that it asks for; empty if any will do, or there is none."""
@@ -291,6 +321,8 @@ class Tour:
             press += f" {keys['diagram']}: diagram of who said what."
         if step.action == "restart" and not self._has_strayed:
             press += f" {keys['repeat']}: replay it step by step."
+        if step.action == "less_load":
+            press = f"{keys['what_if']}: would more nodes help, or fewer retries? {press}"
         if subject and subject != selected:
             return f"Select {subject} with the arrows, then {press}"
         return press
@@ -309,3 +341,9 @@ class Tour:
         if self._shown.dims and is_under_way and not self._has_strayed and run.following is None:
             return Spotlight(self.service(run))
         return Spotlight()
+
+
+def _loads(run: LiveRun) -> dict[str, PresentLoad]:
+    """How full the services are that the user watches, by their titles."""
+    loads = {run.monitor.title(name): run.monitor.services[name].present_load() for name in run.watched}
+    return {title: load for title, load in loads.items() if load is not None}

@@ -21,13 +21,14 @@ from tui.dashboard.layout import TILE
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.regions import paint_board
 from tui.dashboard.sides import leader_minority, partition_command
-from tui.dashboard.tour import Phase, Tour
+from tui.dashboard.tour import ON_LOAD, Phase, Tour
 from tui.drawing.paper import Paper, Row
 from tui.drawing.style import Look
 from tui.drawing.theme import ink, mix
 from tui.drawing.wrapping import wrap
 from tui.filming.replay import Replay
 from tui.filming.shapes import HEIGHT, LEVEL, WIDTH, outline
+from tui.input.actions import change_load
 from tui.input.keys import KEYS
 from tui.live.following import FIRST_VALUE, Following
 
@@ -76,7 +77,10 @@ def pictures() -> Iterator[Paper]:
     frames = 0
     waited = 0
     yield from _followed_write(run, board, view)
-    while tour.step.action != "what_if":
+    while not tour.is_at_last_step:
+        if tour.step.action == "what_if":  # Its window needs an application.
+            tour.opened("what_if")
+            tour.closed(run)
         view.node = tour.subject(run) or view.node
         view.pace = run.pace_words()
         view.spotlight = tour.spotlight(run)
@@ -141,6 +145,8 @@ def _go_on(run: Replay, tour: Tour, service: str, node: str) -> None:
         command = f"cut {node} -- {next(name for name in state.voters if name != node)}"
     elif action == "heal":
         command = "heal"
+    elif action in ON_LOAD:
+        command = change_load(run.session, up=action == "more_load")
     else:
         command = f"{action} {node}"
     tour.acted(run.do(command).text, run, run.now)

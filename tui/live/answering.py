@@ -108,7 +108,7 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
 
     if known:
         effects = {name: (known, effect) for name, effect in other.after(longest).items()}
-    elif question.episode:
+    elif question.episode or question.watch_for:
         effects = _both(runs, longest)
     else:
         effects = _watch(runs, longest, question.count)
@@ -130,10 +130,12 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
 def _longest_watch(question: Question, fault: LastFault, old: Branch, spec: Spec) -> int:
     """For how long after the fault the runs go on at most."""
     if fault.kind is FaultKind.NONE:
-        return SHORTEST
+        return max(SHORTEST, question.watch_for)
     if question.episode:
         return max(SHORTEST_EPISODE, question.episode.history.until - fault.at)
     until_mended = old.interventions[-1].at - fault.at + SHORTEST
+    if question.watch_for:
+        return max(until_mended, question.watch_for)
     return max(until_mended, time_to_settle(old.spec, LONGEST), time_to_settle(spec, LONGEST))
 
 

@@ -12,20 +12,22 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from algorithms.units import MS
 from playground.debug.reports.comparison_rows import LARGE
-from playground.figures.record import Outage
+from playground.figures.record import LoadWindow, Outage
 from playground.figures.words.cost import outage_time
 from playground.figures.words.labels import measure_of
 from playground.figures.words.outages import what_is_down
 from playground.status.backlog import Unread
 from playground.status.words import lasting
 from tui.live.effects import Effect
-from tui.systems.questions import FULLEST, MOVED_COPIES, STOPPED, STOPPED_PARTITIONS, Count
+from tui.systems.questions import FULLEST, MOVED_COPIES, SERVED_REQUESTS, STOPPED, STOPPED_PARTITIONS, Count
 
 LEAST_OUTAGE = 100 * MS
 LEAST_UNREAD = 300 * MS
 LEAST_LATENCY = 2 * MS
 LEAST_COUNT = 5
 """By so much two figures must differ, besides their ratio."""
+LEAST_THROUGHPUT = 0.05
+"""By this share two rates must differ. That of a full server depends little on chance."""
 FEWEST_REQUESTS = 10
 """Fewer cannot show that two runs are alike."""
 
@@ -52,6 +54,8 @@ class Difference(NamedTuple):
 
 def differences(old: Effect, new: Effect, count: Count | None = None) -> list[Difference]:
     """The gravest difference of each topic, the gravest first. A `count` that was asked about comes before all."""
+    if count == SERVED_REQUESTS and old.load and new.load:
+        return [_throughput(old.load, new.load)]  # Other counts would mislead: who serves fewer has fewer slow ones.
     asked = _recovery(old, new, count) if count else ()
     others = (
         each for kind in old.figures.recovery for each in _recovery(old, new, Count(kind, measure_of(kind).label))
@@ -145,6 +149,19 @@ def _outage(old: Effect, new: Effect) -> Difference:
     if old.outage and new.outage and _down(old) == _down(new):
         before = _time(old.outage)
     return Difference(Topic.WAITING, f"{after} instead of {before}", _length(new.outage) > _length(old.outage))
+
+
+def _throughput(old: LoadWindow, new: LoadWindow) -> Difference:
+    if abs(new.served - old.served) <= LEAST_THROUGHPUT * old.served:
+        served = "about as many requests are served"
+        is_worse = new.peak > old.peak
+    else:
+        is_worse = new.served < old.served
+        rates = f"{new.served:,.0f} a second instead of {old.served:,.0f}"
+        served = f"{'fewer' if is_worse else 'more'} requests are served: {rates}"
+    clause = f"{served}. The busiest server is at {new.peak:,.0f}% instead of {old.peak:,.0f}%"
+    before, after = (f"{load.served:,.0f} of {load.asked:,.0f} served" for load in (old, new))
+    return Difference(Topic.WAITING, clause, is_worse, (before, after))
 
 
 def _reading(old: Effect, new: Effect) -> Iterator[Difference]:

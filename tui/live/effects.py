@@ -20,7 +20,7 @@ from playground.figures.measure.history import RequestHistory
 from playground.figures.measure.latencies import Latencies
 from playground.figures.measure.moves import stopped_items
 from playground.figures.meter import ServiceMeter
-from playground.figures.record import Outage, ServiceFigures
+from playground.figures.record import LoadWindow, Outage, ServiceFigures
 from playground.figures.recovery import RecoveryWork
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.narration.story.outcome import Account
@@ -42,6 +42,7 @@ class Effect(Struct, frozen=True):
     history: RequestHistory
     figures: ServiceFigures
     unread: Sequence[Unread] = ()
+    load: LoadWindow | None = None
 
     @property
     def outage(self) -> Outage | None:
@@ -93,9 +94,7 @@ class EffectMeter:
         """For a session at time 0."""
         spec = session.spec
         timeline = session.timelines[service]
-        meter = ServiceMeter(
-            timeline, spec.work(service), skips_start=spec.script_rules, has_capacity=spec.load.capacity > 0
-        )
+        meter = ServiceMeter(timeline, spec.work(service), skips_start=spec.script_rules, limits=spec.load)
         watcher = session.system(service).checking.watcher_in(session.world, timeline.spec, spec.clients)
         return cls(session, service, Measurement(meter), watcher)
 
@@ -124,7 +123,9 @@ class EffectMeter:
         )
         waits = self.meter.backlog.waits(now) if self.meter.backlog else ()
         unread = [wait for wait in waits if wait.until > cost.since]
-        return Effect(cost.since, self._measurement.history(now), figures, unread)
+        log = self.meter.load_log(now)
+        load = log.window(cost.since, now) if log else None
+        return Effect(cost.since, self._measurement.history(now), figures, unread, load)
 
 
 class Aftermath:

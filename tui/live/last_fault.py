@@ -11,7 +11,7 @@ from playground.runs.commands.standing_faults import Part, ended_parts, lasting_
 from playground.session.language import Ask, faults_of, parse
 from playground.session.language.requests import nodes_of, request_of
 from playground.session.language.sockets import is_socket_line
-from playground.session.language.values import names_in
+from playground.session.language.values import SetLoad, names_in
 from playground.session.recording import Intervention
 from playground.session.spec import Spec
 from playground.status.words import listed
@@ -33,6 +33,7 @@ def last_fault(commands: Sequence[Intervention], spec: Spec) -> LastFault:
     found = LastFault()
     servers = list(spec.nodes)
     in_force: list[Part] = []
+    load = 1.0
     for given in commands:
         if is_socket_line(given.text):
             continue
@@ -44,6 +45,11 @@ def last_fault(commands: Sequence[Intervention], spec: Spec) -> LastFault:
                 servers += (name for name in names_in(nodes_of(command.request)) if name not in servers)
             if not is_welcome:
                 found = _of_request(command, given.at) or found
+            continue
+        if isinstance(command, SetLoad):
+            if spec.load.capacity and command.factor > max(1, load):
+                found = LastFault(FaultKind.LOAD, given.at, f"the load rose to {command.factor:g}x")
+            load = command.factor
             continue
         done = faults_of(command)
         ended = ended_parts(done, in_force)

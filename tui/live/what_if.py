@@ -13,17 +13,19 @@ from playground.io.errors import BadInput
 from playground.runs.scenarios.compared_designs import designs_of, heading_of
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.what_if import edited
+from playground.session.default_cluster import LIMITED_SCREEN, SCREEN_LOAD
 from playground.session.spec import Spec
-from playground.session.variation import USE, asked_by, in_words, key_of, varied
+from playground.session.variation import USE, as_options, asked_by, in_words, key_of, varied
 from tui.live.last_fault import last_fault
 from tui.live.live import LiveRun
+from tui.live.load_questions import load_questions
 from tui.systems.questions import LastFault, Question, SeenEpisode, Situation
 
 WHAT_IF = "what if"
 """How a heading with changes begins, and all that a narrow header keeps of it."""
 
 OFFERED = 3
-"""How many questions are offered, unless a script compares more designs."""
+"""How many questions are offered, unless a script compares more designs, or more are about full servers."""
 MOST_OFFERED = 9
 """Each has a digit as its key."""
 
@@ -47,6 +49,13 @@ class WhatIf:
         return WhatIf(self.base, tuple(by_key.values()))
 
     @property
+    def options(self) -> str:
+        """What asks for the same on the command line, where settings alone build on a cluster without a capacity."""
+        if self.settings and isinstance(self.base, Spec) and self.base.load == SCREEN_LOAD:
+            return as_options((f"{USE}={LIMITED_SCREEN}", *self.settings))
+        return as_options(self.settings)
+
+    @property
     def heading(self) -> str:
         """For the header; empty if nothing is changed. A named cluster is where one starts from, and no change."""
         cluster = asked_by(self.settings).get(USE)
@@ -63,24 +72,27 @@ def spec_of(what: Spec | Scenario) -> Spec:
 
 
 def suggestions(run: LiveRun, present: WhatIf, fault: LastFault, services: Sequence[str]) -> list[Question]:
-    """The other designs that a script compares, the best question of each service, their second best, and so on.
+    """The other designs that a script compares, cures for full servers, the best question of each service, and so on.
 
-    No two lead to the same cluster.
+    No two lead to the same cluster, except that each full service has its own answer to more nodes.
     """
     compared = list(_compared_designs(present))
+    on_load = list(load_questions(run, fault, services))
     in_turn = chain.from_iterable(zip_longest(*(_questions(run, fault, name) for name in services)))
     offered: list[Question] = []
     clusters = [run.session.spec]
-    for question in (*compared, *sorted(filter(None, in_turn), key=lambda each: not each.is_about_stale_reads)):
+    of_systems = sorted(filter(None, in_turn), key=lambda each: not each.is_about_stale_reads)
+    for question in (*compared, *on_load, *of_systems):
         try:
             cluster = spec_of(present.with_further(question.settings).applied())
         except BadInput:
             continue
-        if cluster not in clusters and all(question.words != each.words for each in offered):
+        is_new = cluster not in clusters or question in on_load
+        if is_new and all(question.words != each.words for each in offered):
             clusters.append(cluster)
             offered.append(question)
-    designs = sum(each in compared for each in offered)
-    return offered[: min(max(OFFERED, designs), MOST_OFFERED)]
+    needed = sum(each in compared or each in on_load for each in offered)
+    return offered[: min(max(OFFERED, needed), MOST_OFFERED)]
 
 
 def _compared_designs(present: WhatIf) -> Iterator[Question]:

@@ -31,6 +31,8 @@ class FaultKind(Enum):
     """A server has joined or left."""
     CONSUMER = auto()
     """A consumer has joined or left its group."""
+    LOAD = auto()
+    """The load was raised on servers that have a capacity."""
     OTHER = auto()
 
 
@@ -73,6 +75,8 @@ class Count(Struct, frozen=True):
 MOVED_COPIES = Count(MOVED, "copies", "move")
 STOPPED_PARTITIONS = Count(STOPPED, "partitions", "stop")
 """To compare assignors by their times would be unfair, because only eager members pay `revoke_time`."""
+SERVED_REQUESTS = Count("served", "requests")
+"""What full servers get done in a second."""
 
 
 class SeenEpisode(Struct, frozen=True):
@@ -98,3 +102,5 @@ class Question(Struct, frozen=True):
     """Its answer must cover the `episode` in which the user has seen them."""
     episode: SeenEpisode | None = None
     """Without one, the answer lasts from the last fault until the runs have differed and recovered."""
+    watch_for: int = 0
+    """For how long after the fault the runs go on, if they need not recover, as under an overload (us)."""

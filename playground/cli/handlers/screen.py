@@ -100,9 +100,9 @@ def _cluster_to_watch(name: str, scenario: Scenario) -> Spec | None:
 def _try(scenario: Scenario | None, settings: Sequence[str]) -> None:
     """Raise BadInput if the scenario, or else the default cluster, cannot have these settings."""
     from playground.runs.scenarios.what_if import edited
-    from playground.session.default_cluster import showcase
+    from playground.session.default_cluster import unlimited_showcase
 
-    edited(scenario or Scenario.of_spec(showcase()), settings)
+    edited(scenario or Scenario.of_spec(unlimited_showcase()), settings)
 
 
 def open_recording(run: str, why: bool, check: str, seed: int | None = None, settings: Sequence[str] = ()) -> int:

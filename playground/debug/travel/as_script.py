@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from playground.debug.travel.sharing import as_scenario, timed_steps
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import adds_node, carry_out
-from playground.session.default_cluster import CLUSTERS, SCREEN, TILES, named_cluster
+from playground.session.default_cluster import CLUSTERS, SCREENS, TILES, named_cluster
 from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import Ask, Command, Who, parse, write
 from playground.session.language.requests import nodes_of, request_of
@@ -64,7 +64,7 @@ def _cluster_of(run: Recording, seen: Collection[str]) -> tuple[str, list[str]] 
         return None
     spec = replace(run.spec, script_rules=True)
     needs_all = any(each.name in seen for each in spec.services[TILES:])
-    names = (name for name in CLUSTERS if not (name == SCREEN and needs_all))
+    names = (name for name in CLUSTERS if not (name in SCREENS and needs_all))
     ways = {name: _settings_for(spec, named_cluster(name, "save")) for name in names}
     found = [(name, settings) for name, settings in ways.items() if settings is not None]
     return min(found, key=lambda way: len(way[1]), default=None)

@@ -216,7 +216,8 @@ def differences(columns: Sequence[Column]) -> list[Row]:
     for service in dict.fromkeys((*(service for run in runs for service in run.services), NETWORK)):
         figures = [run.services[service] for run in runs if service in run.services]
         clients = sorted({client for own in figures for client in own.cut_off})
-        readings = [[dict(_readings(run, service, clients)) for run in column.runs] for column in columns]
+        shows_load = any(own.shows_load for own in figures)
+        readings = [[dict(_readings(run, service, clients, shows_load)) for run in column.runs] for column in columns]
         names = dict.fromkeys(name for column in readings for run in column for name in run)
         numbers = [numbers_of(own) for own in figures]
         telling = [name for name in names if not numbers or not all(adds_nothing(each, name) for each in numbers)]
@@ -233,14 +234,17 @@ def _place(figure: str) -> int:
     return next((place for place, name in enumerate(ORDER) if figure.startswith(name)), len(ORDER))
 
 
-def _readings(run: RunFigures, service: str, clients: Sequence[str]) -> Iterator[tuple[str, Reading]]:
-    """The figures of a service by name, with the outages that these `clients` had while others were served."""
+def _readings(run: RunFigures, service: str, clients: Sequence[str], shows_load: bool) -> Iterator[tuple[str, Reading]]:
+    """The figures of a service by name, with the outages that these `clients` had while others were served.
+
+    `shows_load` says whether any run of the comparison has the figures on load.
+    """
     if service == NETWORK:
         for name, count in (("messages", run.messages), ("messages-lost", run.messages_lost)):
             yield name, Reading(count, written(name, count), measure_of(name).label)
     if (figures := run.services.get(service)) is None:
         return
-    for name, value in numbers_of(figures).items():
+    for name, value in numbers_of(replace(figures, shows_load=shows_load)).items():
         is_open = figures.is_lower_bound(name)
         when = " at start" if name == OUTAGE and service in run.starting else ""
         yield name, Reading(value, written(name, value, is_open) + when, measure_of(name).label, is_open)

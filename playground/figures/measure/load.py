@@ -97,6 +97,21 @@ class LoadLog(NamedTuple):
         return FULL * rate / window.peak if rate else None
 
 
+class PresentLoad(NamedTuple):
+    """How full the servers of one service are now."""
+
+    window: LoadWindow
+    """The last second."""
+    running: tuple[str, ...]
+    filling: tuple[str, ...]
+    """The servers that were asked for more than they can do in that second, and whose queues make requests slow.
+    That may still be a chance burst."""
+    full: tuple[str, ...]
+    """Those of which it is certain that they are overloaded."""
+    draining: tuple[str, ...]
+    """Those that are asked for less now, but still have the queue of an overload."""
+
+
 def _between(first: Sample, last: Sample) -> LoadWindow:
     length = last.at - first.at
     work = {}
@@ -184,6 +199,27 @@ class LoadMeter:
             if length > GOOD_PART * len(time):
                 names.append(name)
         return sorted(names)
+
+    def present(self) -> PresentLoad | None:
+        """Return how full the servers are; None at first, when a few requests would seem a high rate."""
+        if len(self._samples) < SECOND // TICK // 2:
+            return None
+        window = LoadLog(self._samples, (), None).last_second()
+        gauges = self._samples[-1].gauges
+        running = tuple(name for name in gauges if self._gauges.runs(name) and name in window.utilization)
+        filling = []
+        full = []
+        draining = []
+        for name in running:
+            has_backlog = self._watches[name].has_backlog
+            is_asked_too_much = window.utilization[name] >= FULL
+            if has_backlog and is_asked_too_much:
+                full.append(name)
+            elif has_backlog:
+                draining.append(name)
+            elif is_asked_too_much and gauges[name].wait >= self._patience:
+                filling.append(name)
+        return PresentLoad(window, running, tuple(filling), tuple(full), tuple(draining))
 
     def log(self, now: int) -> LoadLog | None:
         """Return what was measured; None until there is a window of time to sum up."""

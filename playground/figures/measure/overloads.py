@@ -43,6 +43,11 @@ class OverloadWatch:
         self._is_certain = False
         self._worked_off_at: int | None = None
 
+    @property
+    def has_backlog(self) -> bool:
+        """Whether an overload is certain, and its queue is not worked off yet."""
+        return self._is_certain and self._worked_off_at is None
+
     def add(self, gauge: Gauge, now: int) -> None:
         self._excess = max(0.0, self._excess + gauge.asked - self._asked - (now - self._read_at))
         self._asked = gauge.asked

@@ -77,7 +77,7 @@ def measure_of(name: str) -> Measure:
 
 def numbers_of(figures: ServiceFigures) -> dict[str, float]:
     """The `MEASURES` that were taken, the figures on load if there is a capacity, and the work of recovery, by name."""
-    names = (*OF_LOAD, *MEASURES) if figures.has_capacity else MEASURES
+    names = (*OF_LOAD, *MEASURES) if figures.shows_load else MEASURES
     values = {name: getattr(figures, name) for name in names} | figures.recovery
     return {name: value for name, value in values.items() if value is not None}
 

@@ -58,7 +58,7 @@ def load_headline(services: Sequence[ServiceFigures]) -> str:
 
     ceilings: list[str] = []
     for figures in services:
-        if figures.has_capacity and figures.ceiling:
+        if figures.shows_load and figures.ceiling:
             unit = "" if ceilings else " requests a second"
             place = f" in {figures.title}" if len(services) > 1 else ""
             ceilings.append(f"{figures.ceiling:,.0f}{unit}{place}")

@@ -57,7 +57,7 @@ def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
         if told[period.client, period.is_asked] < (1 if is_minor else MOST_OUTAGES):
             told[period.client, period.is_asked] += 1
             yield f"{service}: {of_period(period, figures.shard_noun)}"
-    if figures.has_capacity and figures.overloads:
+    if figures.shows_load and figures.overloads:
         yield from of_load(service, figures)
         return
     has_waited_long = (figures.longest_wait or 0) >= SECOND or figures.slow >= MANY

@@ -77,9 +77,7 @@ class CheckedSession:
         self._first_nodes = session.world.names
         self._halts = Halts(session).found
         meters = {
-            name: ServiceMeter(
-                timeline, spec.work(name), skips_start=spec.script_rules, has_capacity=spec.load.capacity > 0
-            )
+            name: ServiceMeter(timeline, spec.work(name), skips_start=spec.script_rules, limits=spec.load)
             for name, timeline in session.timelines.items()
         }
         self.recovery = {name: RecoveryWork(session, name, meter) for name, meter in meters.items()}

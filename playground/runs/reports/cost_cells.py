@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
+from playground.figures.explain.step_load import SHORTEST
 from playground.figures.measure.intervals import joined
 from playground.figures.record import Period
 from playground.runs.reports.incident import Reaction
@@ -71,6 +72,8 @@ class Present(NamedTuple):
     """Whether a fault of the step is still in force."""
     is_at_work: bool
     """Whether the service's servers are still reacting."""
+    is_full: bool = False
+    """Whether one of them is asked for more than it can do."""
 
 
 def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]:
@@ -79,6 +82,8 @@ def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]
         return [Fact(Weight.NOTHING, ("not affected",), size=-1)]
 
     harms = sorted(_harms(reaction, shard_noun, present.now), key=lambda fact: -fact.weight)
+    if overload := _overload(reaction, present):  # It stands before the failed and slow requests that it explains.
+        harms.insert(sum(fact.weight >= Weight.OUTAGE for fact in harms), overload)
     changes = list(_changes(reaction))
     if harms:
         return [*harms, *changes]
@@ -140,9 +145,35 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
     # An outage says already that requests had to wait.
     if not begun and figures.waiting:
         verb = "waits" if figures.waiting == 1 else "wait"
-        yield Fact(Weight.DELAY, (f"{counted(figures.waiting, 'request')} {verb}",), figures.waiting, is_open=True)
+        wordings = (f"{counted(figures.waiting, 'request')} {verb}", f"{figures.waiting:,} waiting")
+        yield Fact(Weight.DELAY, wordings, figures.waiting, is_open=True)
     if not begun and figures.slow:
         yield Fact(Weight.DELAY, (counted(figures.slow, "slow request"), f"{figures.slow:,} slow"), figures.slow)
+
+
+def _overload(reaction: Reaction, present: Present) -> Fact | None:
+    """Say whether the step has brought an overload, has left one as it was, or has seen its end."""
+    parts = reaction.load.overloads
+    if not parts:
+        return None
+    last = parts[-1]
+    length = sum(len(part.overload.within(reaction.time)) for part in parts)
+    is_earlier = reaction.time.start - parts[0].overload.since >= SHORTEST
+    is_latest = present.now in reaction.time
+
+    # An overload stays open for a while after its queues are gone, in case they come back.
+    if last.overload.is_open and is_latest and not present.is_full:
+        return Fact(Weight.DELAY, ("overload is easing", "easing"), length, is_open=True)
+    if last.ends and not last.overload.is_open:
+        if not is_earlier:
+            return Fact(Weight.ERRORS, (f"was overloaded {lasting(length)}", f"was full {lasting(length)}"), length)
+        after = lasting(last.overload.until - reaction.time.start)
+        return Fact(Weight.CHANGE, (f"overload ended after {after}", "overload ended"), length)
+
+    state = "still " if is_earlier else ""
+    if not is_latest:
+        state = "stayed " if is_earlier else "got "
+    return Fact(Weight.ERRORS, (f"{state}overloaded", f"{state}full"), length, is_open=is_latest)
 
 
 def _outages(periods: Sequence[Period], shard_noun: str) -> Iterator[Fact]:

@@ -59,7 +59,7 @@ def run_rows(overview: Overview, with_busiest: bool = False) -> list[Row]:
     columns = [_cells(overview, service) for service in overview.figures]
 
     rows: list[Row] = [("", *overview.figures)]
-    if any(figures.has_capacity for figures in services):
+    if any(figures.shows_load for figures in services):
         for name in OF_LOAD:
             rows.append((measure_of(name).label, *(value_of(figures, name) for figures in services)))
     for name, measure in MEASURES.items():

@@ -170,8 +170,11 @@ class Trail:
         )
 
     def has_sent(self, node: str) -> bool:
-        """Whether no message waits for the node's disk. A step that waits for this has its messages in the picture."""
-        return node != self.turning and not self.world.node(node).waiting.get(self.service)
+        """Whether no message waits for the node's disk or work. A step that waits for this has them in the picture."""
+        found = self.world.node(node)
+        if node == self.turning or found.waiting.get(self.service):
+            return False
+        return self.service not in found.work or not found.work[self.service].sends()
 
     def is_working(self, node: str) -> bool:
         """Whether the service runs on the node, and takes turns."""

@@ -18,7 +18,7 @@ from nodes.observation import Watch
 from playground.io.errors import BadInput
 from playground.runs.narration.following.follower import Follower
 from playground.runs.narration.story.monitor import Monitor
-from playground.session.default_cluster import showcase, working
+from playground.session.default_cluster import unlimited_showcase, working
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
 
@@ -43,7 +43,7 @@ STEP_TABLES = ring_claims.STEPS, record_claims.STEPS, small_claims.STEPS, synod_
 @cache
 def spec_of(kind, settings):
     """The service as the first screen has it, with its workload, or else with its own demonstration's."""
-    whole = showcase()
+    whole = unlimited_showcase()
     if service := next((each for each in whole.services if each.kind == kind), None):
         first = replace(whole.workload, service=whole.services[0].name)
         work = next(each for each in (first, *whole.workloads) if each.service == kind)

@@ -172,7 +172,7 @@ def test_the_busiest_voter_has_no_row_after_an_election(elections):
 def test_a_throughput_far_from_the_ceiling_is_explained_among_sizes(throughput, overloaded_for, is_explained):
     def size(names, **fields):
         votes = Shares(Held.VOTES, dict.fromkeys(names, 1))
-        return design(names, {"holdings": (votes,), "has_capacity": True, **fields})
+        return design(names, {"holdings": (votes,), "shows_load": True, **fields})
 
     small = size("abc", ceiling=100, throughput=100, overloaded_for=1)
     large = size("abcdef", ceiling=200, throughput=throughput, overloaded_for=overloaded_for)

@@ -20,6 +20,7 @@ class Toured(Watched):
     def __init__(self, run):
         super().__init__(run=run)
         self.session, self.tour = self.run.session, Tour("raft", {key.action: key.shown for key in KEYS})
+        self.run.watched = self.view.tiles
         self.leader = self.session.leader("raft")
         self.followers = self.session.state("raft").in_role("follower")
 
@@ -131,7 +132,18 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         board.user("heal")
         board.result()
         assert board.tour.opened("what_if")
-        board.tour.closed()
+        board.tour.closed(board.run)
+
+        assert board.way_on == "u: raise the load."
+        board.user("load 3")
+        said = board.result()
+        assert f"Raft's leader {board.leading} is full" in said
+        assert "the ring and the broker share their work, and cope" in said
+        assert f"{board.leading} is full" in board.text("raft")
+        assert board.way_on.startswith("W: ")
+        board.user("load 1")
+        board.result()
+        assert "full" not in board.text("raft")
         assert board.tour.is_at_last_step
         assert all(words in board.said for words in ("Arrows select", "Enter zooms", "< goes back", "S saves"))
 
@@ -198,7 +210,7 @@ def test_a_user_who_tries_something_else_keeps_the_step(board):
 def test_a_window_that_is_closed_without_a_choice_is_no_partition(board):
     board.user("kill n5", "cut n1 -- n2")
     assert board.tour.opened("partition")
-    board.tour.closed()
+    board.tour.closed(board.run)
     board.user("heal")
     assert board.way_on == "p: partition the network."
 

@@ -47,7 +47,7 @@ class Monitor:
         self._spec = spec
         self.is_production = spec.production
         self.skips_start = spec.script_rules
-        self.has_capacity = spec.load.capacity > 0
+        self.limits = spec.load
         self.first_nodes = world.names
         self.halts: Halts | None = None
         self.recovery: dict[str, RecoveryWork] = {}

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from playground.checks.harm import Harm
+from playground.figures.measure.load import PresentLoad
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import Cost, ServiceFigures
 from playground.status.response import Response, Stage
@@ -57,10 +58,14 @@ class Outcome(Record, frozen=True):
     """How many of its shards those are, in wordings from long to short; none without shards."""
     waiting: tuple[str, ...] = ()
     """Who waits although the servers have done their part, in wordings from long to short."""
+    load: PresentLoad | None = None
+    """None if the servers have no capacity."""
+    fullness: tuple[str, ...] = ()
+    """Who is full, or still has the queue from that, in wordings from long to short."""
 
     @property
     def is_unwell(self) -> bool:
-        return self.is_suffering or self.response.stage is Stage.STUCK
+        return self.is_suffering or bool(self.fullness) or self.response.stage is Stage.STUCK
 
     @property
     def sign(self) -> Sign:
@@ -68,7 +73,7 @@ class Outcome(Record, frozen=True):
         stage = self.response.stage
         if self.harm or (stage is Stage.STUCK and self.is_down):
             return Sign.FAILURE
-        if stage is Stage.WORKING:
+        if stage is Stage.WORKING and not self.fullness:
             return Sign.AT_WORK
         return Sign.TROUBLE if self.is_unwell else Sign.WELL
 
@@ -78,6 +83,11 @@ class Outcome(Record, frozen=True):
         of_servers = self.response.wordings
         if self.count_down:
             present = self.count_down
+        elif self.fullness and self.response.stage is Stage.DONE:
+            present = self.fullness
+        elif self.fullness:
+            both = (f"{self.fullness[0]}; {wording}" for wording in of_servers)
+            present = (*both, *(of_servers if self.is_down else self.fullness))
         elif self.waiting and self.is_unserved:
             present = (*(f"{wording}, but {self.waiting[0]}" for wording in of_servers), *self.waiting)
         else:

@@ -14,15 +14,18 @@ from nodes.world import World
 from playground.checks.harm import Harm
 from playground.figures.balance import BalanceMeter
 from playground.figures.experience import Measurement
+from playground.figures.measure.load import PresentLoad
 from playground.figures.measure.requests import End
 from playground.figures.meter import ServiceMeter
 from playground.figures.recent import RecentRequests
 from playground.figures.record import Outage, ServiceFigures
 from playground.figures.words.outages import what_is_down
 from playground.runs.narration.story.episode import Episode
+from playground.runs.narration.story.fullness import fullness_words
 from playground.runs.narration.story.losses import Losses
 from playground.runs.narration.story.outcome import Account, Outcome, Totals, counts_stale_reads, with_harm
 from playground.session.plugin.registry import system_of
+from playground.session.spec import LoadSpec
 from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
 from playground.status.patience import LONG, SILENCE, VERY_LONG
@@ -57,7 +60,7 @@ class RunMonitor(Protocol):
 
     is_production: bool
     skips_start: bool
-    has_capacity: bool
+    limits: LoadSpec
     episode: Episode
     balance: dict[str, BalanceMeter]
 
@@ -76,7 +79,7 @@ class ServiceMonitor:
         self.timeline = timeline
         self.system = system_of(timeline.spec.kind)
         self.narrator = narrator_of(self.system, timeline, monitor.tell)
-        self.meter = ServiceMeter(timeline, workload, monitor.skips_start, monitor.has_capacity)
+        self.meter = ServiceMeter(timeline, workload, monitor.skips_start, monitor.limits)
         self.requests = RecentRequests(self.meter)
         self._monitor = monitor
         self._watcher = watcher
@@ -250,8 +253,10 @@ class ServiceMonitor:
         is_suffering = is_unserved or (not status.is_starting and self.meter.behind_by(self._world.now) > 0)
         has_stayed_unserved = is_unserved and self._has_had_time(response.stage)
         is_unexplained = response.stage is Stage.DONE or (response.stage is Stage.WORKING and has_stayed_unserved)
+        load = self.present_load()
+        fullness = fullness_words(load, "" if self.meter.shard_noun else self.timeline.leader)
         waiting: tuple[str, ...] = ()
-        if is_unserved and is_unexplained and self._is_everyone_in_reach():
+        if is_unserved and is_unexplained and not fullness and self._is_everyone_in_reach():
             response = self._count(Stage.STUCK if has_stayed_unserved else Stage.DONE)
         elif is_suffering and response.stage is Stage.DONE:
             waiting = self._who_waits() if is_unserved else ("consumers are behind",)
@@ -266,7 +271,13 @@ class ServiceMonitor:
             down=down,
             count_down=self._count_of_shards(down),
             waiting=waiting,
+            load=load,
+            fullness=fullness,
         )
+
+    def present_load(self) -> PresentLoad | None:
+        """How full the servers are now; None without a capacity."""
+        return self.meter.load.present() if self.meter.load and self._monitor.limits.capacity else None
 
     def _count_of_shards(self, down: frozenset[str]) -> tuple[str, ...]:
         total = len(self.state().shards) if down and self.meter.shard_noun else 0

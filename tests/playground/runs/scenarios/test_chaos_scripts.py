@@ -14,7 +14,7 @@ from playground.io.errors import BadInput
 from playground.runs.playing.run import played
 from playground.runs.scenarios.scenario import load
 from playground.runs.scenarios.what_if import edited
-from playground.session.default_cluster import showcase
+from playground.session.default_cluster import showcase, unlimited_showcase
 from playground.session.language import write_step
 from playground.systems.ring.dashboard_defaults import SHOWING
 
@@ -188,7 +188,8 @@ def test_a_new_node_gets_keys_and_partitions_and_bridges_no_partition():
 def test_scripts_run_on_the_cluster_of_the_dashboard():
     """If the dashboard changes on purpose, apply the difference here with `changed`, and leave the scripts' alone."""
     whole, three = script("use dashboard\nheal").spec, script("heal").spec
-    assert script("use screen\nheal").spec == replace(showcase(), script_rules=True)
+    assert script("use screen\nheal").spec == replace(unlimited_showcase(), script_rules=True)
+    assert script("use screen-with-capacity\nheal").spec == replace(showcase(), script_rules=True)
     assert three.services == whole.services[:3]
 
 

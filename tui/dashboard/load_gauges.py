@@ -1,0 +1,42 @@
+"""The gauges of servers that are getting full. They stand in a tile's top border, so that its picture stays put."""
+
+from __future__ import annotations
+
+from playground.figures.measure.load import FULL, PresentLoad
+from tui.drawing.canvas import Canvas
+
+GETTING_FULL = 75
+"""The utilization from which a server has a gauge, in percent. About there, waits begin to grow quickly."""
+CELLS = 4
+LABEL = "busy "
+MEANING = "the work asked of a server in the last second; above 100%, its queue grows"
+
+
+def getting_full(load: PresentLoad | None) -> dict[str, int]:
+    """Return the utilization of each server that needs a gauge, the fullest first."""
+    if load is None:
+        return {}
+    shares = load.window.utilization
+    names = [name for name in load.running if shares[name] >= GETTING_FULL or name in load.draining]
+    names.sort(key=lambda name: -shares[name])
+    return {name: int(shares[name]) for name in names}
+
+
+def draw_gauges(row: Canvas, x: int, shares: dict[str, int]) -> int:
+    """Draw as many gauges as fit from the column `x` on. Returns the column after them."""
+    first = x
+    for name, share in shares.items():
+        percent = f" {share}% "
+        cells = min(CELLS, row.width - x - len(name) - 1 - len(percent))
+        if cells < (CELLS if x > first else 2):
+            break
+        color = row.colors.vermilion if share >= FULL else row.colors.gold
+        filled = min(cells, cells * share // FULL)
+        bar = row.look.glyphs.block * filled + row.look.glyphs.open_block * (cells - filled)
+        x = row.name(x, 0, name)
+        x = row.text(x, 0, " ")
+        x = row.sign(x, 0, bar, color, MEANING)
+        x = row.text(x, 0, percent, color, bold=True)
+    if first < x <= row.width - len(LABEL):
+        x = row.text(x, 0, LABEL)
+    return x
