@@ -259,7 +259,8 @@ class Truth:
         partitions = self.partitions()
         for each in partitions:
             row = re.search(rf"\bp{each.partition.partition} +[-✕‖]?{each.leader}\b[^\n]*", text)
-            if row and len(self.reach(each.leader, each.in_sync_replicas)) < len(each.in_sync_replicas):
+            reached = self.reach(each.leader, each.in_sync_replicas) if each.leader else ()
+            if row and len(reached) < len(each.in_sync_replicas):
                 self.claim("stuck", re.search("wait|needs|leader|no controller|in sync|disk", row[0]), row[0])
         stuck = sum(map(self.takes_no_writes, partitions))
         counts = re.findall(r"(?:(\d+) of|all) (\d+) (?:partitions )?(?:wait|is stuck|are stuck|ha[sv])", said)

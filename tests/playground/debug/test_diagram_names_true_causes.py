@@ -57,7 +57,9 @@ def assert_named_faults_matter(recording):
                 if each.fault and each.said:
                     blamed.setdefault(each.fault, []).append((point, each.said))
     for fault, timeouts in blamed.items():
-        others = tuple(each for each in recording.interventions if each.at != fault.at)
+        # A later command that repeats the whole fault, as an isolation repeats a cut, would take its place.
+        repeated_at = {each.at for each in graph.faults if each.at >= fault.at and {*fault.faults} <= {*each.faults}}
+        others = tuple(each for each in recording.interventions if each.at not in repeated_at)
         without = Graph.of(replace(recording, interventions=others))
         for point, said in timeouts:
             then = [(each.node, each.timer, each.notes) for each in without.between(point.at, point.at)]

@@ -82,12 +82,14 @@ def disagreements(seed):
         board.run.run_to(result.overview.until)
         table = table_of(board)
 
-    assert [row["action"].partition(" s ")[0] for row in table.rows] == [
-        f"{microseconds(entry.time) / SECOND:.1f}" for entry in entries
-    ]
+    rows = {row["action"].partition(" s ")[0]: row for row in table.rows}
+    # A report leaves out a repair that has changed nothing, so its row must have no facts either.
+    told = {f"{repair.since / SECOND:.1f}": dict.fromkeys(SYSTEMS, "") for repair in result.overview.repairs}
+    told |= {f"{microseconds(entry.time) / SECOND:.1f}": said_by_service(entry) for entry in entries}
+    assert list(rows) == sorted(told, key=float)
     wrong = []
-    for row, entry in zip(table.rows, entries, strict=True):
-        for service, said in said_by_service(entry).items():
+    for time, row in rows.items():
+        for service, said in told[time].items():
             if service in SYSTEMS:
                 wrong += [(claim, service, row[service], said) for claim in _false_claims(row[service], said)]
     for service, totals in table.totals.items():
