@@ -72,8 +72,9 @@ def _by_topic(course: Course, words: tuple[str, ...]) -> tuple[str, ...]:
     """The lesson on the topic in `words`, unless they name lessons or a system already."""
     if all(map(course.has, words)):
         return words
-    if course.folder == HOME and system_called("-".join(words)):
-        return ("-".join(words),)
+    name = "-".join(words)
+    if any(cover.name == name for cover in course.covers) or (course.folder == HOME and system_called(name)):
+        return (name,)
     topic = " ".join(words)
     if topic in ("list", "all"):  # Whoever types these wants the list, although lessons use both words.
         return ()
@@ -91,7 +92,10 @@ def _lesson_for(word: str) -> str:
     if not (system := system_called(word)):
         return word
     lesson = INTRODUCTIONS[system].lesson
-    inform(f'"{word}" stands for the lesson {lesson}; "playground learn" lists the others')
+    # Basic Paxos is the system `synod`, yet whoever types "paxos" may well want to begin there.
+    earlier = [cover.name for cover in Course().listed.values() if cover.name.startswith(f"{system}-")]
+    begin = f", and {earlier[0]} has the basics" if earlier and lesson not in earlier else ""
+    inform(f'"{word}" stands for the lesson {lesson}{begin}; "playground learn" lists the others')
     return lesson
 
 

@@ -50,6 +50,10 @@ def test_a_translated_lesson_is_found_in_its_language():
     assert Course(language="zh").search("一致性哈希")[0].key.name == "modulo-and-ring"
 
 
+def test_an_unlisted_lesson_opens_by_its_name_with_spaces():
+    assert playground("learn", "dueling", "proposers", "--text").out.startswith("# Dueling proposers")
+
+
 def test_learn_finds_a_topic_in_a_teachers_course(tmp_path):
     (tmp_path / "a.md").write_text(source("Chain replication comes later.\n"))
     (tmp_path / "b.md").write_text(source("This is *chain replication*.\n"))
