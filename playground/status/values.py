@@ -110,6 +110,8 @@ class Line(Record, frozen=True):
     """The faults that it tells of."""
     subjects: tuple[str, ...] = ()
     """The nodes to which it has happened, if the one that acted has only decided or noticed that."""
+    brief: str = ""
+    """An action in a few words, where its `faults` do not give any."""
 
 
 class RequestCounts(Record, frozen=True, tag="Served"):

@@ -45,7 +45,7 @@ def _wordings(line: Line, servers: Collection[str]) -> Iterator[str]:
         yield f"added node {line.nodes[0]}"
         yield f"added {line.nodes[0]}"
     else:
-        yield phrase.replace(" the ", " ")
+        yield line.brief or phrase.replace(" the ", " ")
 
 
 def _of_partition(groups: Sequence[Sequence[str]], servers: Collection[str]) -> Iterator[str]:

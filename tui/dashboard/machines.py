@@ -57,7 +57,7 @@ class Group(NamedTuple):
             return ""
         if self.named:
             return f"+{others}"
-        if self.note and self.side.servers:  # The note below says "clients".
+        if self.note and self.label:  # The note below says "clients".
             return str(others)
         return counted(others, "client")
 
@@ -120,7 +120,7 @@ def _groups(picture: Picture, width: int, troubled: Collection[str]) -> list[Gro
         state = voting(session, sorted(view.tiles, key=lambda name: name != view.service))
         groups = [Group(side, side_label(state, side.servers)) for side in topology.sides]
     elif (load := load_of(session.world, session.spec)) != 1:
-        groups = [Group(topology.sides[0], note=f"clients, load {load:g}x")]
+        groups = [Group(topology.sides[0], note=f"load {load:g}x")]
     shared = "reach both sides" if width >= WORDY else "reach both"
     if len(topology.sides) > 2:
         shared = "cross walls"

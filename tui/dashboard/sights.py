@@ -149,10 +149,11 @@ def full_leader(now: Situation) -> Sight | None:
     if not leader or load is None:
         return None
     if leader not in load.full:
-        return Sight("A server that is getting full shows a gauge at the top of its tile.")
-    sentence = f"{now.title}'s leader {leader} is full: all requests go through it."
-    if coping := [title for title, other in now.loads.items() if other.window.peak < FULL]:
-        sentence += f" The servers of {listed(coping)} share their work, and cope."
+        return Sight("A server that is getting full shows a gauge above its tile.")
+    sentence = f"{now.title}'s leader {leader} is full: it gets every request."
+    coping = [title for title, other in now.loads.items() if other.window.peak < FULL]
+    if coping:
+        sentence += f" There is still room in {listed(coping)}."
     return Sight(sentence, is_final=now.waited >= QUEUED)
 
 

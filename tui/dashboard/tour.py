@@ -92,7 +92,7 @@ STEPS = (
         ask="A server can do only so much in a second. What if the clients ask for more?",
         sight=sights.full_leader,
     ),
-    Step(7, "less_load", "lower the load again", is_repair=True),
+    Step(7, "less_load", "lower the load", is_repair=True),
     Step(
         8,
         "library",
@@ -322,7 +322,7 @@ class Tour:
         if step.action == "restart" and not self._has_strayed:
             press += f" {keys['repeat']}: replay it step by step."
         if step.action == "less_load":
-            press = f"{keys['what_if']}: would more nodes help, or fewer retries? {press}"
+            press = f"{keys['what_if']}: try more nodes or fewer retries. {press}"
         if subject and subject != selected:
             return f"Select {subject} with the arrows, then {press}"
         return press

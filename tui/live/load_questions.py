@@ -45,14 +45,14 @@ def _more_nodes(run: LiveRun, service: str) -> Iterator[Question]:
     spec = run.session.spec
     if spec.members(service) != spec.nodes:  # Further nodes would not run this service.
         return
-    size = sum(name not in spec.clients for name in run.session.world.names)
+    size = len(spec.nodes)
     more = size + MORE_NODES
-    has_grown = size > len(spec.nodes)
-    ending = "from the start" if has_grown else f"instead of {size}"
+    has_grown = len(run.session.world.nodes) > size + len(spec.clients)
+    verb = "had begun with" if has_grown else "had"
     yield Question(
-        words=f"{run.monitor.title(service)} had {more} nodes {ending}",
+        words=f"{run.monitor.title(service)} {verb} {more} nodes instead of {size}",
         settings=(f"nodes={more}",),
-        values=("" if has_grown else counted(size, "node"), f"{more} nodes"),
+        values=(counted(size, "node"), f"{more} nodes"),
         service=service,
         count=SERVED_REQUESTS,
         watch_for=UNTIL_FULL,

@@ -71,8 +71,17 @@ def test_a_full_leader_is_named_until_it_has_worked_off_its_queue():
         board.do(then=3 * SECOND)
         assert not gauges(board, "raft")
         raised, lowered = (row["raft"] for row in table_of(board).rows)
+        assert [row["action"] for row in table_of(board, 40).rows] == ["load up to 3x", "load down to 1x"]
         assert raised.startswith("got overloaded")
         assert lowered.startswith("overload ended after")
+
+
+def test_a_client_whose_request_is_merely_in_progress_is_not_called_unserved():
+    with board_of("raft") as board:
+        board.do("cut app2 -- *", then=SECOND)
+        for _ in range(10):
+            board.do(then=20 * MS)
+            assert "app2 is not served" in line(board, "raft")
 
 
 def test_a_server_that_is_killed_is_not_full():

@@ -138,7 +138,7 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         board.user("load 3")
         said = board.result()
         assert f"Raft's leader {board.leading} is full" in said
-        assert "the ring and the broker share their work, and cope" in said
+        assert "still room in the ring and the broker" in said
         assert f"{board.leading} is full" in board.text("raft")
         assert board.way_on.startswith("W: ")
         board.user("load 1")

@@ -192,8 +192,9 @@ class Monitor:
         if self._load != before:
             self.episode.note_action(self._world.now)
             level = "the usual level" if self._load == 1 else f"{self._load:g} times the usual"
-            verb = "Raised" if self._load > before else "Lowered"
-            self.tell(Line(self._world.now, "", f"{verb} the load to {level}."))
+            verb, way = ("Raised", "up") if self._load > before else ("Lowered", "down")
+            brief = f"load {way} to {self._load:g}x"
+            self.tell(Line(self._world.now, "", f"{verb} the load to {level}.", brief=brief))
 
     def _servers(self) -> list[str]:
         return [name for name in self._world.names if name not in self._clients]

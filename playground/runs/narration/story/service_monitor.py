@@ -289,7 +289,9 @@ class ServiceMonitor:
         return f"{shards} {verb} down", f"{shards} down", f"{count} of {total} {verb} down"
 
     def _who_waits(self) -> tuple[str, ...]:
-        clients = self.requests.unserved(self._world.now)
+        now = self._world.now
+        # A client that is served promptly often has a request open too.
+        clients = sorted({*self.requests.waiting(now), *self.requests.failing(now)}) or self.requests.unserved(now)
         if not clients:
             return ("requests fail",)
         return f"{they(clients, 'is', 'are', 2)} not served", "requests wait or fail"
