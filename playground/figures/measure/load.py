@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
+from algorithms.machine import Record
 from algorithms.units import MS, SECOND
 from playground.figures.measure.history import Spans
 from playground.figures.measure.overloads import OverloadWatch, of_service
@@ -26,8 +27,8 @@ FULL = 100
 """The utilization at which a server has no time left, in percent."""
 
 
-class Sample(NamedTuple):
-    """The totals of a run up to the instant `at`."""
+class Sample(Record, frozen=True):
+    """The totals of a run up to the instant `at`. Keyframes share records, and would copy thousands of tuples."""
 
     at: int
     asked: int

@@ -143,6 +143,15 @@ def test_raft_serves_fewer_requests_with_more_nodes_and_more_without_retries():
     assert no_retries.effects[1].load.served == pytest.approx(80 / 1.6, rel=0.1)
 
 
+def test_keyframes_share_the_samples_of_the_load():
+    with board_of("raft", may_go_back=True) as board:
+        run = board.run
+        run.keep()
+        _, (_, _, restored) = run.branches.keyframes.kept[-1].restore()
+        now, then = (monitor.services["raft"].meter.load_log(run.now) for monitor in (run.monitor, restored))
+        assert then.samples[0] is now.samples[0]
+
+
 def test_a_saved_script_names_the_cluster_and_needs_no_setting():
     with closing(Watched()) as board:
         assert as_script(board.run.session.recording()).startswith("use screen-with-capacity\nseed 1\n")
