@@ -171,6 +171,8 @@ class Pacer:
         """Real seconds: what is left of a hold, and how long nothing has set the pace."""
         self._lingered = 0.0
         """Real seconds for which the services have been busy since the last action."""
+        self._owes_hold = False
+        """Whether the latest outcome was passed over. It is still the last one if the services go quiet without any."""
 
     def skip(self) -> None:
         """Do not dwell on what has happened so far. The user has done it, or has jumped over it."""
@@ -178,6 +180,7 @@ class Pacer:
         self._holding = 0.0
         self._idled = 0.0
         self._told = {}
+        self._owes_hold = False
         self._lingered = 0.0
         for attention in self._attention.values():
             attention.refresh()
@@ -187,6 +190,9 @@ class Pacer:
         self._holding -= seconds
         self._lingered += seconds
         self._take_news(watched)
+        if self._owes_hold and not any(self._status(name).episode for name in watched):
+            self._owes_hold = False
+            self._holding = HOLD
         if self._holding > 0:
             self.tempo = Tempo(0.0, "short pause to read")
             return self.tempo
@@ -241,6 +247,7 @@ class Pacer:
         self._read = monitor.told
 
     def _take_action(self) -> None:
+        self._owes_hold = False
         self._holding = HOLD
         self._lingered = 0.0
         for attention in self._attention.values():
@@ -248,8 +255,8 @@ class Pacer:
 
     def _take_outcome(self, attention: Attention, watched: Sequence[str]) -> None:
         """Late, time stands only on the end of a slow motion, and on the last outcome."""
-        is_last = not any(self._status(name).episode for name in watched)
-        if attention.exchange or is_last or not self._is_late(watched):
+        self._owes_hold = self._is_late(watched) and not attention.exchange
+        if not self._owes_hold:
             self._holding = HOLD
         attention.exchange = ""
         attention.refresh()
