@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
+from playground.figures.measure.load import FULL
 from tui.live.live import LiveRun
 from tui.systems.questions import SERVED_REQUESTS, FaultKind, LastFault, Question
 
@@ -34,9 +35,10 @@ def _full_since(run: LiveRun, fault: LastFault, services: Sequence[str]) -> list
         if present is None or log is None:
             continue
         peaks[service] = present.window.peak
-        if present.filling or any(overload.until > fault.at for overload in log.of_servers):
+        if present.window.peak >= FULL or any(overload.until > fault.at for overload in log.of_servers):
             full.append(service)
-    if peaks and not full and fault.kind is FaultKind.LOAD:
+    has_just_risen = fault.kind is FaultKind.LOAD and run.now - fault.at < SECOND
+    if peaks and not full and has_just_risen:
         return [max(peaks, key=peaks.__getitem__)]
     return full
 

@@ -135,7 +135,7 @@ def test_raft_serves_fewer_requests_with_more_nodes_and_more_without_retries():
         questions = suggestions(run, WhatIf(spec), last_fault(run.session.interventions, spec), ["raft"])
         more_nodes, no_retries = (
             answer_to(question, varied(spec, question.settings), run.session, run.branches, ["raft"])
-            for question in questions
+            for question in questions[:2]
         )
     assert more_nodes.question.words == "Raft had 7 nodes instead of 5"
     assert more_nodes.sentence.startswith("Fewer requests are served")

@@ -23,7 +23,7 @@ def questions(situation: Situation) -> Iterator[Question]:
         case FaultKind.KILLS:
             yield _one_in_sync(situation)
             yield _leader_alone(situation)
-        case FaultKind.PARTITION | FaultKind.LINK | FaultKind.NONE | FaultKind.OTHER:
+        case FaultKind.PARTITION | FaultKind.LINK | FaultKind.NONE | FaultKind.LOAD | FaultKind.OTHER:
             yield _leader_alone(situation)
             yield _one_replica(situation)
         case FaultKind.CONSUMER:

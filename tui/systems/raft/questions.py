@@ -26,7 +26,7 @@ def questions(situation: Situation) -> Iterator[Question]:
             yield _without_pre_vote(situation)
     elif situation.hit_the_leader:
         yield _other_timeout(situation)
-    if kind in (FaultKind.NONE, FaultKind.OTHER):
+    if kind in (FaultKind.NONE, FaultKind.LOAD, FaultKind.OTHER):
         yield Question(
             words=f"{situation.title}'s nodes were far apart, 20 to 40 ms from each other",
             settings=("network.latency=20ms..40ms",),
