@@ -15,6 +15,7 @@ import subprocess
 import sys
 from collections import defaultdict
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from statistics import median
 from time import process_time
@@ -27,6 +28,8 @@ from algorithms.units import SECOND
 from playground.io.garbage import freeze_loaded_code, with_short_collections
 from playground.session.default_cluster import showcase
 from playground.session.events.happening import Happening, Sort
+from tui.dashboard.board import Board
+from tui.dashboard.picture import Viewpoint
 from tui.live.live import LiveRun
 from tui.live.pace import CALM, Pace
 from tui.live.runs import moment, started
@@ -63,7 +66,11 @@ def cost(run: LiveRun, key: str, node: str = "n1", service: str = "raft", line: 
     controls = MagicMock(run=run)
     controls.selection.configure_mock(node=node, service=service)
     controls.view.picked_event.return_value = line
-    controls.view.viewpoint.tiles = ("ring", "raft", "broker")
+    view = Viewpoint(("ring", "raft", "broker"), node, service)
+    with suppress(AttributeError):  # An older tree has no table whose cell could choose another service.
+        view.is_tile_chosen = True
+    controls.view.viewpoint = view
+    controls.view.still.return_value = Board().take(run, view)
     controls.voice.attempt = lambda action: action()
     inquiry = Inquiry(controls)
     inquiry.background.ask = ask
