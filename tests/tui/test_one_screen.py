@@ -63,7 +63,10 @@ async def test_each_zoom_keeps_the_header_and_the_story_and_escape_returns(size)
             assert words in "".join(shown(app).splitlines()[2:])
             assert "╭ nodes " not in shown(app)
             story = view.parts[layout.STORY].plain
-            assert "wins term 2" in story if key == "enter" else story == around
+            assert "wins term 2" in story
+            if key != "enter":
+                # Below a table of costs, the story also has the rows that are kept for later actions.
+                assert story.splitlines()[-7:] == around.splitlines()[-7:]
             header = shown(app).splitlines()[0]
             assert (header[:21], header[-20:]) == (before[:21], before.splitlines()[0][-20:])
             assert "… broker" in view.parts[layout.TABS].plain, "They speak for the tiles that are out of sight."

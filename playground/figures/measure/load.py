@@ -108,9 +108,9 @@ class PresentLoad(NamedTuple):
     """The servers that were asked for more than they can do in that second, and whose queues make requests slow.
     That may still be a chance burst."""
     full: tuple[str, ...]
-    """Those of which it is certain that they are overloaded."""
+    """The servers that are certainly overloaded."""
     draining: tuple[str, ...]
-    """Those that are asked for less now, but still have the queue of an overload."""
+    """The servers that are asked for less now, but still have the queue of an overload."""
 
 
 def _between(first: Sample, last: Sample) -> LoadWindow:
