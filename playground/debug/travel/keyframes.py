@@ -115,16 +115,19 @@ class _Writer(pickle.Pickler):
         self._places: dict[int, tuple[int, object]] = {}
         """By id: a container's place in `shared`, and the original, whose id must not be used again meanwhile."""
         self._is_constant: Callable[[type], bool] = cache(lambda kind: kind in PLAIN or issubclass(kind, constant))
+        self._copied: set[type] = set(PLAIN)
+        """The types that are known to go into the pickle. Most values have one, so they are settled first."""
         self._before = before
         self.after: Contents = {}
 
     def persistent_id(self, value: Any) -> int | None:
         kind = type(value)
-        if kind in PLAIN:
+        if kind in self._copied:
             return None
         if kind in CONTAINERS:
             return self._place_of(value) if len(value) > FEW else None
         if not self._is_constant(kind):
+            self._copied.add(kind)
             return None
         self.shared.append(value)
         return len(self.shared) - 1

@@ -221,11 +221,11 @@ class ServiceMonitor:
             self.narrator.say(f"A request of {requests.last_client} succeeds{after}.", is_outcome=self._outage > 0)
             self._outage = None
 
-    def status(self) -> Status:
-        """See `Monitor.status`."""
+    def status(self, state: ServiceState | None = None) -> Status:
+        """See `Monitor.status`. A caller that needs the present `state` too can share it, with all that it caches."""
         moment = self._world.now, self._world.turns, self._faults
         if self._remembered[0] != moment:
-            self._remembered = moment, self._assess(self.state())
+            self._remembered = moment, self._assess(state or self.state())
         return self._remembered[1]
 
     def told(self) -> Status:
@@ -245,8 +245,9 @@ class ServiceMonitor:
 
     def outcome(self) -> Outcome:
         """What the servers are doing now, and what the clients get."""
-        status = self.status()
-        response = None if status.is_starting else self.narrator.response(self.state(), self.account.before)
+        state = self.state()
+        status = self.status(state)
+        response = None if status.is_starting else self.narrator.response(state, self.account.before)
         response = response or self._plain_response()
         down = frozenset[str]() if status.is_starting else self.shards_down()
         is_unserved = bool(down) or (not status.is_starting and self.requests.are_suffering(self._world.now))
