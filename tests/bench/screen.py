@@ -95,7 +95,8 @@ SMOOTHNESS = {
     "lesson": (("a lesson's first action", "ms", 0.25),),
     "calm": (("long gaps in the calm picture", "", 0.5), ("the calm picture's share of a processor", "%", 1.1)),
 }
-"""By probe of smoothness.py: its figures, their units, and the wanted ratios to release 1.0.0."""
+"""By probe of smoothness.py: its figures, their units, and the wanted ratios to release 1.0.0.
+The calm picture's share is to be compared with 602f83aa6, whose dashboard has no capacity."""
 TILES = ("-m", "playground"), b"ring", b"leader", b"p0"
 """The arguments, and words of the first picture of the tiles, both today and in `RELEASE`."""
 QUESTIONS = {"w": "w", "!": "exclamation_mark", "V": "V"}
