@@ -455,6 +455,8 @@ def _main(arguments: list[str]) -> int:
     try:
         with outlets():
             return _run(arguments)
+    except KeyboardInterrupt:  # It can also come while an error is being worded.
+        return STOPPED
     except OSError as error:
         return _complain(f"standard output: {error.strerror or error}")
 
@@ -468,7 +470,7 @@ def _run(arguments: list[str]) -> int:
                 return _dispatch(arguments)
     except (BadInput, click.ClickException) as error:
         return _complain(*_reasons(error, arguments))
-    except (KeyboardInterrupt, click.Abort):
+    except click.Abort:
         return STOPPED
     except OSError as error:
         usual = "standard output" if error.errno in OF_A_STREAM else "the system refuses"

@@ -39,7 +39,7 @@ SCALED = 1.25
 """A keyframe is measured again when the time to the next one has grown by this factor."""
 VALUE = 200
 """Bytes of a record or an item of a container, roughly. To measure each would cost more than the keyframe."""
-PLAIN = frozenset((int, str, bool, float, bytes, type(None)))
+PLAIN: frozenset[type] = frozenset((int, str, bool, float, bytes, type(None)))
 CONTAINERS = frozenset((list, dict, deque))
 FEW = 8
 """A container with no more items than this is not worth examining."""

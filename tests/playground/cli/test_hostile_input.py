@@ -222,6 +222,15 @@ def test_a_command_line(must_end_well: Callable[[list[str]], None], rng: Random)
     must_end_well([each for each in line.replace("\0", "").split(" ") if each])
 
 
+def test_ctrl_c_while_a_refusal_is_worded_ends_quietly(monkeypatch, capsys):
+    def interrupted(*arguments):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr("playground.cli.guesses.on_refusal", interrupted)
+    assert _main(["run", "no-such-scenario"]) == 128 + signal.SIGINT
+    assert capsys.readouterr().err == ""
+
+
 @cache
 def playing() -> Session:
     """A session with all systems, ready and with some data in each."""
