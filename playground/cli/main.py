@@ -470,7 +470,7 @@ def _run(arguments: list[str]) -> int:
                 return _dispatch(arguments)
     except (BadInput, click.ClickException) as error:
         return _complain(*_reasons(error, arguments))
-    except click.Abort:
+    except (KeyboardInterrupt, click.Abort):
         return STOPPED
     except OSError as error:
         usual = "standard output" if error.errno in OF_A_STREAM else "the system refuses"
