@@ -142,8 +142,8 @@ class Tour:
         self._killed: list[str] = []
         self._has_strayed = False
         """Whether the user has done something else than this step asks for."""
-        self._has_window = False
-        """Whether the key of this step has opened a window."""
+        self._window = ""
+        """The action whose window is open, if this step has named its key."""
 
     @property
     def step(self) -> Step:
@@ -200,19 +200,21 @@ class Tour:
 
     def opened(self, action: str) -> bool:
         """The user opens the window of an action. Returns whether the tour was about to ask for it."""
+        if action == "what_if" and self.step.action == "less_load":  # This step offers the question on the side.
+            self._window = action
         place = self._place_of(action)
         if place is None:
             return False
         self._turn_to(place, Phase.ASKING)
-        self._has_window = True
+        self._window = action
         return True
 
     def closed(self, run: LiveRun) -> None:
         """The last window has closed. That ends a step which leaves nothing to watch."""
-        if self._has_window and self.step.sight is None:
+        if self._window == self.step.action and self.step.sight is None:
             self._turn_to(self._place + 1, Phase.ASKING)
             self._skip_needless(run)
-        self._has_window = False
+        self._window = ""
 
     def _watch(self, place: int, since: int) -> None:
         self._turn_to(place, Phase.WATCHING)
@@ -221,7 +223,8 @@ class Tour:
     def _turn_to(self, place: int, phase: Phase) -> None:
         self._place = place
         self.phase = phase
-        self._has_strayed = self._has_window = False
+        self._has_strayed = False
+        self._window = ""
 
     def _skip_needless(self, run: LiveRun) -> None:
         """Leave out what the user has done in another way: a repair, or the highest load."""
@@ -307,7 +310,7 @@ class Tour:
         step = self.step
         subject = self.subject(run)
         if run.is_covered:
-            return IN_WINDOW[step.action] if self._has_window else f"{keys['out']}: close the window."
+            return IN_WINDOW[self._window] if self._window else f"{keys['out']}: close the window."
         if run.following is not None:
             return f"{keys['pause']}: next step. {keys['out']}: back to the tour."
         if run.is_past:

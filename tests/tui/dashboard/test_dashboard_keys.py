@@ -53,15 +53,16 @@ async def test_the_tour_stops_time_at_each_outcome_and_always_names_the_way_on_a
             ("x", "x: kill"), ("space", "Space: go on"), ("space", "Space: go on"), ("x", "x: restart"),
             ("l", "l: cut"), ("5", "Choose the"),
             ("c", "Choose the"), ("H", "H: heal"), ("p", "p: partition"), ("enter", "Enter:"), ("H", "H: heal"),
-            ("W", "W: choose"), ("escape", "Ask a question"), ("u", "u: raise"), ("U", "U: lower"),
-            ("L", "L: take the first hour"),
+            ("W", "W: choose"), ("escape", "Ask a question"), ("u", "u: raise"), ("W", "W: try more nodes"),
+            ("escape", "Ask a question"), ("U", "U: lower"), ("L", "L: take the first hour"),
         )  # fmt: skip
+        stops = ("Space: go on", "x: restart", "H: heal", "U: lower")
         for key, asked in steps:
             while "Just watch." in line.plain:
                 assert (run.paused, "t: leave the tour" in shown(app)) == (False, True)
                 await let_pass(app, pilot, SECOND // 2)
             assert (asked in line.plain, "t: leave the tour" in line.plain) == (True, True), line.plain
-            assert run.paused == (asked in ("Space: go on", "x: restart", "H: heal", "U: lower"))
+            assert run.paused == (asked in stops or "is full" in line.plain)
             await press(pilot, key)
         verbs = [each.split()[0] for each in texts(app)]
         assert verbs == ["kill", "restart", "cut", "heal", "partition", "heal", "load", "load"]
