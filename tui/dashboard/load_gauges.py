@@ -13,12 +13,13 @@ MEANING = "the work asked of a server in the last second; above 100%, its queue 
 
 
 def getting_full(load: PresentLoad | None) -> dict[str, int]:
-    """Return the utilization of each server that needs a gauge, the fullest first."""
+    """Return the utilization of each server that needs a gauge, in the order in which they get room."""
     if load is None:
         return {}
     shares = load.window.utilization
     names = [name for name in load.running if shares[name] >= GETTING_FULL or name in load.draining]
-    names.sort(key=lambda name: -shares[name])
+    # A narrow tile has room for one gauge, which should be of a server that its line names.
+    names.sort(key=lambda name: (name not in load.troubled, -shares[name]))
     return {name: int(shares[name]) for name in names}
 
 

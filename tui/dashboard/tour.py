@@ -262,7 +262,7 @@ class Tour:
         waited = run.now - self._since
         if step.sight is None:
             is_busy = any(run.monitor.status(name).episode for name in run.watched)
-            is_busy |= any(load.filling or load.full or load.draining for load in _loads(run).values())
+            is_busy |= any(load.troubled for load in _loads(run).values())
             return Sight(
                 "The tiles show how the systems recover, and the table what that costs.",
                 is_final=waited >= NOTICED and not is_busy,

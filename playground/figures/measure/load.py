@@ -112,6 +112,11 @@ class PresentLoad(NamedTuple):
     draining: tuple[str, ...]
     """The servers that are asked for less now, but still have the queue of an overload."""
 
+    @property
+    def troubled(self) -> tuple[str, ...]:
+        """The servers in the gravest of these states that any is in."""
+        return self.full or self.filling or self.draining
+
 
 def _between(first: Sample, last: Sample) -> LoadWindow:
     length = last.at - first.at

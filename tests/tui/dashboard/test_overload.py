@@ -107,6 +107,22 @@ def test_new_nodes_end_the_overload_of_a_sharded_system(service, seed):
         assert any("overload ended" in row[service] for row in table_of(board).rows)
 
 
+@pytest.mark.slow
+def test_the_one_gauge_of_a_narrow_tile_is_of_a_server_that_its_line_names():
+    is_another_busier = []
+    with board_of("ring", "broker") as board:
+        board.do("load 6", then=4 * SECOND)
+        board.do(*add_machine(board.run.session).commands, then=2 * SECOND)
+        for _ in range(12):
+            board.do(then=250 * MS)
+            if named := re.findall(r"n\d", line(board, "broker")):
+                (shown,) = gauges(board, "broker", SMALLEST_TILE)
+                assert shown in named
+                shares = gauges(board, "broker")
+                is_another_busier.append(shares[shown] < max(shares.values()))
+    assert any(is_another_busier)
+
+
 @pytest.mark.parametrize("seed", cases(slow=[0], long=range(1, 6)))
 def test_the_table_has_each_overload_that_a_tile_names(seed):
     chance = random.Random(seed)
