@@ -92,10 +92,20 @@ async def test_every_sign_in_the_short_list_can_be_typed_into_the_search():
         assert app.screen.words == signs
 
 
-@pytest.mark.parametrize("topic", ["consistent hashing", "2PC", "gossip", "cap", "leader election", "lineariz"])
+@pytest.mark.parametrize("topic", ["consistent hashing", "2PC", "gossip", "cap", "raft", "leader election", "lineariz"])
 def test_the_library_selects_the_lesson_that_learn_opens(topic):
     first = next(iter(search(topic).values()))[0]
     assert first.command == f"playground learn {Course().search(topic)[0].key.name}"
+
+
+@pytest.mark.parametrize("sort", ["lesson", "practice", "scenario"])
+@pytest.mark.parametrize("words", ["{}", "{} raft", "Kafka {}s"])
+def test_the_name_of_a_sort_keeps_only_the_items_of_that_sort(words, sort):
+    assert {item.sort for items in search(words.format(sort)).values() for item in items} == {sort}
+
+
+def test_the_word_examples_finds_exactly_the_examples():
+    assert {item.name for items in search("examples").values() for item in items} == set(EXAMPLES)
 
 
 def test_a_word_is_not_found_inside_another():

@@ -33,6 +33,10 @@ TOGETHER = Heading("Side by side", "several systems, one fault")
 GOES_WRONG = Heading("The second hour", "what goes wrong")
 SYSTEMS = {**HEADINGS, "two_phase": Heading("Two-phase commit", "all or nothing")}
 
+EXAMPLE = "example"
+SORTS = {word: sort for sort in ("lesson", "practice", "scenario", EXAMPLE) for word in (sort, f"{sort}s")}
+"""The words that ask for a sort of item, and are no topic."""
+
 
 class Item(NamedTuple):
     """A lesson, with its `number` in the course, or else practice or a scenario. `systems` are those that it runs."""
@@ -170,14 +174,22 @@ def _shelf(item: Item) -> Heading:
 
 
 def search(words: str, language: str = ENGLISH) -> Shelves:
-    """The items on a topic, with the best match first on the first shelf; everything if the words name no topic."""
-    if not keywords(words):
-        return shelves()
+    """The items on a topic, with the best match first on the first shelf; everything if the words name no topic.
+
+    A word such as "lesson" or "practice" keeps only the items of that sort.
+    """
+    sorts = {SORTS[word] for word in keywords(words) if word in SORTS}
+    topic = " ".join(word for word in keywords(words) if word not in SORTS)
+    everything = [(heading, item) for heading, items in shelves().items() for item in items]
+    ranked = [hit.key for hit in _index(language).search(topic)] if topic else everything
+    # Practice has the name of its system, and whoever types only that is better served by a lesson.
+    named = [(heading, item) for heading, item in everything if item.name == words and not item.topics]
+
     found: dict[Heading, list[Item]] = {}
-    ranked = [hit.key for hit in _index(language).search(words)]
-    named = [(heading, item) for heading, item in ranked if item.name == words]
     for heading, item in dict.fromkeys((*named, *ranked)):
-        found.setdefault(heading, []).append(item)
+        is_wanted = not sorts or item.sort in sorts or (EXAMPLE in sorts and heading == QUESTIONS)
+        if is_wanted or (heading, item) in named:
+            found.setdefault(heading, []).append(item)
     return {heading: tuple(items) for heading, items in found.items()}
 
 
