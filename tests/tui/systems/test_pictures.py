@@ -196,8 +196,11 @@ def test_a_candidate_with_a_shorter_log_is_told_so(board):
     leader = board.run.session.leader("raft")
     late, *others = (name for name in board.run.session.spec.nodes if name != leader)
     board.do(f"kill {late}", then=500 * MS)
-    board.do(f"kill {leader} {others[0]} {others[1]}", f"restart {late}")
-    step_until(board, lambda: raft(board, late).votes.get(others[2]) is False)
+    # The voter restarts too, so its own timer is far off. A card that campaigns shows its tally, and no refusal.
+    voter = others[0]
+    board.do(f"kill {leader} {' '.join(others)}", f"restart {late} {voter}", then=20 * MS)
+    board.do(f"fire election on {late}")
+    step_until(board, lambda: raft(board, late).votes.get(voter) is False)
     assert "no: longer log" in text_of(board, "raft")
 
 
