@@ -34,8 +34,8 @@ GOES_WRONG = Heading("The second hour", "what goes wrong")
 SYSTEMS = {**HEADINGS, "two_phase": Heading("Two-phase commit", "all or nothing")}
 
 EXAMPLE = "example"
-SORTS = {word: sort for sort in ("lesson", "practice", "scenario", EXAMPLE) for word in (sort, f"{sort}s")}
-"""The words that ask for a sort of item, and are no topic."""
+SORTS = ("lesson", "practice", "scenario", EXAMPLE)
+"""The words that ask for a sort of item, also in the plural, and are no topic."""
 
 
 class Item(NamedTuple):
@@ -178,9 +178,10 @@ def search(words: str, language: str = ENGLISH) -> Shelves:
 
     A word such as "lesson" or "practice" keeps only the items of that sort.
     """
-    sorts = {SORTS[word] for word in keywords(words) if word in SORTS}
-    topic = " ".join(word for word in keywords(words) if word not in SORTS)
-    everything = [(heading, item) for heading, items in shelves().items() for item in items]
+    topic, sorts = _topic_and_sorts(words)
+    everything: list[tuple[Heading, Item]] = []
+    for heading, items in shelves().items():
+        everything += [(heading, item) for item in items]
     ranked = [hit.key for hit in _index(language).search(topic)] if topic else everything
     # Practice has the name of its system, and whoever types only that is better served by a lesson.
     named = [(heading, item) for heading, item in everything if item.name == words and not item.topics]
@@ -191,6 +192,18 @@ def search(words: str, language: str = ENGLISH) -> Shelves:
         if is_wanted or (heading, item) in named:
             found.setdefault(heading, []).append(item)
     return {heading: tuple(items) for heading, items in found.items()}
+
+
+def _topic_and_sorts(words: str) -> tuple[str, set[str]]:
+    topic = []
+    sorts = set()
+    for word in keywords(words):
+        singular = word.removesuffix("s")
+        if singular in SORTS:
+            sorts.add(singular)
+        else:
+            topic.append(word)
+    return " ".join(topic), sorts
 
 
 @cache
