@@ -7,7 +7,17 @@ from pathlib import Path
 from helpers.manual import as_kept, pages
 
 RELEASED = Path(__file__).parents[1] / "released"
-NEWEST_FIRST = ("131a1471", "f579b7b6", "cdfbf4b6", "828a549d", "c06ae8ac", "6c4476b2", "32cb93d9", "eb81e2bd")
+NEWEST_FIRST = (
+    "0795f34c8",
+    "131a1471",
+    "f579b7b6",
+    "cdfbf4b6",
+    "828a549d",
+    "c06ae8ac",
+    "6c4476b2",
+    "32cb93d9",
+    "eb81e2bd",
+)
 MANUALS = {release: json.loads((RELEASED / "manuals" / f"{release}.json").read_bytes()) for release in NEWEST_FIRST}
 
 COSTLY_PAGES = (
