@@ -15,34 +15,36 @@ class BalancerSettings(Record, frozen=True):
     balancers: int = 1
     """How many of the first members are balancers. All other nodes are workers."""
     policy: Policy = "round_robin"
-    """How a balancer chooses a worker: in turn, at random, by the fewest unanswered jobs among all workers or among two
-    random ones (Mitzenmacher 2001), or by the key's place on a hash ring, without or with a bound on the load."""
+    """How a balancer chooses a worker: round-robin, at random, by the fewest pending jobs among all workers or among
+    two random ones (Mitzenmacher 2001), or by the key's position on a hash ring, without or with a bound on the
+    load."""
     load_bound: int = 125
-    """With `bounded_loads`, the most unanswered jobs of a worker, in percent of the mean (Mirrokni et al. 2016)."""
+    """With `bounded_loads`, the limit on a worker's pending jobs, as a percentage of the mean (Mirrokni et al.
+    2016)."""
     work_time: Microseconds = 20_000
     """How long a job takes on average. Each takes between half and one and a half times as long."""
     slow_workers: tuple[str, ...] = ()
     """Workers whose jobs take longer."""
     slowdown: int = 3
-    """How many times as long they take."""
+    """The factor by which jobs take longer on `slow_workers`."""
     queue_limit: int = 0
-    """A worker that has this many jobs refuses further ones (load shedding); 0 is no limit."""
+    """A worker that has this many jobs rejects new ones (load shedding); 0 means no limit."""
     try_timeout: Microseconds = 500_000
-    """How long a balancer waits for a worker. The worker is not told, and does the job all the same."""
+    """How long a balancer waits for a worker. The worker is not notified of a timeout, and still runs the job."""
     retries: int = 2
-    """How often a request is tried again after a timeout or a refusal, on another worker if there is one."""
+    """How many times a request is retried after a timeout or a rejection, on another worker if there is one."""
     retry_budget: int = 10
-    """The most retries, in percent of the requests, after a reserve of ten is used up; 0 is no limit."""
+    """The limit on retries, as a percentage of requests, after a reserve of ten is used up; 0 means no limit."""
     health_checks: bool = True
-    """Probe the workers, and send no jobs to those that do not answer."""
+    """Probe the workers, and send no jobs to those that do not respond."""
     probe_interval: Microseconds = 100_000
     """How often a balancer probes each worker."""
     unhealthy_after: int = 3
-    """Unanswered probes in a row after which a worker gets no jobs. One answer brings it back."""
+    """Consecutive failed probes after which a worker gets no jobs. One successful probe restores it."""
 
 
 class BalancerClientSettings(Record, frozen=True):
     """A client sends each request once. Retries are left to the balancer, so that they do not multiply."""
 
     request_timeout: Microseconds = 2_000_000
-    """How long the client waits. After that it sends its further requests to the next balancer."""
+    """How long the client waits for a response. After a timeout, it sends subsequent requests to the next balancer."""

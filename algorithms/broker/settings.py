@@ -19,49 +19,49 @@ class BrokerSettings(Record, frozen=True):
 
     # Topics, where a topic does not say otherwise.
     num_partitions: int = 1
-    """Partitions of a topic that is created without a number of its own."""
+    """The default number of partitions for a new topic."""
     default_replication_factor: int = 3
-    """Replicas of a topic that is created without a number of its own; at most as many as there are brokers."""
+    """The default replication factor for a new topic, capped at the number of brokers."""
     auto_create_topics_enable: bool = False
-    """Create a topic when a client produces to it or asks for its metadata."""
+    """Create a topic when a client produces to it or requests its metadata."""
     min_insync_replicas: int = 1
-    """In-sync replicas that a partition needs, or its leader refuses records sent with `acks = "all"`."""
+    """In-sync replicas that a partition needs, or its leader rejects records sent with `acks = "all"`."""
     unclean_leader_election_enable: bool = False
-    """Let a replica that is not in sync lead if no other can. The records that it lacks are lost."""
+    """Let an out-of-sync replica become leader if no other can. The records that it is missing are lost."""
     cleanup_policy: Literal["delete", "compact", "compact,delete"] = "delete"
     """`delete` drops old segments, `compact` keeps the last record of each key, `compact,delete` does both."""
     retention_time: Microseconds = 604_800_000_000
-    """Delete a segment when its newest record is older than this; 0 never does. (Kafka's seven days, not divided by
+    """Delete a segment when its newest record is older than this; 0 means no limit. (Kafka's seven days, not divided by
     ten.)"""
     retention_bytes: int = 0
-    """Delete the oldest segments while the log is larger than this; 0 never does."""
+    """Delete the oldest segments while the log is larger than this; 0 means no limit."""
     segment_bytes: int = 65_536
-    """Start a new segment when this one would exceed this size."""
+    """Start a new segment when the active one would exceed this size."""
     segment_time: Microseconds = 0
-    """Start a new segment when the first record of this one is older than this; 0 never does."""
+    """Start a new segment when the first record of the active one is older than this; 0 means no limit."""
     delete_retention_time: Microseconds = 8_640_000_000
-    """How long a compacted log keeps a tombstone, counted from its first cleaning, so that late readers see it."""
+    """How long a compacted log keeps a tombstone, counted from its first cleaning, so that lagging consumers see it."""
     max_message_bytes: int = 1_048_588
     """The largest record that a broker accepts, in bytes."""
     log_retention_check_interval: Microseconds = 1_500_000
     """How often logs are checked for segments to delete or compact (log.cleaner.backoff.ms)."""
     flush_messages: int = 0
-    """Sync the log when this many records wait for it; 1 syncs every write, 0 leaves it to the operating system."""
+    """Sync the log when this many records are unsynced; 1 syncs every write, 0 leaves it to the operating system."""
     # Replication.
     replica_lag_time_max: Microseconds = 3_000_000
     """A follower that has not caught up for this long leaves the in-sync replicas (KIP-16)."""
     replica_fetch_wait_max: Microseconds = 500_000
     """How long a leader holds a follower's fetch when there is nothing new."""
     replica_fetch_max_bytes: int = 1_048_576
-    """The most bytes that a follower fetches at once; over a slow link it asks for less."""
+    """The maximum bytes in one follower fetch; over a slow link the follower requests less."""
     replica_fetch_timeout: Microseconds = 1_500_000
-    """How long a follower waits for an answer before it fetches again; longer over a slow link. TCP repeats
-    a lost fetch itself, so there it only keeps fetches small enough to arrive in this time."""
+    """How long a follower waits for a response before it fetches again; longer over a slow link. TCP retransmits a lost
+    fetch itself, so over TCP this setting only keeps fetches small enough to arrive in this time."""
     replica_high_watermark_checkpoint_interval: Microseconds = 500_000
     """How often high watermarks are written to disk."""
     truncation: Literal["leader_epoch", "kip_101", "high_watermark"] = "leader_epoch"
     """How a follower finds where its log diverges from the leader's: by epochs that both know (KIP-279, KIP-595), by
-    the leader's first answer alone (KIP-101), or at its own high watermark, as before Kafka 0.11. The last two lose
+    the leader's first response alone (KIP-101), or at its own high watermark, as before Kafka 0.11. The last two lose
     data."""
     eligible_leader_replicas_enable: bool = False
     """Replicas that leave an ISR which is too small stay eligible as leaders (KIP-966). Implies `strict_min_isr`."""
@@ -73,15 +73,17 @@ class BrokerSettings(Record, frozen=True):
     auto_leader_rebalance_enable: bool = True
     """The controller returns partitions to their preferred leaders."""
     leader_imbalance_check_interval: Microseconds = 30_000_000
-    """How often it does so, and holds the unclean elections that a topic has allowed since it lost its leader."""
+    """How often the controller restores preferred leaders, and holds the unclean elections that a topic has allowed
+    since it lost its leader."""
     # The controller.
     controllers: int = 3
-    """How many of the first nodes vote on the metadata by Raft (KIP-500)."""
+    """How many of the first nodes are voters in the Raft metadata quorum (KIP-500)."""
     controller_election_timeout_shortest: Microseconds = 150_000
-    """The shortest time that a voter waits for the active controller before it starts an election."""
+    """The minimum time that a voter waits for the active controller before it starts an election."""
     controller_election_timeout_longest: Microseconds = 300_000
-    """The longest such time. Each wait is chosen at random between the two. Over TCP, a follower waits for about
-    the shortest, and an election may take once or twice the difference, as in KRaft."""
+    """The maximum controller election timeout. Each timeout is chosen at random between the minimum and the maximum.
+    Over TCP, a follower waits for about the minimum, and an election may take once or twice the difference, as in
+    KRaft."""
     controller_heartbeat_interval: Microseconds = 50_000
     """How often the active controller sends heartbeats to the other voters."""
     metadata_snapshot_after: int = 1_000
@@ -89,55 +91,55 @@ class BrokerSettings(Record, frozen=True):
     broker_heartbeat_interval: Microseconds = 200_000
     """How often a broker sends the controller a heartbeat."""
     broker_session_timeout: Microseconds = 900_000
-    """The controller fences a broker that it has not heard from for this long."""
+    """The controller fences a broker after receiving no heartbeat from it for this long."""
     # Consumer groups.
     offsets_topic_num_partitions: int = 5
     """Partitions of `__consumer_offsets`; the leader of each coordinates some of the groups."""
     offsets_topic_replication_factor: int = 3
-    """Replicas of each of them."""
+    """The replication factor of `__consumer_offsets`."""
     offsets_retention: Microseconds = 604_800_000_000
     """A group loses its offsets when it has been empty for this long, by its coordinator's monotonic clock (KIP-211).
     A new coordinator starts counting again."""
     group_initial_rebalance_delay: Microseconds = 300_000
     """How long an empty group waits for more members before its first rebalance (KIP-134)."""
     group_min_session_timeout: Microseconds = 600_000
-    """The shortest session timeout that a member may ask for."""
+    """The minimum session timeout that a member may request."""
     group_max_session_timeout: Microseconds = 180_000_000
-    """The longest one."""
+    """The maximum session timeout that a member may request."""
     group_consumer_session_timeout: Microseconds = 4_500_000
-    """With the consumer protocol (KIP-848), the coordinator removes a member that is silent for this long."""
+    """With the consumer protocol (KIP-848), the coordinator removes a member after this long without a heartbeat."""
     group_consumer_heartbeat_interval: Microseconds = 500_000
-    """How often it tells such members to send a heartbeat."""
+    """The heartbeat interval that the coordinator assigns to members that use the consumer protocol."""
     fence_old_generations: bool = True
-    """Refuse commits from members of another generation or epoch. If off, offsets can go back. For lessons."""
+    """Reject commits from members of another generation or epoch. If off, offsets can move backwards. For lessons."""
     # Producers and transactions.
     transaction_topic_num_partitions: int = 5
     """Partitions of `__transaction_state`; the leader of each coordinates some of the transactional ids."""
     transaction_topic_replication_factor: int = 3
-    """Replicas of each of them."""
+    """The replication factor of `__transaction_state`."""
     transaction_max_timeout: Microseconds = 90_000_000
-    """The longest transaction timeout that a producer may ask for."""
+    """The maximum transaction timeout that a producer may request."""
     transaction_check_interval: Microseconds = 1_000_000
     """How often a coordinator looks for transactions that have exceeded their timeout."""
     transaction_version: Literal[1, 2] = 2
-    """2 raises the producer's epoch with every transaction, so that a late message of one cannot touch the next
-    (KIP-890). 1 does not."""
+    """Version 2 increments the producer's epoch with every transaction, so that a late message from one transaction
+    cannot affect the next (KIP-890). Version 1 does not."""
     initial_producer_epoch: int = 0
     """The first epoch of a new transactional id. Near 32766, it soon runs out of epochs and needs a new producer id."""
     producer_id_expiration: Microseconds = 8_640_000_000
-    """A partition forgets a producer that has been silent for this long."""
+    """A partition discards the state of a producer that has been inactive for this long."""
     strict_sequences: Literal["simulated", "all"] = "simulated"
-    """The producers whose first batch in a partition must have sequence number 0. Kafka accepts any, and so can lose
-    a first batch that its successor overtakes (KAFKA-14359). `all` spares real clients this, too."""
+    """The producers whose first batch in a partition must have sequence number 0. Kafka accepts any, and so can lose a
+    first batch that its successor overtakes (KAFKA-14359). `all` protects real clients too."""
     # The start.
     initial_topics: tuple[str, ...] = ()
     """Topics that the controller creates as soon as the brokers are up, each with `num_partitions` partitions."""
     # Kafka's rules that are off by default, so that stored runs repeat.
     retention_rolls_segment: bool = False
-    """Retention also deletes the active segment, and so empties a quiet topic, as in Kafka. On for real clients and
+    """Retention also deletes the active segment, and so empties an idle topic, as in Kafka. On for real clients and
     with real timings."""
     offsets_commit_timeout: Microseconds = 0
-    """How long a commit waits for the in-sync replicas before it gets COORDINATOR_NOT_AVAILABLE; 0 has no limit. For
+    """How long a commit waits for the in-sync replicas before it gets COORDINATOR_NOT_AVAILABLE; 0 means no limit. For
     real clients, 0 stands for 500 ms."""
     full_commit_validation: bool = False
     """As in Kafka 4.3, an earlier member epoch may commit for a partition that the member has had since (KIP-1251), and
@@ -145,25 +147,25 @@ class BrokerSettings(Record, frozen=True):
     flush_on_roll: bool = True
     """With `retention_rolls_segment`, a broker syncs its log when it closes a segment, as in Kafka."""
     strict_min_isr: bool = False
-    """The high watermark stands still while fewer than `min_insync_replicas` are in sync, as in Kafka. On for real
+    """The high watermark does not advance while fewer than `min_insync_replicas` are in sync, as in Kafka. On for real
     clients."""
     exact_cleaning: bool = False
     """Retention also deletes segments that compaction has emptied, and a real client's `retention.bytes=0` and
     compaction lags have their effect. On for real clients."""
     static_rejoin_ignores_topics: bool = False
-    """As in Kafka, a static classic member that returns with other topics starts no rebalance, and so does not get
-    them. On for real clients."""
+    """As in Kafka, a static classic member that returns with different topics triggers no rebalance, and so does not
+    get them. On for real clients."""
     stripe_replicas: bool = True
-    """The replicas of a partition are spread evenly over the racks, also if there are more replicas than racks, or a
+    """The replicas of a partition are spread evenly over the racks, even if there are more replicas than racks, or a
     rack's brokers are fenced, as in Kafka. Off in runs that were stored before 0.8.0."""
     replica_fetch_backoff: Microseconds = FETCH_BACKOFF
-    """How long a follower waits before it fetches a partition again that its leader has refused."""
+    """How long a follower waits before it retries a partition whose leader rejected the fetch."""
     kill_resets_connections: bool = False
-    """The operating system resets and refuses the connections of a broker whose process has ended, so clients with
-    `keep_connections` wait for no timeout. If off, a kill is as silent as a power loss. On in production."""
+    """The operating system resets and refuses the connections of a broker whose process has exited, so clients with
+    `keep_connections` do not wait for a timeout. If off, a kill looks to them like a power loss. On in production."""
     exact_lifecycle: bool = False
-    """Brokers come and go as in Kafka: one cannot register while the session of its last life is valid, and a
-    controlled shutdown waits until all active brokers know the new leaders. On in production."""
+    """Brokers register and shut down as in Kafka: one cannot register while the session of its previous incarnation is
+    valid, and a controlled shutdown waits until all active brokers know the new leaders. On in production."""
     replica_request_timeout: Microseconds = 3_000_000
     """Over TCP, how long a follower waits for its leader before it closes the connection."""
     controller_socket_timeout: Microseconds = 3_000_000
@@ -171,7 +173,7 @@ class BrokerSettings(Record, frozen=True):
     controller_quorum_request_timeout: Microseconds = 200_000
     """Over TCP, how long a node of the metadata quorum waits for another before it closes the connection."""
     separate_controllers: bool = False
-    """The `controllers` are no brokers, and hold no replicas (`process.roles=controller`). `nodes` counts both."""
+    """The `controllers` are not brokers, and hold no replicas (`process.roles=controller`). `nodes` counts both."""
 
     def voters(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
         """The controllers among the cluster's first `nodes`."""

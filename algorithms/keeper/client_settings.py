@@ -9,20 +9,21 @@ class KeeperClientSettings(Record, frozen=True):
     """The defaults survive one leader election without losing the session."""
 
     session_timeout: Microseconds = 1_200_000
-    """The session timeout that the client asks for. It pings when it has sent nothing for a third of it, and looks for
-    another server when it has heard nothing for two thirds."""
+    """The session timeout that the client requests. It pings when it has sent nothing for a third of the timeout, and
+    looks for another server when it has received nothing for two thirds."""
     connect_timeout: Microseconds = 200_000
     """How long a server may take to accept the connection before the client tries the next one. With 0, it is the
     session timeout divided by the number of servers."""
     request_timeout: Microseconds = 4_000_000
-    """How long an operation may wait for a connection and an answer."""
+    """How long an operation may wait for a connection and a response."""
     backoff_shortest: Microseconds = 20_000
-    """The shortest pause before the client tries the next server."""
+    """The minimum backoff before the client tries the next server."""
     backoff_longest: Microseconds = 60_000
-    """The longest such pause. The range keeps clients from reconnecting all at once."""
+    """The maximum backoff before the client tries the next server. The range keeps clients from reconnecting all at
+    once."""
     server: str = ""
     """The server at which the client opens its first session, however long that takes. It moves to another one when it
-    loses the connection. By default each client starts with another server, and waits for none."""
+    loses the connection. By default each client starts with a different server, and does not wait for it."""
     can_be_read_only: bool = False
     """Accept a server without a quorum, for reads (canBeReadOnly)."""
     lock_wait: Microseconds = 30_000_000

@@ -14,13 +14,13 @@ class RedisSettings(Record, frozen=True):
     appendfsync: Literal["always", "everysec", "no"] = "always"
     """When the append-only file is synced: before each reply, once a second, or when the kernel does it (30 s)."""
     failover: bool = False
-    """Whether a replica replaces a silent primary. Writes that it has not received are then lost."""
+    """Whether a replica replaces an unresponsive primary. Writes that it has not received are then lost."""
     down_after: Microseconds = 1 * SECOND
-    """For how long a replica must hear nothing before it takes the primary for dead."""
+    """How long the primary must be unresponsive before a replica considers it failed."""
     min_replicas_to_write: int = 0
-    """The primary refuses writes while fewer replicas have answered within `down_after`."""
+    """The primary rejects writes while fewer than this many replicas have responded within `down_after`."""
     outbid_refused: bool = True
-    """Whether a candidate's epoch exceeds those that it has refused. If not, a stale replica can block a fail-over."""
+    """Whether a candidate's epoch exceeds those that it has rejected. If not, a stale replica can block a failover."""
     exact_commands: bool = True
     """Keyspace events, `WATCH`, `CONFIG SET`, `CLIENT PAUSE` and the log of streams follow Redis. Off in runs that
     were stored before release 0.5.0."""
