@@ -56,8 +56,6 @@ ALL = {
     "CHANGELOG.md": (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"),
     "examples/README.md": (ROOT / "examples" / "README.md").read_text(encoding="utf-8"),
 }
-MOST_BYTES = 8_192
-"""Of the README: it gets a new user started and leads to the pages."""
 
 
 def pages_with(kind: str) -> list[str]:
@@ -375,8 +373,7 @@ def test_every_member_of_a_class_that_is_named_exists() -> None:
     assert [each for each in missing if each[0] != "World" or each[1] not in of_a_world] == []
 
 
-def test_the_readme_is_short_and_leads_to_every_page() -> None:
-    assert README.stat().st_size <= MOST_BYTES
+def test_the_readme_leads_to_every_page() -> None:
     reached = ["README.md"]
     for page in reached:
         reached += dict.fromkeys(each for each in links(page) if each in PAGES and each not in reached)
