@@ -27,7 +27,7 @@ EXIT_CODES: dict[Outcome, int] = {"pass": 0, "fail": 1, "undecided": 3}
 MARKS: dict[Outcome, str] = {"pass": "✓", "fail": "✗", "undecided": "?"}
 
 NO_WORK = Remark("no-work", "no request succeeded")
-NO_FAULT = Remark("no-fault", "faults were asked for, and none was injected")
+NO_FAULT = Remark("no-fault", "faults were requested, but none were injected")
 
 
 class Decision(NamedTuple):
@@ -115,5 +115,5 @@ def _gaps_in(evidence: Evidence) -> Iterator[Remark]:
 def _broken_off_gap(evidence: Evidence) -> Remark:
     """Describe the runs that were given up before their end, and so were never checked."""
     runs = f"{evidence.broken_off:,} of {counted(evidence.runs, 'run')}"
-    fact = f"{runs} had to be broken off, because the servers never came to rest"
-    return Remark("broken-off", fact, "look for messages that answer each other for ever")
+    fact = f"{runs} had to be aborted because the servers never became idle"
+    return Remark("broken-off", fact, "look for messages that trigger each other in an endless loop")

@@ -66,11 +66,11 @@ class Seen(Record, frozen=True):
 
 def answered(request: str, succeeded: int, made: int) -> Seen:
     """The requests of one type. A refusal that the workload's model explains, such as a missing key, is a success."""
-    advice = f"see that your code answers {request}, with the type {request}_ok"
+    advice = f"check that your code responds to {request} with the type {request}_ok"
     return Seen(REQUEST, request, succeeded, made, Remark("unanswered", f"no {request} ever succeeded", advice))
 
 
-NO_LEADER = Remark("no-leader", "no server ever became leader", "see that an election starts, and that votes count")
+NO_LEADER = Remark("no-leader", "no server ever became leader", "check that elections start and votes are counted")
 
 
 def leaders(terms: int, is_needed: bool = False) -> Seen:
@@ -81,9 +81,9 @@ def leaders(terms: int, is_needed: bool = False) -> Seen:
 def heard(arrived: int, sent: int, is_needed: bool = False) -> Seen:
     """The messages between the user's servers. If any was sent, some must have arrived."""
     if sent:
-        never = Remark("unheard", "the servers send, but none ever heard another", "compare their addresses and ports")
+        never = Remark("unheard", "no message between servers was ever received", "compare their addresses and ports")
     else:
-        never = Remark("apart", "the servers never sent each other a message", "see that each one knows its peers")
+        never = Remark("apart", "the servers never sent each other a message", "check each server's list of peers")
     return Seen(PEER_MESSAGE, "messages between servers", arrived, sent, never if sent or is_needed else None)
 
 

@@ -50,7 +50,7 @@ from playground.checks.verdict import CheckResult
 from playground.io.wording import difference
 
 INVARIANTS = "lemmas"
-GUARANTEE = "every step of every server keeps the protocol's invariants"
+GUARANTEE = "every step of every server preserves the protocol's invariants"
 
 WRITES = frozenset((Append, Save, Trim, Erase))
 TRIAL_BOOTS = 2

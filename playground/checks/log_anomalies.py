@@ -34,14 +34,14 @@ NAMES = (
 )
 
 GUARANTEES = {
-    LOST_WRITE: "every acknowledged record is in the log, or was deleted on purpose",
+    LOST_WRITE: "every acknowledged record is in the log, or was deleted intentionally",
     DUPLICATE: "no record is in a log twice",
     UNSEEN: "consumers that read to the end have seen every acknowledged record",
     REVIVED_KEY: "no deleted key reappeared in a compacted log",
     NONMONOTONIC_POLL: "no consumer went back or skipped records in a partition that it kept",
     NONMONOTONIC_SEND: "the records of each client are in the log in the order in which it sent them",
     INCONSISTENT_OFFSETS: "every client and every log agree on the record at each offset",
-    ABORTED_READ: "no consumer of committed records read one of a failed transaction",
+    ABORTED_READ: "no read_committed consumer read a record from a failed transaction",
     TORN_TRANSACTION: "every transaction is in the logs completely or not at all",
 }
 FOLLOW_FROM = {LOST_WRITE: (INCONSISTENT_OFFSETS, NONMONOTONIC_SEND)}
@@ -257,7 +257,7 @@ class _Search:
             self.findings.add(NONMONOTONIC_POLL, sentence, (poll.process,), at=poll.at, excuse=excuse)
 
     def _is_comparable(self, partition: Partition, offset: int, value: str) -> bool:
-        """Whether the log holds the record, or held it until it was deleted on purpose.
+        """Whether the log holds the record, or held it until it was deleted intentionally.
 
         Otherwise the log was truncated, and the offsets around it now belong to other records.
         """

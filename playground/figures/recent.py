@@ -120,7 +120,7 @@ class RecentRequests:
         still_open = len(self._meter.open)
         total = served + sum(bucket[FAILED] for bucket in ended) + still_open
         if since >= now or not total:
-            return f"{counted(still_open, 'request')} {'is' if still_open == 1 else 'are'} open."
+            return f"{counted(still_open, 'request')} {'is' if still_open == 1 else 'are'} pending."
         verb = "was" if 1 in (served, total) else "were"
         return f"{served:,} of {counted(total, 'request')} {verb} served in the last {lasting(now - since)}."
 

@@ -43,7 +43,7 @@ def timings_in_words(spec: Spec) -> Iterator[str]:
             continue
         product = timings.product
         (own, real) = _failover_times(service)
-        noticed = f"a silent server is noticed after {write_duration(own)}"
+        noticed = f"an unresponsive server is detected after {write_duration(own)}"
         if own < real:
             remedy = "use --real-timings"
             yield f"Timings are shorter than {product}'s: {noticed}, not {write_duration(real)}; {remedy}."
@@ -76,7 +76,7 @@ def cluster_line(spec: Spec, name: str, with_design: bool = True) -> str:
     if not name:
         return ""
     what = "short timeouts" if short_timeouts(spec) else "a demo"
-    advice = "; for real defaults, add: use production" if any(parts_of(spec)) else ""
+    advice = '; add "use production" for real defaults' if any(parts_of(spec)) else ""
     return f"cluster: {name} ({what}){advice}"
 
 

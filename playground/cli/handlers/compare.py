@@ -181,7 +181,7 @@ class Comparison:
         results = self._finished()
         if not results[0]:
             if not self._said:
-                tell(f"playground: no seed has ended{' under all designs' if any(self._designs) else ''}")
+                tell(f"playground: no seed has finished{' in all configurations' if any(self._designs) else ''}")
             return EXIT_CODES["undecided"]
         table = self._table(verbose)
         decision = decide("unknown" if outcome == "undecided" else outcome for outcome in table.outcomes)
@@ -223,9 +223,11 @@ class Comparison:
         headline = f"{opening} {_summary(table, self._has_goal)}"
         notes = [*(self._shortcuts() if table.verbose else ()), *self._assumed()]
         if self._left_out:
-            notes.insert(0, f"Not simulated: {listed(self._left_out)}, which no design changes. -v runs everything.")
+            notes.insert(
+                0, f"Not simulated: {listed(self._left_out)} (same in all configurations). Use -v to run everything."
+            )
         if len(table.seeds) == 1 and not table.has_one_design:
-            notes.insert(0, "One seed only; the differences may be chance.")
+            notes.insert(0, "Only one seed was run, so the differences may be due to chance.")
         question = wrap(self._question, width_of_tables(), break_on_hyphens=False)
         gap = [""] if question else []
         lines = [headline, *question, *gap, *table.lines(width_of_tables()), *notes]
@@ -245,10 +247,10 @@ class Comparison:
 def _seeds(text: str, first: int | None, own: int) -> range:
     is_range = ".." in text
     if is_range and first is not None:
-        raise BadInput(f"--seeds {text} has its first seed; leave out --seed")
+        raise BadInput(f"--seeds {text} already sets the first seed; omit --seed")
     seeds = read_seeds(text, None if is_range else own if first is None else first)
     if seeds.stop - seeds.start not in COMPARED_SEEDS:
-        raise BadInput(f"playground run takes {COMPARED_SEEDS.most:,} seeds at most; playground sweep runs more")
+        raise BadInput(f"playground run accepts at most {COMPARED_SEEDS.most:,} seeds; use playground sweep for more")
     return seeds
 
 
@@ -273,8 +275,10 @@ def _passing(table: ComparisonTable, has_goal: bool) -> str:
     count = len(table.columns)
     passing = table.outcomes.count("pass")
     if passing < count:
-        return f"{passing} of {count} designs {'passes' if passing == 1 else 'pass'}"
-    return f"all {count} designs pass" if has_goal else f"{counted(count, 'design')} under the same faults"
+        return f"{passing} of {count} configurations {'passes' if passing == 1 else 'pass'}"
+    return (
+        f"all {count} configurations pass" if has_goal else f"{counted(count, 'configuration')} under the same faults"
+    )
 
 
 def _suite(scenario: Scenario, runs: Sequence[SeedResult]) -> Suite:

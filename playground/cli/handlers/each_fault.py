@@ -93,7 +93,7 @@ class EachFault(Comparison):
         trial.scenarios = [replace(each, lines=cured_lines(each.lines, cure)) for each in trial.scenarios]
         if not is_exact:
             trial._take_shortcuts()
-        if not trial._sweep("runs of a cure"):
+        if not trial._sweep("mitigation runs"):
             return False
         if error := trial._error():
             tell(error)
@@ -128,7 +128,7 @@ class EachFault(Comparison):
             "cure": self._cure and self._cure.facts(),
             "watch": report.watch,
         }
-        notes = [*map(str, report.assumptions()), *report.notes(), f"To watch one: {report.watch}", *self._assumed()]
+        notes = [*map(str, report.assumptions()), *report.notes(), f"To watch a run: {report.watch}", *self._assumed()]
         headline = f"{opening} {survey.answer()}."
         findings = self._findings(headline, survey, table.verbose)
         lines = [*findings, *self._advice(report, table.verbose)]
@@ -152,7 +152,7 @@ class EachFault(Comparison):
         return [*report.advice(width), *(line for sentence in sentences for line in wrapped(sentence, width))]
 
     def _shortcuts(self) -> list[str]:
-        early = ["A fault was ended early if its effect was steady."] if self.scenarios[0].brief_fault else []
+        early = ["Faults were ended early once their effect had stabilized."] if self.scenarios[0].brief_fault else []
         return [*early, *super()._shortcuts()]
 
     def _say_unfinished(self, verbose: bool) -> None:

@@ -174,7 +174,7 @@ def print_script(names: Sequence[str]) -> int:
 
     name = name_for_ci(load(names[0]))  # The name of a system stands for its first scenario.
     if not is_built_in(name):
-        raise BadInput(f'--show-script prints a scenario from "playground list", and {visible(names[0])} is none')
+        raise BadInput(f'--show-script prints a scenario from "playground list", and {visible(names[0])} is not listed')
 
     say_file(source_of(name).rstrip("\n"))
     return 0
@@ -219,7 +219,7 @@ def _plan(
     from_options = read_alternatives(comparing.texts, "--compare") if comparing else ()
     for compared in from_options:
         if compared.key in asked_by(settings):
-            raise BadInput(f"--set and --compare both have {visible(compared.key)}; leave one out")
+            raise BadInput(f"--set and --compare both specify {visible(compared.key)}; use only one of them")
 
     stated = (*settings, *first_design(from_options))
     tries_each_fault = comparing is not None and comparing.each_fault
@@ -247,9 +247,9 @@ def _plan_each_fault(
     from playground.cli.handlers.each_fault import EachFault
 
     if alternatives:
-        raise BadInput(f"--each-fault tries one design; choose it with{as_options(first_design(alternatives))}")
+        raise BadInput(f"--each-fault tests one configuration; choose it with{as_options(first_design(alternatives))}")
     if FAULT in asked_by(settings):
-        raise BadInput(f"--set {FAULT} chooses one run of --each-fault; leave one out")
+        raise BadInput(f"--set {FAULT} selects a single run, so it cannot be combined with --each-fault")
 
     example_fault = SingleFault(KILL, scenario.spec.nodes[0])
     example_option = as_options([example_fault.setting]).strip()
@@ -266,7 +266,7 @@ def _plan_comparison(
 ) -> Comparison:
     """Plan the runs of several designs, several seeds, or both."""
     if not alternatives and comparing and comparing.seeds is None:
-        raise BadInput("--jobs and --dask share out several runs, so they need --seeds or --compare")
+        raise BadInput("--jobs and --dask distribute multiple runs, so they require --seeds or --compare")
 
     from playground.cli.handlers.compare import Comparison, Request
 
@@ -307,7 +307,7 @@ def _refuse_clashing_options(plans: Sequence[Scenario | Comparison], options: Op
             raise BadInput(f"--json, --history, --save, {FILE} and --input work with one scenario only")
 
     if options.prints_json and options.events.shown:
-        raise BadInput(f"--json - and --events both print; write the events to a file with {FILE} FILE")
+        raise BadInput(f"--json - and --events both use stdout; write the events to a file with {FILE} FILE")
 
 
 def _output_files(options: Options, names: list[str]) -> dict[str, Output]:

@@ -26,7 +26,7 @@ from playground.runs.reports.terminal import MARKS
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
 CHANCE = "~"
-NONE = {OVERLOAD: "no overload", OUTAGE: "no outage", "lost_writes": "no lost write", "stale_reads": "no stale read"}
+NONE = {OVERLOAD: "no overload", OUTAGE: "no outage", "lost_writes": "no lost writes", "stale_reads": "no stale reads"}
 
 
 class ComparisonTable:
@@ -87,15 +87,15 @@ class ComparisonTable:
     def notes(self) -> Iterator[str]:
         """How to read the table, what it leaves out, and why the designs have fared as they did."""
         if len(self.seeds) > 1 and any(cell.may_be_chance for row in self.rows for cell in row.cells):
-            yield f"{CHANCE} may differ from an earlier column by chance; more --seeds can tell."
+            yield f"{CHANCE} marks a difference from an earlier column that may be noise; raise --seeds."
         yield from map(visible, self._full_copies())
         yield from self.same_in_all()
         services = (own for column in self.columns for run in column.runs for own in run.services.values())
         if not self.rows and not self.has_one_design and not any(own.requests for own in services):
-            yield "No client has sent a request, so there is nothing to compare. A single run says how to add load."
+            yield "There was no traffic, so there is nothing to compare. Run one configuration to see how to add load."
         hidden = (row for row in self.all_rows if row.differs and row.figure in MEASURES and row not in self.rows)
         if labels := list(dict.fromkeys(row.label for row in hidden)):
-            yield f"Left out of the table: {', '.join(labels)}. -v has all rows."
+            yield f"Not shown: {', '.join(labels)}. Use -v to see all rows."
         reasons = (
             *self._capacity(),
             *self._past_the_ceiling(),
@@ -124,7 +124,7 @@ class ComparisonTable:
             words if len(own) == having[figure] else f"{words} in {listed(own)}"
             for (figure, words), own in services.items()
         ]
-        opening = "In every run" if self.has_one_design else "The same in all"
+        opening = "In every run" if self.has_one_design else "In all configurations"
         return [f"{opening}: {'; '.join(parts)}."] if parts else []
 
     def _median_runs(self, row: Row) -> list[tuple[str, ServiceFigures]]:
@@ -138,14 +138,14 @@ class ComparisonTable:
     def _capacity(self) -> Iterator[str]:
         """Equal latencies would suggest that more nodes gain nothing."""
         if any(row.figure == BUSIEST and self._choice.tells_of_scale(row) for row in self.rows):
-            yield "The busiest server shows whether the work spreads. For what each size can take: set capacity=100"
+            yield "The busiest node shows how well the load is spread. To find the saturation point: set capacity=100"
 
     def _past_the_ceiling(self) -> Iterator[str]:
         """Overloaded clusters of different sizes can seem to gain more than their share from each node."""
         for row in filter(self._choice.strays_from_ceiling, self.rows):
             yield (
-                f'{row.service}: judge the sizes by "{measure_of(CEILING).label}". Past that, other servers may still '
-                "have room, and full ones may waste work, so the throughput can be higher or lower."
+                f'{row.service}: compare cluster sizes by "{measure_of(CEILING).label}". Above that rate, throughput '
+                "can be higher (other servers have spare capacity) or lower (saturated servers waste work)."
             )
 
     def _overloads(self) -> Iterator[str]:
@@ -175,7 +175,7 @@ class ComparisonTable:
             if by_hand := [heading for heading, shares in rings if shares.placed_by_hand]:
                 yield by_hand_words(row.service, "" if len(by_hand) == len(rings) else f" with {listed(by_hand)}")
             if any(shares.range_imbalance for _, shares in rings):
-                yield f"All seeds share one layout of tokens. To try another, change {row.service}.hash."
+                yield f"All seeds use the same token layout. To try another, change {row.service}.hash."
 
     def _causes(self) -> Iterator[str]:
         """Why a service was down, in the median run of its worst design; with `verbose`, of every design."""
@@ -192,7 +192,7 @@ class ComparisonTable:
         for row in (row for row in self.rows if row.figure == "unread_for"):
             heading, figures = max(self._median_runs(row), key=lambda run: run[1].unread_for or 0)
             if (unread := figures.unread) and unread.cause and not figures.outage:
-                yield _under(heading, f"{row.service}: records lie unread while {unread.cause}.")
+                yield _under(heading, f"{row.service}: consumers lag while {unread.cause}.")
 
     def _unasked(self) -> Iterator[str]:
         """What stayed down or was held back, in the median run of the worst design, if the table has that row."""
@@ -217,7 +217,7 @@ class ComparisonTable:
             checks.setdefault((finding.service, finding.explanation), {}).update(dict.fromkeys(excused))
         for (service, explanation), excused_checks in checks.items():
             allowed = f", so {listed(list(excused_checks))} may fail" if excused_checks else ""
-            yield f"by design ({service}): {explanation}{allowed}."
+            yield f"expected ({service}): {explanation}{allowed}."
 
     def assumptions(self) -> list[Shortfall]:
         """What the runs have assumed."""

@@ -32,7 +32,7 @@ def holdings_plot(found: Sequence[Development], end: int) -> Svg:
         top += TITLE + TALL
     for at, label in time_ticks(0, end, 12):
         parts.append(element("text", label, x=_x(at, end), y=top + 24, text_anchor="middle"))
-    return picture("Who holds what over time", (LEFT + WIDTH + RIGHT, top + 30), *parts, class_="plot")
+    return picture("Distribution over time", (LEFT + WIDTH + RIGHT, top + 30), *parts, class_="plot")
 
 
 def _samples(each: Development, end: int) -> Iterator[Sample]:

@@ -259,7 +259,7 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str], shows_load:
     if figures.shard_noun and figures.longest_outage is not None and is_countable:
         down = outage.width if outage else 0
         text = f"{down} of {outage.shard_count}" if outage else "none"
-        label = f"{figures.shard_noun}s it hit"
+        label = f"{figures.shard_noun}s affected"
         whole = outage.shard_count if outage else 0
         yield SHARDS_DOWN, Reading(down, text, label, is_partial=bool(outage and outage.shards), whole=whole)
         yield STILL_DOWN, _still_down(figures)
@@ -268,7 +268,7 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str], shows_load:
         length, is_open = (own.length, own.is_open) if own else (0, False)
         yield (
             CLIENT_OUTAGE + client,
-            Reading(length, written(OUTAGE, length, is_open), f"outage of {client} alone", is_open),
+            Reading(length, written(OUTAGE, length, is_open), f"outage for {client} only", is_open),
         )
 
 

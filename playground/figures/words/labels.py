@@ -20,10 +20,10 @@ TIMES = tuple(figure.field for figure in DECLARED if figure.unit.is_time)
 SIGNS = {
     Quality.SERVED: ("▇", "served"),
     Quality.TROUBLED: ("▄", "slow or failed"),
-    Quality.UNREAD: ("~", "unread"),
+    Quality.UNREAD: ("~", "lag"),
     Quality.PARTLY_DOWN: ("░", "partly down"),
     Quality.OUTAGE: ("_", "down"),
-    Quality.NOT_ASKED: ("·", "nobody asked"),
+    Quality.NOT_ASKED: ("·", "no traffic"),
 }
 """The sign of each quality and its meaning, in the order of a legend."""
 
@@ -55,7 +55,7 @@ _FORMATS: dict[Unit, Callable[[Any], str]] = {
     Unit.DURATION: _time_or_none,
     Unit.LATENCY: lasting,
     Unit.SHARE: _share,
-    Unit.RATE: "{:.0f}/s".format,
+    Unit.RATE: "{:.0f} req/s".format,
     Unit.OF_MEAN: "{:,}%".format,
 }
 

@@ -32,7 +32,7 @@ def overload_sentence(figures: ServiceFigures) -> str:
     total = lasting(figures.overloaded_for or 0)
     if len(figures.overloads) > 1:
         ending = "to the end" if last.is_open else f"until {instant(last.until)}"
-        when = f"{len(figures.overloads):,} times ({total} in all), the last time {ending}"
+        when = f"{len(figures.overloads):,} times ({total} total), the last time {ending}"
     elif last.is_open:
         when = f"from {instant(last.since)} to the end"
     else:
@@ -45,7 +45,7 @@ def overload_sentence(figures: ServiceFigures) -> str:
     elif late := figures.slow + figures.waiting:
         text += f"; none of its {requests} failed, but {late:,} {'was' if late == 1 else 'were'} slow"
         if figures.waiting:
-            text += " or had no answer yet"
+            text += " or still pending"
     else:
         text += f" at {listed(last.servers)}, but no request was slow or failed"
     return f"{text[0].upper()}{text[1:]}."
@@ -59,14 +59,14 @@ def load_headline(services: Sequence[ServiceFigures]) -> str:
     ceilings: list[str] = []
     for figures in services:
         if figures.shows_load and figures.ceiling:
-            unit = "" if ceilings else " requests a second"
+            unit = "" if ceilings else " req/s"
             place = f" in {figures.title}" if len(services) > 1 else ""
             ceilings.append(f"{figures.ceiling:,.0f}{unit}{place}")
     if not ceilings:
         return ""
-    limit = f"The first server is full at about {listed(ceilings, len(ceilings))}."
+    limit = f"The first server saturates at about {listed(ceilings, len(ceilings))}."
     if any(figures.latest_load and figures.latest_load.peak >= FULL for figures in services):
-        return f"{limit} More is asked at the end, but too briefly to count as an overload."
+        return f"{limit} The load exceeded that at the end, but too briefly to count as an overload."
     return f"No server was overloaded. {limit}"
 
 
@@ -91,7 +91,7 @@ def of_load(service: str, figures: ServiceFigures) -> Iterator[str]:
 
 
 def busiest_sentence(window: LoadWindow) -> str:
-    return f"At {window.asked:,.0f} requests a second, the busiest server, {window.busiest}, is at {window.peak:,.0f}%."
+    return f"At {window.asked:,.0f} req/s, {window.busiest} has the highest utilization ({window.peak:,.0f}%)."
 
 
 def step_sentences(load: StepLoad) -> Iterator[str]:
@@ -103,10 +103,9 @@ def step_sentences(load: StepLoad) -> Iterator[str]:
     if where := " ".join(_where_work_goes(longest)):
         yield where
     if latest := longest.changed:
-        level = f"the busiest server is at {latest.peak:,.0f}%"
-        yield f"From {instant(latest.since)}, {latest.asked:,.0f} are asked and {latest.served:,.0f} served; {level}."
+        yield f"From {instant(latest.since)}, the highest utilization is {latest.peak:,.0f}% ({_rates(latest)})."
     if others := len(load.overloads) - 1:
-        yield f"Servers are full {counted(others, 'more time')} in this step."
+        yield f"Servers saturate {counted(others, 'more time')} in this step."
 
 
 def _who_is_full(part: OverloadPart) -> str:
@@ -114,16 +113,20 @@ def _who_is_full(part: OverloadPart) -> str:
     window = part.window
     when = f" from {instant(overload.since)}" if part.begins_late else ""
     if part.ends:
-        when += " to the end" if overload.is_open else f" until {instant(overload.until)}"
+        when += " until the run ends" if overload.is_open else f" until {instant(overload.until)}"
 
     is_all = len(part.full) > 1 and {*window.utilization} <= {*part.full}
     subject = f"All {len(part.full)} servers are" if is_all else they(part.full, "is", "are")
     if part.is_draining:
-        return f"{subject} still working off {'their queues' if part.full[1:] else 'its queue'}{when}."
+        return f"{subject} still draining {'their queues' if part.full[1:] else 'its queue'}{when}."
     if window.peak > FULL:
-        when += f", with {window.busiest} at {window.peak:,.0f}%" if part.full[1:] else f", at {window.peak:,.0f}%"
-    rates = f"{window.asked:,.0f} requests a second are asked, and {window.served:,.0f} served"
-    return f"{subject} full{when}: {rates}."
+        level = f"at {window.peak:,.0f}% of capacity"
+        when += f", with {window.busiest} {level}" if part.full[1:] else f", {level}"
+    return f"{subject} saturated{when} ({_rates(window)})."
+
+
+def _rates(window: LoadWindow) -> str:
+    return f"{window.asked:,.0f} req/s offered, {window.served:,.0f} served"
 
 
 def _room(window: LoadWindow) -> float:
@@ -143,13 +146,13 @@ def _where_work_goes(part: OverloadPart) -> Iterator[str]:
         return
     retries = 100 * window.retried / (window.asked + window.retried) if window.retried else 0
     if retries >= MUCH:
-        yield f"Retries add {window.retried:,.0f} a second, and are {retries:.0f}% of all tries."
+        yield f"Retries add {window.retried:,.0f} req/s ({retries:.0f}% of all attempts)."
     elif _wastes_work(window):
-        yield f"There is room for {_room(window):,.0f} a second, but work also goes into requests that are not served."
+        yield f"Capacity is {_room(window):,.0f} req/s, but some of it is spent on requests that are not served."
     elif part.is_news and window.passing_on >= MUCH:
-        yield f"Passing copies on is {window.passing_on:.0f}% of {window.busiest}'s work."
+        yield f"Replication accounts for {window.passing_on:.0f}% of {window.busiest}'s work."
     if window.bulk >= MUCH_BULK:
-        yield f"Hints, moves and catching up take {window.bulk:.0f}% of {window.busiest}'s time."
+        yield f"Hints, data transfers and catch-up take {window.bulk:.0f}% of {window.busiest}'s time."
 
     others = {name: share for name, share in window.utilization.items() if name not in part.full}
     if not others or not part.is_news:
@@ -159,4 +162,4 @@ def _where_work_goes(part: OverloadPart) -> Iterator[str]:
     if not highest:
         yield f"{subject} idle."
     else:
-        yield f"{subject} at {highest}%{' or less' if len(others) > 1 else ''}."
+        yield f"{subject} at {highest}% utilization{' or less' if len(others) > 1 else ''}."

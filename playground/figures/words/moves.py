@@ -24,6 +24,11 @@ REASSIGNMENT = "reassignment"
 """The topic of the assumption that says who moves Kafka's replicas."""
 
 
+def held_noun(kind: Held) -> str:
+    """Return the plural noun to display. JSON keeps "copies" for the replicas of a ring's keys."""
+    return "replicas" if kind is Held.COPIES else str(kind)
+
+
 def move_sentences(
     figures: ServiceFigures,
     of_step: Sequence[Move],
@@ -70,27 +75,27 @@ def _shortage(shortage: Shortage, figures: ServiceFigures) -> str:
     if shortage.copies and not shortage.nodes:
         return _too_few_copies(shortage, *shortage.copies)
     if shortage.copies:  # Its count is of all keys, and not of those that the nodes lack.
-        return f"Keys also lack their copy on {_one_of(shortage.nodes)}."
-    item, copy = ("key", "copy") if shortage.kind is Held.COPIES else ("partition", "replica")
+        return f"Keys are also missing a replica on {_one_of(shortage.nodes)}."
+    item = "key" if shortage.kind is Held.COPIES else "partition"
     subject = counted(shortage.count, item)
     nodes = shortage.nodes
     where = _one_of(nodes) if len(nodes) <= FEW else f"some of {len(nodes):,} nodes"
-    lack = f"{'lacks its' if shortage.count == 1 else 'lack their'} {copy} on {where}"
+    verb = "is" if shortage.count == 1 else "are"
     if not shortage.is_open:
-        return f"{subject} {lack} for {lasting(shortage.length)}."
-    text = f"{subject} still {lack}"
+        return f"{subject} {verb} missing a replica on {where} for {lasting(shortage.length)}."
+    text = f"{subject} {verb} still missing a replica on {where}"
     down = figures.spread.down if figures.spread else ()
     if not any(name in down for name in shortage.nodes) or any(move.is_open for move in figures.moves):
         return f"{text}."
     if shortage.replaced_after:
-        return f"{text}; a node is not replaced until it has counted as dead for {lasting(shortage.replaced_after)}."
+        return f"{text}. A node is replaced only after it has been marked down for {lasting(shortage.replaced_after)}."
     if shortage.kind is Held.REPLICAS:
-        return f"{text}: Kafka replaces none."
-    return f"{text}; none is replaced unless you remove the node."
+        return f"{text}. Kafka does not replace replicas automatically."
+    return f"{text}. Replicas are rebuilt elsewhere only if you remove the node."
 
 
 def _too_few_copies(shortage: Shortage, held: int, wanted: int) -> str:
-    share = f"only {held} of its {wanted} copies"
+    share = f"only {held} of its {wanted} replicas"
     if shortage.is_open:
         return f"Each key now has {share}."
     return f"Each key has {share}; all have {wanted} again by {instant(shortage.until)}."
@@ -105,11 +110,11 @@ def moved_sentence(services: Iterable[ServiceFigures]) -> str:
         whole = added_up([move for move in figures.moves if move.kind.is_data])
         share = value_of(figures, "moved_share")
         if figures.moved_share > 100:
-            parts.append(f"{whole.kind} of {figures.title} ({share} of its data, some more than once)")
+            parts.append(f"{held_noun(whole.kind)} of {figures.title} ({share} of its data, some more than once)")
         elif whole.kind is Held.REPLICAS:
             parts.append(f"{whole.moved:,} of {figures.title}'s {counted(whole.total, 'replica')}")
         else:
-            parts.append(f"{share} of {figures.title}'s copies")
+            parts.append(f"{share} of {figures.title}'s replicas")
     text = f"{wording.listed(parts)} moved." if parts else ""
     return text[:1].upper() + text[1:]
 
@@ -133,11 +138,13 @@ def balance_sentences(service: str, figures: ServiceFigures, field: str) -> Iter
     elif field == "under_replicated_for" and figures.shortages:
         found = [_shortage(max(figures.shortages, key=lambda each: each.length), figures)]
     elif field == "busiest_share" and figures.busiest:
-        found = [f"{figures.busiest} has worked on {value_of(figures, field)} of the requests."]
+        found = [f"{figures.busiest} handled {value_of(figures, field)} of the requests."]
     elif field == "imbalance" and (shares := figures.spread) and shares.total:
         fullest = max(shares.counts, key=shares.counts.__getitem__)
         mean = shares.total / len(shares.counts)
-        found = [f"{fullest} has {shares.counts[fullest]:,} of the {shares.kind}, and the mean is {mean:,.1f}."]
+        found = [
+            f"{fullest} has {shares.counts[fullest]:,} of the {held_noun(shares.kind)}, and the mean is {mean:,.1f}."
+        ]
     return (f"{service}: {sentence}" for sentence in found)
 
 
@@ -147,11 +154,11 @@ def balance_sentences(service: str, figures: ServiceFigures, field: str) -> Iter
 def _copies(moves: Sequence[Move], time: range) -> Iterator[str]:
     if len(moves) > FEW:
         whole = added_up(moves)
-        yield f"In {len(moves):,} moves, {whole.moved:,} copies get a new holder, of {whole.total:,} in all."
+        yield f"In {len(moves):,} moves, {whole.moved:,} replicas change nodes (the ring holds {whole.total:,})."
         return
     for move in moves:
         if not move.gained:
-            yield from (f"{clause}, and no copy has to move." for clause in _members(move))
+            yield from (f"{clause}, and no replicas need to move." for clause in _members(move))
             continue
         beside = [*_least(move), *([f"hash mod n would move {move.by_modulo:,}"] if move.by_modulo else [])]
         text = _transfer(move, time)
@@ -165,22 +172,26 @@ def _copies(moves: Sequence[Move], time: range) -> Iterator[str]:
 def _replicas(moves: Sequence[Move], time: range, is_explained: bool = False) -> Iterator[str]:
     move = added_up(moves)
     if move.gained:
-        how = ", by reassignment: Kafka moves none by itself" if is_explained and not move.is_open else ""
+        how = (
+            " through a reassignment (Kafka does not move them automatically)"
+            if is_explained and not move.is_open
+            else ""
+        )
         yield f"{_transfer(move, time)}{how}."
     elif move.hand_overs and not move.is_open:
         yield f"A reassignment drops {counted(len(move.hand_overs), 'replica')}."
 
 
 def _transfer(move: Move, time: range) -> str:
-    """`122 of 720 copies move to n6 in 1.1 s`."""
+    """`122 of 720 replicas move to n6 in 1.1 s`."""
     takers = [name for name in move.after.counts | move.gained if name in move.gained]
     whence = f" from {listed(move.left)}" if move.left and not move.joined else ""
     way = f"{whence} to {listed(takers) if len(takers) <= FEW + 1 else counted(len(takers), 'node')}"
     planned = sum(move.gained.values())
-    subject = f"{planned:,} of {move.total:,} {move.kind}"
+    subject = f"{planned:,} of {move.total:,} {held_noun(move.kind)}"
     if move.is_open:
         arrived = f"{move.moved:,} {'has' if move.moved == 1 else 'have'} arrived"
-        return f"{subject} must move{way}; {arrived}, and the move has not ended"
+        return f"{subject} must move{way}; {arrived}, and the move is still in progress"
     text = f"{subject} {'moves' if planned == 1 else 'move'}{way} {_when(move, time)}"
     return f"{text}, but {move.pending:,} must still be copied" if move.pending else text
 
@@ -219,7 +230,7 @@ def _leaders(moves: Sequence[Move], time: range) -> Iterator[str]:
     changed = [each for each in net_hand_overs(move) if each.new not in ("", each.old)]
     if len(changed) > FEW:
         takers = [name for name in move.after.counts if any(each.new == name for each in changed)]
-        yield f"{they(takers, 'takes', 'take')} the lead of {len(changed):,} partitions by {instant(move.until)}."
+        yield f"{they(takers, 'takes', 'take')} over leadership of {len(changed):,} partitions by {instant(move.until)}."
     elif changed:
         items = {taker.new: [each.item for each in changed if each.new == taker.new] for taker in changed}
         clauses = [f"{node} leads {listed(own)}" for node, own in items.items()]
@@ -237,15 +248,17 @@ def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:
     move = added_up(moves)
     group = f'the group "{move.after.group}"'
     moved = len({each.item for each in move.hand_overs if each.new not in ("", each.old)})
-    verb = "gets" if moved == 1 else "get"
+    verb = "is" if moved == 1 else "are"
     total = counted(max(move.total, move.after.total + len(move.after.unheld)), "partition")
-    text = f"{moved:,} of {total} {verb} a new consumer" if moved else "no partition moves"
+    text = f"{moved:,} of {total} {verb} reassigned" if moved else "no partitions move"
     stopped = len(stopped_items(move))
     if not all(each.new for each in net_hand_overs(move)):  # The rebalance goes on, so more may move.
-        stop = f"reading stops on {stopped:,}"
+        stop = f"consumption pauses on {stopped:,}"
         text = f"{text}, and {stop}" if moved else f"{stop} of {total}"
     elif stopped:
-        text += f", {'and' if moved else 'but'} reading stops on {stopped:,} for up to {lasting(_longest_stop(moves))}"
+        text += (
+            f", {'and' if moved else 'but'} consumption pauses on {stopped:,} for up to {lasting(_longest_stop(moves))}"
+        )
     changes = [each for each in moves if each.joined or each.left]
     if changes and (opening := next(_members(added_up(changes), group), "")):
         yield f"{opening}: {text}."
@@ -271,15 +284,15 @@ def _left_uneven(last: Move, figures: ServiceFigures, *, is_reassignment_known: 
     shares = next((holding for holding in figures.holdings if holding.name == last.after.name), last.after)
     unused = [name for name in last.joined if name in shares.idle]
     if shares.kind is Held.LEADERS and shares.unpreferred and not lacks_replicas:
-        lack = "lacks its" if shares.unpreferred == 1 else "lack their"
-        idle = f"; {they(shares.idle, 'leads', 'lead')} none" if shares.idle else ""
-        yield f"{counted(shares.unpreferred, 'partition')} still {lack} preferred leader{idle}."
+        state = "is still not led by its" if shares.unpreferred == 1 else "are still not led by their"
+        idle = f"; {they(shares.idle, 'leads', 'lead')} no partitions" if shares.idle else ""
+        yield f"{counted(shares.unpreferred, 'partition')} {state} preferred leader{idle}."
     elif shares.kind is Held.REPLICAS and not last.is_open and unused:
-        why = "" if is_reassignment_known else ": Kafka moves none by itself"
-        yield f"{they(unused, 'gets', 'get')} no replica{why}."
+        why = "" if is_reassignment_known else " because Kafka does not move them automatically"
+        yield f"{they(unused, 'receives', 'receive')} no replicas{why}."
     elif shares.kind is Held.PARTITIONS and shares.unheld and shares.counts:
         count = len(shares.unheld)
-        yield f"At the end, {counted(count, 'partition')} {'is' if count == 1 else 'are'} not being read."
+        yield f"At the end, {counted(count, 'partition')} {'is' if count == 1 else 'are'} not being consumed."
     elif shares.kind is Held.PARTITIONS and shares.idle:
         yield f"At the end, {idle_words(shares)}."
 
@@ -291,7 +304,7 @@ def idle_words(group: Shares) -> str:
     text = f"{they(group.idle, 'is', 'are')} idle, with {sizes}"
     if 0 < group.widest_topic < running and running - len(group.idle) < group.total:
         limit = counted(group.widest_topic, "partition")
-        text += f": the range assignor divides each topic by itself, and none has more than {limit}"
+        text += f": the range assignor assigns each topic separately, and no topic has more than {limit}"
     return text
 
 
@@ -310,9 +323,9 @@ def _expiry(moves: Sequence[Move]) -> str:
     at = instant(moves[0].until)
     lost = _lost([each.belongings for each in expired if each.belongings])
     if len(expired) == 1:
-        return f"The session of {expired[0].old} expires at {at}{lost and ', and with it '}{lost}."
+        return f"The session of {expired[0].old} expires at {at}{lost and ', which removes '}{lost}."
     clients = wording.listed(sorted({each.old for each in expired}))
-    return f"{len(expired):,} sessions of {clients} expire, the first at {at}{lost and ', and with them '}{lost}."
+    return f"{len(expired):,} sessions of {clients} expire, the first at {at}{lost and ', which removes '}{lost}."
 
 
 def _lost(belongings: Sequence[Belongings]) -> str:
@@ -322,7 +335,7 @@ def _lost(belongings: Sequence[Belongings]) -> str:
     ephemerals = {path for owned in belongings for path in owned.ephemerals}
     kinds = {
         ("the lock", "the locks"): locks,
-        ("the wait for", "the waits for"): queues,
+        ("the pending lock request for", "the pending lock requests for"): queues,
         ("the ephemeral znode", "the ephemeral znodes"): ephemerals,
     }
     parts = [f"{many if len(own) > 1 else one} {listed(sorted(own))}" for (one, many), own in kinds.items() if own]
@@ -339,7 +352,7 @@ def _locks(moves: Sequence[Move], time: range) -> Iterator[str]:
         if not each.new:
             yield f"{each.old} holds the lock {each.item} until {at}."
         elif each.new == each.old:
-            yield f"{each.new} gets the lock {each.item} again at {at}."
+            yield f"{each.new} reacquires the lock {each.item} at {at}."
         else:
             yield f"The lock {each.item} passes from {each.old} to {each.new} at {at}."
 
@@ -349,8 +362,8 @@ def _locks(moves: Sequence[Move], time: range) -> Iterator[str]:
 
 def _votes(moves: Sequence[Move], time: range) -> Iterator[str]:
     move = added_up(moves)
-    for clause in _members(move, "the voters"):
-        yield f"{clause} at {instant(move.until)}, which makes {len(move.after.counts):,}."
+    for clause in _members(move, "the voter set"):
+        yield f"{clause} at {instant(move.until)} (now {counted(len(move.after.counts), 'voter')})."
 
 
 def _workers(moves: Sequence[Move], time: range) -> Iterator[str]:

@@ -15,7 +15,7 @@ from playground.status.causes import Cause
 from playground.status.patience import PATIENCE
 from playground.status.words import at_least, in_tenths, lasting, listed
 
-NO_CAUSE = "the servers show no cause"
+NO_CAUSE = "no server-side cause was found"
 MOST_CAUSES = 3
 NOTICEABLE = 300_000
 """Two instants that are closer than this are told as one (us)."""
@@ -62,9 +62,9 @@ def of_period(
         return _of_series(period, noun)
     what = _subject(period, noun)
     with_start = window is None or not -PATIENCE < period.since - window.start < NOTICEABLE
-    remark = "" if period.is_asked else ", though no client asks"
+    remark = "" if period.is_asked else " (no traffic at the time)"
     if period.has_all_asked and not period.client:
-        remark = ", and clients ask for no other"
+        remark = " (the others have no traffic)"
     if period.slow_shards:
         remark = f", and are slow on {period.slow_shards:,} more"
     window = window or range(period.since, period.until)
@@ -73,14 +73,14 @@ def of_period(
 
 
 def _of_series(period: Period, noun: str) -> str:
-    answers = f"{period.client}'s answers" if period.client else "answers"
+    answers = f"{period.client}'s responses" if period.client else "responses"
     if period.shards:
         answers += f" from {len(period.shards):,} of {counted(period.shard_count, noun)}"
-    end = "the end" if period.is_open else instant(period.until)
+    end = "the end of the run" if period.is_open else instant(period.until)
     if period.is_earlier:
-        return f"{answers} still come late, until {end}."
+        return f"{answers} remain delayed until {end}."
     pauses = f"{period.pauses:,} pauses of up to {lasting(period.longest)}"
-    return f"{answers} come late from {instant(period.since)} to {end}, with {pauses}; {NO_CAUSE}."
+    return f"{answers} are delayed from {instant(period.since)} to {end}, with {pauses}; {NO_CAUSE}."
 
 
 def _subject(period: Period, noun: str) -> str:
@@ -100,11 +100,12 @@ def _subject(period: Period, noun: str) -> str:
 
 def _time(period: Period, with_start: bool) -> str:
     if period.is_earlier:
-        last = " the last" if period.shard_count > 1 and len(period.shards) != 1 and not period.client else ""
-        return ", to the end" if period.lasts else f",{last} until {instant(period.until)}"
+        has_several_shards = period.shard_count > 1 and len(period.shards) != 1 and not period.client
+        recovery = "; the last recovers at" if has_several_shards else " until"
+        return " when the run ends" if period.lasts else f"{recovery} {instant(period.until)}"
     since = f" from {instant(period.since)}" if with_start or period.lasts else ""
     if period.lasts:
-        return f"{since} to the end"
+        return f"{since} to the end of the run"
     if period.is_open:
         return f"{since} for at least {at_least(period.shortest)}"
     if in_tenths(period.shortest) == in_tenths(period.longest):
@@ -140,19 +141,19 @@ def _why(period: Period, time: range, known: Sequence[Cause], above: Cause | Non
     phases = told_phases(period, known)
     if not phases:
         return "." if period.is_earlier else f"; {NO_CAUSE}."
-    clauses: list[str] = []
+    text = ""
     reached = time.start
     for phase in phases:
-        when = ["then"] if clauses else []
+        when = ["then"] if text else []
         if phase.since - reached >= NOTICEABLE:
             when = [f"from {instant(phase.since)}"]
         if phase != phases[-1] or period.until - phase.until >= NOTICEABLE:
             when.append(f"until {instant(phase.until)}")
-        is_repeated = above is not None and not clauses and phase.cause.is_like(above)
-        clause = "the same cause" if is_repeated else visible(in_words(phase.cause))
-        clauses.append(f"{' '.join(when)}, {clause}" if when else clause)
+        is_repeated = above is not None and not text and phase.cause.is_like(above)
+        clause = "the cause is the same" if is_repeated else visible(in_words(phase.cause))
+        text += f". {' '.join(when).capitalize()}, {clause}" if when else f": {clause}"
         reached = phase.until
     last = period.phases[-1].until
     if time.stop - last >= max(NOTICEABLE, len(time) // 2):
-        clauses.append(f"after {instant(last)}, {NO_CAUSE}")
-    return f": {'; '.join(clauses)}."
+        text += f". After {instant(last)}, {NO_CAUSE}"
+    return f"{text}."

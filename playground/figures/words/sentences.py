@@ -72,7 +72,7 @@ def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
 def request_words(figures: ServiceFigures) -> str:
     """How many requests were slow or not served. They get no cause, since the servers cannot show one."""
     if not figures.requests:
-        return "no client sends a request."
+        return "there is no traffic."
     error = f' ("{visible(brief(figures.error, LONGEST_ERROR))}")' if figures.error else ""
     is_longest_slow = figures.longest_wait and not figures.failed and not figures.waiting
     wait = f" (up to {lasting(figures.longest_wait or 0)})" if is_longest_slow else ""
@@ -102,7 +102,7 @@ def stoppage_words(stoppage: Stoppage, figures: ServiceFigures, known: Sequence[
         what += f" ({visible(listed(stoppage.shards))})"
     if stoppage.has_fenced_leader:
         what += " by new clients"
-    until = "to the end" if stoppage in figures.stayed_down else f"for {lasting(stoppage.length)}"
+    until = "to the end of the run" if stoppage in figures.stayed_down else f"for {lasting(stoppage.length)}"
     is_known = stoppage.why is not None and any(map(stoppage.why.is_like, known))
     phase = Phase(stoppage.cause, stoppage.cause_since, stoppage.cause_until or stoppage.until)
     why = ", for the same reason" if is_known else f": {_timed(phase, stoppage.since, stoppage.until)}"
@@ -130,12 +130,12 @@ def of_held_back(service: str, figures: ServiceFigures) -> Iterator[str]:
 
 
 def held_back_words(wait: Unread) -> str:
-    what = f'acknowledged records of {visible(wait.shard)} are held back from the group "{visible(wait.group)}"'
+    what = f'acknowledged records of {visible(wait.shard)} are not visible to the group "{visible(wait.group)}"'
     return f"{what} {_time_of(wait)}{_why(wait)}"
 
 
 def behind_words(behind: Unread) -> str:
-    return f'the group "{visible(behind.group)}" is behind {_time_of(behind)}{_why(behind)}'
+    return f'the group "{visible(behind.group)}" lags {_time_of(behind)}{_why(behind)}'
 
 
 def of_lag(service: str, figures: ServiceFigures) -> Iterator[str]:
@@ -148,10 +148,8 @@ def of_unread(service: str, unread: Unread, figures: ServiceFigures) -> str:
     """The time around this wait in which its group was behind."""
     behind = figures.groups[unread.group].behind or unread
     longest = written("unread_for", unread.length, "unread_for" in figures.at_least)
-    until = f"on, by {longest}" if behind.is_open else f"to {instant(behind.until)}, by up to {longest}"
-    return (
-        f'{service}: the group "{visible(unread.group)}" is behind from {instant(behind.since)} {until}{_why(behind)}'
-    )
+    until = f"onward, by {longest}" if behind.is_open else f"to {instant(behind.until)}, by up to {longest}"
+    return f'{service}: the group "{visible(unread.group)}" lags from {instant(behind.since)} {until}{_why(behind)}'
 
 
 def of_misread(service: str, figures: ServiceFigures, kind: str) -> Iterator[str]:
@@ -160,14 +158,14 @@ def of_misread(service: str, figures: ServiceFigures, kind: str) -> Iterator[str
     for group in dict.fromkeys(each.group for each in misread):
         own = [each for each in misread if each.group == group]
         records = counted(sum(each.count for each in own), "record")
-        what = f"never gets {records}" if kind == NEVER_READ else f"gets {records} twice"
+        what = f"never receives {records}" if kind == NEVER_READ else f"receives {records} twice"
         causes = [f"{each.count:,} because {each.cause}" for each in own[:MOST_CAUSES] if each.cause]
         why = own[0].cause if len(own) == 1 else "; ".join(causes)
         yield f'{service}: the group "{visible(group)}" {what}{f": {visible(why)}" if why else ""}.'
 
 
 def _time_of(wait: Unread) -> str:
-    return f"from {instant(wait.since)} to {'the end' if wait.is_open else instant(wait.until)}"
+    return f"from {instant(wait.since)} to {'the end of the run' if wait.is_open else instant(wait.until)}"
 
 
 def _why(wait: Unread) -> str:
@@ -177,8 +175,8 @@ def _why(wait: Unread) -> str:
     *earlier, last = wait.phases
     if not earlier:
         return f": {_timed(last, wait.since, wait.until)}."
-    clauses = [*(f"until {instant(phase.until)}, {phase.cause}" for phase in earlier), f"then {last.cause}"]
-    return f": {visible('; '.join(clauses))}."
+    clauses = [*(f"Until {instant(phase.until)}, {phase.cause}" for phase in earlier), f"Then {last.cause}"]
+    return f". {visible('. '.join(clauses))}."
 
 
 def _is_news(unread: Unread, outage: Outage | None) -> bool:

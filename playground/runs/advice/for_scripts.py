@@ -49,6 +49,9 @@ BARE_WORDS = {
     r"\bbalanced(?![\w(])": "imbalance(ring) < 120%",
     r"\blongest[ _-]outage\b": "outage",
     r"\bconsumer[ _-]lag\b": "unread-for",
+    r"\bduplicates\b": "read-twice",
+    r"\bsaturates[ _-]at\b": "ceiling",
+    r"\bhighest[ _-]utilization\b": "utilization",
     r"\b(unread|peak|lost|stale|full|total|never|read)[ _](for|lag|writes|reads|outage|read|twice)\b": r"\1-\2",
     r"\b(held|stayed)[ _-](back|down)(?:[ _-]for)?\b": r"\1-\2-for",
     r"\bserved[ _-](?:with)?in[ _-](\d+)[ _-]?(m?s)\((\w+)\)": r"served-within(\3, \1\2)",
@@ -77,12 +80,12 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     if len(line) > LONGEST:
         return str(mistake)
     if refusal.is_unknown("question"):  # The list of all would fill the screen.
-        problem = f'{refusal.place}there is no question "{refusal.word}"'
+        problem = f'{refusal.place}unknown function "{refusal.word}"'
     if line.startswith(("//", ";", "--")):
-        return f"{problem}; a comment begins with #"
+        return f"{problem}; comments start with #"
     dotted = re.fullmatch(r"(?:set )?(nodes|\w+\.[\w.]+)[\s=:]+(\S+)", line)
     if setting := f"{dotted[1]}={dotted[2]}" if dotted else setting_in(line, spec):
-        return f'{problem}; a setting stands above the steps, as in "set {setting}"'
+        return f'{problem}; settings go before the steps, as in "set {setting}"'
     usual_load, load = about_load(line, spec)
     if usual_load:
         return f"{refusal.place}{usual_load}" + (f"; did you mean: {load}" if works(load) else "")
@@ -93,13 +96,13 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
         return f'{problem}; write "{ways[0]}" for a graceful stop, or "{ways[1]}" for a crash'
     if (intent := intent_of(situation, line)) and intent in ON_REBALANCING:
         offers = ", ".join(f'"{each}"' for each in dict.fromkeys(filter(works, _offers(situation, line, intent))))
-        return f"{refusal.place}{intent.why}" + (f"; lines that work: {offers}" if offers else "")
+        return f"{refusal.place}{intent.why}" + (f"; examples: {offers}" if offers else "")
     meanings = (each for each in _meanings(situation, line, refusal, names) if keeps_meaning(line, each, names.nodes))
     if meant := next(filter(works, meanings), None):
         return f"{problem}; did you mean: {meant}"
     examples = dict.fromkeys(filter(works, (*_related(line, names), *_examples(line.lower()))))
     lines = [*examples] or [*filter(works, FIRST_LINES)]
-    return f"{problem}; lines that work: " + ", ".join(f'"{each}"' for each in lines[:MOST_EXAMPLES])
+    return f"{problem}; examples: " + ", ".join(f'"{each}"' for each in lines[:MOST_EXAMPLES])
 
 
 def _meanings(situation: Situation, line: str, problem: Problem, names: Names) -> Iterator[str]:

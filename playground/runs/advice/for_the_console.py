@@ -186,7 +186,7 @@ def _one_at_a_time(situation: Situation, line: str) -> Advice | None:
         word, number, unit = found.group(1, 2, 3) if found[1] else found.group(5, 6, 7)
         if not word or not situation.accepts(found[4]):
             return None
-        why = "A command takes effect at once."
+        why = "A command takes effect immediately."
         parts = [f"go {'' if word == 'at' else '+'}{number}{unit}", found[4]]
     else:
         return None
@@ -219,7 +219,7 @@ def _unknown_machine(situation: Situation, problem: Problem) -> str:
 
 
 def _no_machine(situation: Situation, word: str) -> str:
-    return f'There is no node "{word}". The nodes are {listed(situation.machines, MOST_LISTED)}.'
+    return f'Unknown node "{word}". Valid nodes: {listed(situation.machines, MOST_LISTED)}.'
 
 
 def _explained(situation: Situation, line: str, problem: Problem) -> Advice:
@@ -229,14 +229,14 @@ def _explained(situation: Situation, line: str, problem: Problem) -> Advice:
     if problem.is_unknown("node"):
         return Advice(_no_machine(situation, word))
     if problem.is_unknown("service"):
-        return Advice(f'There is no system "{word}". The systems are {listed(situation.services, MOST_LISTED)}.')
+        return Advice(f'Unknown system "{word}". Valid systems: {listed(situation.services, MOST_LISTED)}.')
     if problem.is_unknown("client"):
         return _no_client(situation, line, word)
     if problem.kind == "unsupported" and problem.service in situation.services:
         return _in_another_service(situation, line, problem)
     if problem.kind == "syntax" and situation.forms_of(verb):
         how = usage(situation, verb, line)
-        why = f'"{word}" does not fit here.' if word else "Something is missing."
+        why = f'"{word}" is not valid here.' if word else "The command is incomplete."
         return Advice(f"{why} {how.text}", how.lines) if usable_forms(situation, verb) else how
     if problem.is_unknown("command") or not re.match("[a-z]", verb):
         return Advice(f"{_no_command(verb)} {HELP}")
@@ -246,7 +246,7 @@ def _explained(situation: Situation, line: str, problem: Problem) -> Advice:
 def _no_client(situation: Situation, line: str, word: str) -> Advice:
     """A few requests name their server with `at`. For the others, the client finds one."""
     clients = listed([name for name in situation.machines if name not in situation.servers], MOST_LISTED)
-    fact = f'"on" names the client that sends the request, and {word} is none. The clients: {clients}.'
+    fact = f'"on" names the client that sends the request, but {word} is not a client. Valid clients: {clients}.'
     request = line.removesuffix(f" on {word}")
     if word in situation.servers:
         for meant in filter(situation.accepts, (f"{request} at {word}", request)):
@@ -273,7 +273,7 @@ def _in_another_service(situation: Situation, line: str, problem: Problem) -> Ad
 def _no_command(verb: str) -> str:
     if any(each.verb == verb for each in STEPS):
         return f'"{verb}" is for the steps of a scenario, not for the console.'
-    return f'There is no command "{brief(verb)}".'
+    return f'Unknown command "{brief(verb)}".'
 
 
 # ---------------------------------------------------------------- what the user wants
@@ -336,7 +336,7 @@ def _why(situation: Situation, verb: str, problem: Problem) -> str:
     if not (forms := situation.forms_of(verb)):
         return _no_command(verb) if problem.is_unknown("command") or problem.kind == "unreadable" else NOT_SO
     if owners := situation.owners(forms):
-        return f'"{verb}" is a command of {listed([situation.title(each) for each in owners])}, and takes other words.'
+        return f'"{verb}" is a command of {listed([situation.title(each) for each in owners])} with different syntax.'
     return NOT_SO
 
 

@@ -34,13 +34,13 @@ def explain(situation: Situation, word: str) -> str:
     if word not in verbs and (service := situation.service_called(word)):
         asks = (example_of(each) for each in forms if each not in wire.FORMS and service in situation.owners([each]))
         own = dict.fromkeys(verb_of(each.request).removesuffix(" PATH") for each in asks if isinstance(each, Ask))
-        return sentence(f"{situation.title(service)} takes these requests: {', '.join(own) or 'none'}")
+        return sentence(f"{situation.title(service)} accepts these requests: {', '.join(own) or 'none'}")
     first = word.split()[0].lower()
     if not (verb := first if first in verbs else synonym_of(first).partition(" ")[0]):
         meant = typo_of(first, verbs)
         advice = f"Did you mean `help {meant}`?" if meant else "`help all` lists the commands."
-        raise BadInput(f'There is no command "{brief(word)}". {advice}')
-    lines = [f'"{first}" is another word for "{verb}".'] if verb != first else []
+        raise BadInput(f'Unknown command "{brief(word)}". {advice}')
+    lines = [f'"{first}" is an alias for "{verb}".'] if verb != first else []
     for each in situation.forms_of(verb):
         lines.append(f"{each.form}: {each.help}{_as_in(situation, each, _working_example(situation, each))}")
     return "\n".join(lines)
@@ -69,7 +69,7 @@ def usage(situation: Situation, verb: str, line: str = "") -> Advice:
         return Advice(nowhere(verb))
     fitting = [each for each in usable if words & set(each.form.replace("|", " ").split())] or usable
     if len(fitting) > MOST_FORMS + 1:
-        return Advice(f"`help {verb}` shows the ways to write it.", (f"help {verb}",))
+        return Advice(f"`help {verb}` shows the syntax.", (f"help {verb}",))
     examples = {each: _working_example(situation, each) for each in fitting[:MOST_FORMS]}
     told = [_short(each) + _as_in(situation, each, example) for each, example in examples.items()]
     return Advice(f"Write {'; or '.join(told)}.", tuple(filter(None, examples.values())))
@@ -83,7 +83,7 @@ def usable_forms(situation: Situation, verb: str) -> list[Form]:
 
 def nowhere(verb: str) -> str:
     """What to say of a request that no service takes."""
-    return f'No system of this cluster has the command "{verb}".'
+    return f'No system in this cluster supports the command "{verb}".'
 
 
 def _short(form: Form) -> str:

@@ -39,40 +39,40 @@ _LEAD = (("make {one} lead {title}", "{service}: transfer {one}"),)
 _ELECT = (("cause an election in {title}", "kill leader({service})"),)
 _STATUS = (("see how each system is doing", "status"),)
 _ADD_NODE = (("add a node", f"{KEY}grow"), ("add one to {title} alone", "{service}: add node"))
-_NO_MACHINE = "{Title} is no node, but a system that runs on the nodes"
+_NO_MACHINE = "{Title} is a system that runs on the nodes, not a node"
 _PARTITION = (("cut a random minority off", "partition minority"), ("cut one node off", "isolate {node}"))
 _STOPS = r"^(kill|crash|stop|restart|start|pause|resume|isolate|shut ?down)"
 _MACHINE = r"(node|machine|server|broker|replica|host|member|peer|instance)s?"
 
 ON_REBALANCING = (
     Intent(r"^(remove|delete|reduce|decrease) (\d+ partitions?|(\w+ )?partitions \d+)\b", (),
-           "Kafka cannot take partitions away from a topic; the setting partitions=N gives it fewer from the start"),
+           "Kafka cannot remove partitions from a topic. To start with fewer, set partitions=N"),
     Intent(r"^add( an?| another| more| some)? partitions?$",
            (("add three to the topic", "add 3 partitions {topic}"), ("cut the network", "partition minority")),
-           "a topic gets more partitions by their number"),
+           "specify how many partitions to add"),
     Intent(r"^add \d+ (more )?topics?$", (("create one now", "topic create payments"),),
-           "the setting topics=N begins a run with several topics, which all consumers read"),
+           "the setting topics=N starts a run with several topics, which all consumers read"),
     Intent(r"^add (\w+ )*producers?$", (("triple their requests", "load 3"),),
-           "the producers are fixed, but their load can change"),
+           "the number of producers is fixed, but you can change their load"),
     Intent(r"^(scale|resize)\b.*\b(consumers?|group)\b",
            (("grow the group", "add 3 consumers"), ("shrink it", "remove consumer")),
-           "a group grows and shrinks by a number of consumers"),
+           "specify how many consumers to add or remove"),
     Intent(r"^(scale|resize)\b.*(\d|\bdown\b|\bin$)|^remove( an?)? (node|server|broker)s?$",
-           (("shrink it by the last node", "remove 1 node"), ("grow it", "add 2 nodes")),
-           "a cluster grows and shrinks by a number of nodes, or by a node's name"),
+           (("remove the last node", "remove 1 node"), ("add nodes", "add 2 nodes")),
+           "specify the nodes to add or remove, by count or by name"),
     Intent(r"^(re)?(balance|distribute) (?!.*\b(consumers?|group)\b)|^reassign partitions",
            (("move data to a new node", "add node"), ("move one partition", "reassign {topic}/0 n1 n2 n3")),
-           "the data moves when nodes come or go, or when a partition is reassigned"),
+           "data moves when nodes join or leave, or when a partition is reassigned"),
     Intent(r"^move (partition )?\S+/\d+", (("move it", "reassign {partition} {replicas}"),),
-           "a partition is moved by naming all its replicas, the preferred leader first"),
+           "to move a partition, list all its replicas, starting with the preferred leader"),
     Intent(r"^(drain|evacuate)\b.*\bNODE$",
-           (("move its data away", "remove node {one}"), ("stop it in good order", "shut down {one}")),
-           "a node can hand over its data, or only what it leads"),
+           (("move its data away", "remove node {one}"), ("stop it gracefully", "shut down {one}")),
+           "a node can transfer either its data or only its leadership"),
     Intent(r"^(replace|swap)\b.*\bNODE\b", (("take it out", "remove node {one}"), ("add a new one", "add node")),
            "a node is replaced in two steps"),
     Intent(r"^\S+ (leader|follower)\((?!SERVICE\))(p?\d+|TOPIC)\)$",
            (("{verb} the {role} of {partition}", "{verb} {role}({partition})"),),
-           "a partition is called by its topic and number"),
+           "specify a partition by its topic and number"),
 )  # fmt: skip
 """Guesses whose words resemble those of quite other commands. Their `why` is told in scripts too, before any other."""
 
@@ -87,9 +87,9 @@ INTENTS = (
     Intent(r"^go\w? -\d", (("go back {time}", "go -{time}"),)),
     Intent(r"^(go\w?|goto|jump)( to)? \+?\d",
            (("let {time} pass", "go +{time}"), ("go to the moment {time}", "go {time}"))),
-    Intent(r"^(pause|resume)$", (("stop or start time", f"{KEY}pause"), ("{verb} one node", "{verb} {node}"))),
+    Intent(r"^(pause|resume)$", (("pause or resume the run", f"{KEY}pause"), ("{verb} one node", "{verb} {node}"))),
     Intent(r"^(pause|resume|unpause|freeze|stop|start|play|run|go)( time| clock| simulation)?$",
-           (("stop or start time", f"{KEY}pause"),)),
+           (("pause or resume the run", f"{KEY}pause"),)),
     Intent(r"^(step|next|tick)\b", (("run to the next event", f"{KEY}step"), ("let {time} pass", "go +{time}"))),
     Intent(r"^(speed|pace|faster|slower|fast|slow( down| motion)?$)",
            (("go faster", f"{KEY}faster"), ("go slower", f"{KEY}slower"))),
@@ -101,7 +101,7 @@ INTENTS = (
     Intent(r"^(clear|cls)$", (), "The console keeps its lines; Esc closes it"),
     Intent(r"^(lessons?|tutorial|scenarios?|library|examples?|play|open)\b", (("open the library", f"{KEY}library"),)),
     Intent(r"^(show|print|logs?|info|inspect|describe|dump|view|status|state|stat|ls|look|ping)\b.*\bNODE\b",
-           (("look into the selected node", f"{KEY}inspect"), *_STATUS)),
+           (("inspect the selected node", f"{KEY}inspect"), *_STATUS)),
     Intent(r"^(who|which|what|where|is|show|print|list|ls$|ps$|top$|info|status|state|stats|health|nodes|machines|"
            r"servers|leaders?\b(?!.*\bNODE\b)|term|topics|keys|logs?|consumers|partitions|lag)\b", _STATUS),
     Intent(r"^follow( a| the)?( write| read| request)?$", (("follow a write", "follow put x 1"),
@@ -118,10 +118,10 @@ INTENTS = (
     Intent(r"^nodetool\b.*\brepair\b", (("repair {nodes}", "repair {nodes}"), ("repair all replicas", "repair"))),
     Intent(r"^nodetool\b.*\b(decommission|removenode)\b", (("take {node} out of the ring", "remove node {node}"),)),
     Intent(r"^nodetool\b.*\bassassinate\b", (("remove {node} by force", "remove node {node} --force"),)),
-    Intent(r"^nodetool\b.*\b(drain|stopdaemon)\b", (("stop {node} in good order", "shut down {node}"),)),
+    Intent(r"^nodetool\b.*\b(drain|stopdaemon)\b", (("stop {node} gracefully", "shut down {node}"),)),
     # Leaders
     Intent(r"^(elect|promote|vote|choose|make|set|new|change|leader|transfer|campaign)\b.*\bNODE\b", _LEAD),
-    Intent(r"^(time ?out)\b", (("let {one}'s election timer run out", "fire election on {one}"), *_ELECT)),
+    Intent(r"^(time ?out)\b", (("let {one}'s election timer expire", "fire election on {one}"), *_ELECT)),
     Intent(r"^(elect$|elect (a |new )*leader|(re-?)?election|re-?elect|vote|fail-?over|step ?down|demote)|"
            r"^(new|change|start|force|trigger|cause|hold)\b.*\b(leader|election)", _ELECT),
     # Members
@@ -135,10 +135,10 @@ INTENTS = (
            (("take {one} out of {title}", "{service}: remove node {one}"), ("stop the node", "kill {one}"))),
     # Faults
     Intent(rf"{_STOPS}( a| the| one)? (consumer|reader)s?$",
-           (("{verb} a consumer", "{verb} {consumer}"), ("let one leave in good order", "remove consumer")),
-           "A node is called by its name"),
+           (("{verb} a consumer", "{verb} {consumer}"), ("let one leave gracefully", "remove consumer")),
+           "Specify a node by its name"),
     Intent(rf"{_STOPS}( a| the| one)? (client|producer|app)s?$", (("{verb} a client", "{verb} {client}"),),
-           "A node is called by its name"),
+           "Specify a node by its name"),
     Intent(rf"{_STOPS}( all)? followers$", (("{verb} all but the leader", "{verb} all but leader({service})"),)),
     Intent(r"^(restart|start)( the)? SERVICE$", (("start it on one node", "start {service} on {node}"),),
            _NO_MACHINE),

@@ -144,5 +144,5 @@ def about_load(typed: str, spec: Spec) -> tuple[str, str]:
     rates = [random_rate(spec, service) or work.rate for service in services if (work := spec.work(service))]
     if not (wanted and sum(rates)):
         return "", ""
-    usual = f"load is a factor, and at 1 the clients send {sum(rates):g} requests a second in all"
+    usual = f"load takes a multiplier, where 1 means a total of {sum(rates):g} req/s"
     return usual, f"load {float(wanted[1]) / sum(rates):.3g}"

@@ -35,26 +35,26 @@ def _cut_off_from_peers(run: Circumstances) -> tuple[str, ...]:
 
 CLIENT_LINKS = Assumption(
     "client-links",
-    "Assumes that clients still reach every server",
+    "Assumes that clients can still reach every server",
     lambda run: run.is_harmed and _cut_off_from_peers(run),
-    purpose="cut them off too, write",
+    purpose="partition the clients too",
     command="partition {servers} | *",
     values=lambda run: {"servers": " ".join(_cut_off_from_peers(run))},
 )
 SHARED = (
     Assumption(
         "nodes",
-        "Assumes 5 servers, since nothing sets nodes",
+        "Assumes 5 servers because nodes is not set",
         lambda run: run.servers == USUAL_SERVERS and 1 < run.most_hit < len(run.servers) and not run.names("n5"),
         unless_stated=("nodes",),
     ),
     CLIENT_LINKS,
     Assumption(
         "capacity",
-        "Assumes a fixed time for each event, so this does not tell what load real servers bear",
+        "Assumes a fixed processing time per event, so the run does not show how much load real servers can handle",
         lambda run: run.of_kind("load"),
         unless_stated=("capacity",),
-        purpose="see an overload",
+        purpose="simulate overload",
         settings=("capacity=100",),
     ),
 )
@@ -107,10 +107,10 @@ def _instant_start(played: Played) -> Iterator[Shortfall]:
     restarts = [hit for hit in played.hits if hit.kind == "restart"]
     if not restarts or played.spec.start_time or "start_time" in played.asked:
         return
-    text = "Assumes that a restart takes no time"
+    text = "Assumes that restarts are instantaneous"
     slowest = max((part for _, part in parts_of(played.spec)), key=lambda part: part.measured_start)
     if slowest.measured_start and any(hit.servers for hit in restarts):
-        text += f". With hardly any data, {slowest.product} took {lasting(slowest.measured_start)}"
+        text += f". With almost no data, {slowest.product} took {lasting(slowest.measured_start)} to start"
         option = f"--set start_time={write_duration(slowest.measured_start)}"
         yield _remark(ASSUMED, "start-time", text, "try that", option)
     else:
@@ -121,10 +121,10 @@ def untested(played: Played) -> Iterator[Shortfall]:
     """The remarks on faults whose figures nobody should take for measured ones, whatever the system."""
     kinds = dict.fromkeys(hit.kind for hit in played.hits if hit.kind not in ("", "load", "start"))
     if not played.spec.has_tcp and any(kind in LOSING for kind in kinds):
-        text = "production_edition=1 has no TCP, so a lost packet costs more than in the real systems"
+        text = "production_edition=1 does not model TCP, so packet loss has more impact than in the real systems"
         yield _remark(UNTESTED, "no-tcp", text)
     compared = [(*COMPARED, *part.also_compared) for _, part in parts_of(played.spec)]
     if unknown := [f'"{kind}"' for kind in kinds if any(kind not in each for each in compared)]:
-        verb = "were" if unknown[1:] else "was"
-        text = f"{listed(unknown, MOST_NAMED)} {verb} never compared with the real systems"
+        verb = "have" if unknown[1:] else "has"
+        text = f"{listed(unknown, MOST_NAMED)} {verb} not been validated against the real systems"
         yield _remark(UNTESTED, "never-compared", text)

@@ -160,7 +160,7 @@ def _reply(session: Session, request_id: int, at: int, end: int) -> Reply:
     ask = session.answers.requests[request_id]
     outcome = session.answers.outcome(request_id)
     if outcome is None:
-        return Reply(AnswerCaption("no answer"), is_success=False, service=ask.service or "")
+        return Reply(AnswerCaption("no response"), is_success=False, service=ask.service or "")
     answered_at = session.world.answered_at.get(request_id, at)
     caption = answer_caption(ask, outcome, session.system(ask.service or ""))
     reply = Reply(caption, took=answered_at - at, is_late=answered_at > end, service=ask.service or "")
@@ -169,7 +169,7 @@ def _reply(session: Session, request_id: int, at: int, end: int) -> Reply:
     row = request_of(type(ask.request))
     if row is not None and row.is_intact is not None:
         is_whole = row.is_intact(ask.request, outcome, session)
-        caption = AnswerCaption("it comes back whole" if is_whole else "it comes back damaged")
+        caption = AnswerCaption("the file is intact" if is_whole else "the file is damaged")
         return reply._replace(caption=caption, is_success=is_whole)
     return reply
 
@@ -224,4 +224,4 @@ def _clause(condition: Condition, values: Mapping[Call, Value], naming: Naming) 
         if isinstance(value, int | float) and not isinstance(value, bool):
             numbers.append(f"{round(value, 1):,g} {UNITS[call.function]}" if call.function in UNITS else tell(value))
     clause = condition_clause(condition, naming)
-    return f"{clause} ({' against '.join(numbers)})" if numbers else clause
+    return f"{clause} ({' vs. '.join(numbers)})" if numbers else clause

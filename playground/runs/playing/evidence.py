@@ -69,14 +69,14 @@ def refuse_gap(gap: Remark | None, failure: str) -> None:
     """Like `refuse_gaps`, for the result of `ProgramWatcher.gap`."""
     if gap is not None:
         instead = f"; {gap.advice}" if gap.advice else ""
-        raise BadInput(f"{failure} after {gap.fact}; that is no verdict{instead}")
+        raise BadInput(f"{failure} after {gap.fact}, so the result is inconclusive{instead}")
 
 
 def _first_gap(gateways: Iterable[Any]) -> Remark | None:
     for gateway in gateways:
         for request, is_optional in gateway.unserved:
             if not is_optional:
-                fact = f"a request that the playground does not serve, {visible(brief(request))}"
+                fact = f"a request that the playground does not support, {visible(brief(request))}"
                 return Remark("unserved", fact, gateway.instead.get(request, ""))
     return None
 
@@ -103,7 +103,7 @@ def evidence_of(
         which = " of real clients"
     elif any((each.invoked_at or 0) + FAIR_TIME <= healed_at for each in operations):
         operations = [each for each in operations if (each.invoked_at or 0) <= healed_at]
-        which = " before the final healing"
+        which = " before the recovery phase"
         end = healed_at
     requests = len(operations)
     succeeded = sum(each.outcome in ("ok", "refused") and (each.ended_at or 0) <= end for each in operations)
@@ -137,7 +137,7 @@ def decided(result: RunResult, evidence: Evidence | None) -> RunResult:
     decision = decide((check.verdict for check in result.checks), evidence)
     if not decision.gaps:
         return replace(result, effort=evidence)
-    detail = " ".join((f"{decision.reason}, so the run shows nothing.", *decision.advice()))
+    detail = " ".join((f"{decision.reason}, so the run is inconclusive.", *decision.advice()))
     check = CheckResult(EXERCISED, "unknown", detail, rule=EXERCISED)
     return replace(result, effort=evidence, verdict="fail", checks=(check, *result.checks), gaps=decision.gaps)
 

@@ -45,8 +45,8 @@ def refuse_unknown_checks(scenario: Scenario) -> None:
             continue
         hint = nearest(name, known)
         if not hint:
-            hint = f"; there are {', '.join(known)}"
-        raise BadInput(f'{scenario.where}: there is no check "{name}"{hint}')
+            hint = f"; valid checks: {', '.join(known)}"
+        raise BadInput(f'{scenario.where}: unknown check "{name}"{hint}')
 
 
 def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:

@@ -29,7 +29,7 @@ class FaultBlocks:
     def holding(self, command: Command, names: Mapping[str, Group]) -> Iterator[None]:
         """Keep a fault in force during the block. Nothing here waits, so a cancellation cannot skip its end."""
         if undoing(command) is None:
-            raise BadInput(f'"{write(command)}" is no fault that lasts, so no block can end it; use cluster.do')
+            raise BadInput(f'"{write(command)}" is not a lasting fault, so a block cannot end it; use cluster.do')
         own = self._begin(command, names)
         self._open += 1
         try:

@@ -164,7 +164,7 @@ def _client_node(session: Session, node: str) -> str:
     clients = session.spec.clients
     if node not in clients:
         more = "for more, give it clients=3"
-        raise BadInput(f"{node!r} is no client node; this cluster has {', '.join(clients) or 'none'}, and {more}")
+        raise BadInput(f"{node!r} is not a client node; this cluster has {', '.join(clients) or 'none'}, and {more}")
     return node
 
 
@@ -174,7 +174,7 @@ def _service(session: Session, kind: str, wanted: str | None) -> str:
     if not names:
         raise BadInput(f'this cluster runs no {kind}; give it services=["{kind}"]')
     if wanted is not None and wanted not in names:
-        raise BadInput(f"{wanted!r} is no service of the kind {kind}; this cluster has {', '.join(names)}")
+        raise BadInput(f"{wanted!r} is not a {kind} service; this cluster has {', '.join(names)}")
     return wanted or names[0]
 
 

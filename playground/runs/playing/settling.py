@@ -23,7 +23,7 @@ BACKLOG_GRID = 250_000
 """Virtual time between two measurements of the data that has yet to move, microseconds."""
 LONGEST_EXTENSION = 300 * SECOND
 """The most time that a service gains by moving data and in overtime."""
-TOO_LONG = "a backlog still shrinks, and needs longer than this check waits; raise expect.settle"
+TOO_LONG = "a backlog was still draining when this check timed out; increase expect.settle"
 RECOVERS = "the cluster makes progress again once all faults have ended"
 
 
@@ -119,8 +119,8 @@ class _SettlePhase:
         processes = self._processes()
         for name in tuple(self.deadlines):
             if detail := self._waiting[name].look():
-                took = write_duration(now - self._began) if now > self._began else "right"
-                self._settled[name] = f"{detail} {took} after everything healed"
+                took = write_duration(now - self._began) if now > self._began else "immediately"
+                self._settled[name] = f"{detail} {took} after all faults were cleared"
                 del self.deadlines[name]
         if self._processes() != processes:
             for name, checking in self._checking.items():
@@ -176,7 +176,9 @@ class _SettlePhase:
         """The result if these services have not settled. It is undecided if each of them has an excuse."""
         now = self._world.now
         late = {name: self._waiting[name].why_not() for name in overdue}
-        sentence = f"{write_duration(now - self._began)} after everything healed {_joined(late, len(self._checking))}"
+        sentence = (
+            f"{write_duration(now - self._began)} after all faults were cleared, {_joined(late, len(self._checking))}"
+        )
         excuses = [self._excuse(name) for name in overdue]
         if all(excuses):
             return CheckResult(LIVENESS, "unknown", f"{excuses[0]}; {sentence}", rule=LIVENESS)
@@ -198,7 +200,7 @@ def with_core(liveness: CheckResult, faults: Watchful, histories: Mapping[str, S
     for service, operations in histories.items():
         done = (each for each in operations if each.outcome == "ok" and (each.ended_at or 0) <= until)
         if not any((each.invoked_at or 0) in faults.core_time for each in done):
-            sentence = f"{service} served no client {core}"
+            sentence = f"{service} served no clients {core}"
             finding = Finding(sentence, until, faults.core, which=IDLE_CORE)
             return CheckResult(LIVENESS, "fail", sentence, (finding,), rule=LIVENESS)
     return CheckResult(LIVENESS, "pass", f"{liveness.detail}; clients were also served {core}")

@@ -28,7 +28,7 @@ SETTLED = SECOND
 """A step that has ended a fault, or has changed the members, may do harm for so long."""
 
 MOVED_NOUNS = {
-    Held.COPIES: ("copy", "copies"),
+    Held.COPIES: ("replica", "replicas"),
     Held.REPLICAS: ("replica", "replicas"),
     Held.SESSIONS: ("session", "sessions"),
     Held.LOCKS: ("lock", "locks"),
@@ -89,7 +89,7 @@ def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]
         return [*harms, *changes]
     if reaction.back_at is not None:
         after = lasting(reaction.back_at - reaction.time.start)
-        return [Fact(Weight.CHANGE, (f"served again after {after}", f"back after {after}")), *changes]
+        return [Fact(Weight.CHANGE, (f"recovered after {after}", f"back after {after}")), *changes]
 
     # There was no leader for a while, which only chance has kept from the clients.
     if reaction.elected:
@@ -98,7 +98,7 @@ def cell_of(reaction: Reaction, shard_noun: str, present: Present) -> list[Fact]
 
 
 def _harmless(reaction: Reaction, present: Present) -> Fact:
-    """Say "no harm" only where that is known."""
+    """Say "no impact" only where that is known."""
     is_latest = present.now in reaction.time
     age = len(reaction.time)
     if not reaction.has_requests:
@@ -107,12 +107,12 @@ def _harmless(reaction: Reaction, present: Present) -> Fact:
         words = "too early to tell" if is_latest else "too brief to tell"
         return Fact(Weight.NOTHING, (words,), is_open=is_latest)
     if reaction.is_harmed_already:
-        return Fact(Weight.NOTHING, ("no new harm",), is_open=is_latest)
+        return Fact(Weight.NOTHING, ("no new impact",), is_open=is_latest)
     if not reaction.figures.requests:
         return Fact(Weight.NOTHING, ("no requests",), is_open=is_latest)
     if is_latest and (present.has_faults or present.is_at_work or age < SETTLED):
-        return Fact(Weight.NOTHING, ("no harm so far", "no harm yet"), is_open=present.is_at_work or age < SETTLED)
-    return Fact(Weight.NOTHING, ("no harm",))
+        return Fact(Weight.NOTHING, ("no impact so far", "no impact yet"), is_open=present.is_at_work or age < SETTLED)
+    return Fact(Weight.NOTHING, ("no impact",))
 
 
 # ---------------------------------------------------------------- harm
@@ -139,13 +139,12 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
     if backlogs := [*reaction.behind, *reaction.held_back]:
         yield _backlog(max(backlogs, key=lambda unread: unread.length))
     if unread := _without_reader(reaction.moves):
-        wordings = (f"{counted(unread, 'partition')} without a reader", f"{unread:,} without a reader")
+        wordings = (f"{counted(unread, 'partition')} unassigned", f"{unread:,} unassigned")
         yield Fact(Weight.DELAY, wordings, unread, is_open=True)
 
     # An outage says already that requests had to wait.
     if not begun and figures.waiting:
-        verb = "waits" if figures.waiting == 1 else "wait"
-        wordings = (f"{counted(figures.waiting, 'request')} {verb}", f"{figures.waiting:,} waiting")
+        wordings = (f"{counted(figures.waiting, 'request')} pending", f"{figures.waiting:,} pending")
         yield Fact(Weight.DELAY, wordings, figures.waiting, is_open=True)
     if not begun and figures.slow:
         yield Fact(Weight.DELAY, (counted(figures.slow, "slow request"), f"{figures.slow:,} slow"), figures.slow)
@@ -166,14 +165,15 @@ def _overload(reaction: Reaction, present: Present) -> Fact | None:
         return Fact(Weight.DELAY, ("overload is easing", "easing"), length, is_open=True)
     if last.ends and not last.overload.is_open:
         if not is_earlier:
-            return Fact(Weight.ERRORS, (f"was overloaded {lasting(length)}", f"was full {lasting(length)}"), length)
+            time = lasting(length)
+            return Fact(Weight.ERRORS, (f"was overloaded for {time}", f"{time} overload"), length)
         after = lasting(last.overload.until - reaction.time.start)
         return Fact(Weight.CHANGE, (f"overload ended after {after}", "overload ended"), length)
 
     state = "still " if is_earlier else ""
     if not is_latest:
-        state = "stayed " if is_earlier else "got "
-    return Fact(Weight.ERRORS, (f"{state}overloaded", f"{state}full"), length, is_open=is_latest)
+        state = "stayed " if is_earlier else "became "
+    return Fact(Weight.ERRORS, (f"{state}overloaded", "overloaded"), length, is_open=is_latest)
 
 
 def _outages(periods: Sequence[Period], shard_noun: str) -> Iterator[Fact]:
@@ -192,12 +192,13 @@ def _outages(periods: Sequence[Period], shard_noun: str) -> Iterator[Fact]:
     if len(times) > 1:
         length = sum(map(len, times))
         outages = counted(len(times), "outage")
-        yield Fact(Weight.OUTAGE, (f"{outages}, {lasting(length)} in all", f"{outages}, {lasting(length)}"), length)
+        yield Fact(Weight.OUTAGE, (f"{outages}, {lasting(length)} total", f"{outages}, {lasting(length)}"), length)
     elif ended:
         length = max(period.longest for period in ended)
         subject = _subject_of(ended, shard_noun)
         predicate = f"{subject.was} down {lasting(length)}"
-        wordings = tuple(f"{name}{predicate}" for name in subject.names)
+        in_full = f"{subject.names[0]}{subject.was} down for {lasting(length)}"
+        wordings = (in_full, *(f"{name}{predicate}" for name in subject.names))
         is_open = any(period.is_open for period in ended)
         yield Fact(Weight.OUTAGE, wordings, length, is_open, terse=(f"{subject.number}{predicate}",))
 
@@ -236,7 +237,8 @@ def _unserved(periods: Sequence[Period]) -> Fact:
         wordings = (f"{who} still unserved, {at_least(length)}", f"{who} still unserved")
         return Fact(Weight.ERRORS, wordings, length, is_open=True)
     was = "was" if len(clients) == 1 else "were"
-    return Fact(Weight.ERRORS, (f"{who} {was} unserved {lasting(length)}", f"{who} waited {lasting(length)}"), length)
+    time = lasting(length)
+    return Fact(Weight.ERRORS, (f"{who} {was} not served for {time}", f"{who} waited {time}"), length)
 
 
 def _without_reader(moves: Sequence[Move]) -> int:
@@ -255,9 +257,10 @@ def _without_reader(moves: Sequence[Move]) -> int:
 def _backlog(unread: Unread) -> Fact:
     if unread.is_open:
         time = at_least(unread.length)
-        return Fact(Weight.DELAY, (f"readers still behind, {time}", f"readers lag {time}"), unread.length, is_open=True)
+        wordings = (f"consumers lagging for {time}", f"lagging for {time}")
+        return Fact(Weight.DELAY, wordings, unread.length, is_open=True)
     time = lasting(unread.length)
-    return Fact(Weight.DELAY, (f"readers were behind {time}", f"readers lagged {time}"), unread.length)
+    return Fact(Weight.DELAY, (f"consumers lagged for {time}", f"lagged for {time}"), unread.length)
 
 
 # ---------------------------------------------------------------- changes that are no harm
@@ -282,7 +285,7 @@ def _moved(kind: Held, moves: Sequence[Move]) -> Fact | None:
         leaders = "new leader" if len(takers) == 1 else "new leaders"
         return Fact(Weight.CHANGE, (f"{leaders} {listed(takers)}", counted(planned, "new leader")), planned)
     if kind is Held.PARTITIONS:
-        return Fact(Weight.CHANGE, (f"{counted(planned, 'partition')} changed reader", f"{planned} changed reader"))
+        return Fact(Weight.CHANGE, (f"{counted(planned, 'partition')} reassigned", f"{planned} reassigned"))
     if kind is Held.VOTES:
         return Fact(Weight.CHANGE, (counted(planned, "new voter"),), planned)
     if kind not in MOVED_NOUNS:

@@ -46,7 +46,7 @@ GLUE = "\N{NO-BREAK SPACE}"
 LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 25), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 11))
 """The layouts to try, from roomy to tight: what separates two cells, and the width at which a cell is wrapped."""
 
-_UNBREAKABLE_SPACE = re.compile(r"(?<=≥) | (?=m?s\b|~|of \d+\b)|(?<=\d of) ")
+_UNBREAKABLE_SPACE = re.compile(r"(?<=≥) | (?=m?s\b|req/s|~|of \d+\b)|(?<=\d of) ")
 """A space within a phrase such as `≥ 2 s`, `30 ms` or `3 of 5`, or before a `~`."""
 
 
@@ -109,7 +109,7 @@ def _availability_cell(figures: ServiceFigures) -> Cell:
     if figures.failed:
         parts.append(f"{figures.failed:,} failed")
     if figures.waiting:
-        parts.append(f"{figures.waiting:,} wait")
+        parts.append(f"{figures.waiting:,} pending")
     if are_only_late(figures) and figures.slow:
         parts.append(f"{figures.slow:,} slow")
     return tuple(parts)
@@ -118,7 +118,7 @@ def _availability_cell(figures: ServiceFigures) -> Cell:
 def _longest_outage_cell(overview: Overview, service: str) -> Cell:
     figures = overview.figures[service]
     if figures.longest_outage is None:
-        return ("nobody asked",)
+        return ("no traffic",)
 
     length = value_of(figures, "longest_outage")
     outage = figures.peak
@@ -139,7 +139,7 @@ def _longest_outage_cell(overview: Overview, service: str) -> Cell:
 def _outage_count_cell(figures: ServiceFigures) -> Cell:
     text = value_of(figures, "outage_count")
     if figures.outage_count:
-        text += f" ({value_of(figures, 'total_outage')} in all)"
+        text += f" ({value_of(figures, 'total_outage')} total)"
     return (text,)
 
 
@@ -173,12 +173,11 @@ def _recovery_column(figures: ServiceFigures) -> list[str]:
             singular = kind.replace("-", " ").removesuffix("s")
             texts.append(counted(count, singular))
     if moved_copies:
-        noun = "copy" if moved_copies == 1 else "copies"
-        texts.append(f"{moved_copies:,} moved {noun}")
+        texts.append(counted(moved_copies, "moved replica"))
 
     if texts:
         return texts
-    return ["no work"] if figures.recovery else ["-"]
+    return ["none"] if figures.recovery else ["-"]
 
 
 # ---------------------------------------------------------------- layout

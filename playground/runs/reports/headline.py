@@ -104,10 +104,10 @@ def closing_words(result: RunResult, verbose: bool) -> str:
         names = [check.name for check in result.checks if check.verdict != "pass" and check.name != STEPS]
         if any(check.name == STEPS and check.verdict != "pass" for check in result.checks):
             names += dict.fromkeys(f"line {step.line}" for step in result.failed_steps) or [STEPS]
-        return f"The run {'is undecided' if result.is_undecided else 'fails'}: see {few_listed(names)} above."
+        return f"The run {'is undecided' if result.is_undecided else 'failed'}: see {few_listed(names)} above."
     if not lasting_harm(result):
         return verdict_line(result, verbose)
-    harm = "data is lost" if any(_losses(list(result.figures.values()))) else "harm lasts to the last step"
+    harm = "data was lost" if any(_losses(list(result.figures.values()))) else "the run ended in a degraded state"
     return f"{tally(result)}; {harm}."
 
 
@@ -308,9 +308,9 @@ def _further_harm(
         others.append(f"{counted(waiting, 'request')} had no answer yet")
     unread = max((each.unread_for or 0 for each in services), default=0)
     if unread - longest >= LONG_UNREAD:
-        others.append(f"records lay unread for {lasting(unread)}")
+        others.append(f"consumer lag reached {lasting(unread)}")
     if any(shortage.is_open for each in services for shortage in each.shortages):
-        others.append("some data still lacks a copy")
+        others.append("some data is still under-replicated")
     return others
 
 

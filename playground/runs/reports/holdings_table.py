@@ -6,11 +6,11 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from playground.figures.record import ServiceFigures
-from playground.figures.words.moves import idle_words
+from playground.figures.words.moves import held_noun, idle_words
 from playground.io.escaping import visible
 from playground.status.holdings import Held, Move, Shares
 
-HEADING = "who holds what"
+HEADING = "distribution"
 GAP = 2
 MOST_ROWS = 12
 """A table of more nodes has only the extremes."""
@@ -32,7 +32,7 @@ class Development(NamedTuple):
 
     @property
     def label(self) -> str:
-        return visible(self.after.label_in(self.service))
+        return visible(f"{self.after.group or self.service} {held_noun(self.after.kind)}")
 
     @property
     def nodes(self) -> list[str]:
@@ -71,7 +71,7 @@ def holdings_tables(found: Sequence[Development], width: int) -> Iterator[list[t
     """
     servers = [each for each in found if not each.after.group]
     consumers = [each for each in found if each.after.group]
-    for own, heading in ((servers, HEADING), (consumers, "who reads what")):
+    for own, heading in ((servers, HEADING), (consumers, "assignment")):
         if own:
             yield _fitting_table(own, heading, width)
 
@@ -139,10 +139,10 @@ def token_notes(found: Iterable[Development]) -> list[str]:
         if each.after.placed_by_hand:
             notes.append(by_hand_words(each.service))
         elif of_ranges and abs((each.after.imbalance or of_ranges) - of_ranges) >= FEW_POINTS:
-            notes.append(f"With very many keys, max/mean of {each.service} would end at {of_ranges}%.")
+            notes.append(f"With many more keys, max/mean for {each.service} would approach {of_ranges}%.")
     return notes
 
 
 def by_hand_words(service: str, where: str = "") -> str:
     """A few tokens that were placed evenly beat many hashed ones, so they decide every answer on balance."""
-    return f"This cluster has hand-placed tokens{where}. To hash all: set {service}.initial_tokens=[]"
+    return f"Tokens are assigned manually{where}. To hash them all: set {service}.initial_tokens=[]"

@@ -84,7 +84,7 @@ def _are_too_many(requests: Sequence[Moment]) -> bool:
 def _answer(reply: Reply) -> str:
     wait = ""
     if reply.is_late:
-        wait = ", after the final healing"
+        wait = ", after all faults were cleared"
     elif reply.took >= PATIENCE:
         wait = f", after {lasting(reply.took)}"
     return f"{visible(reply.words)}{wait}{_error(reply)}"
@@ -104,7 +104,7 @@ def _summed_up(requests: Sequence[Moment], place: int) -> Aside:
     counts = Counter("ok" if each.is_success and are_varied else each.gist for each in replies)
     outcome = "; ".join(f"{visible(words)} ({count:,} of {len(requests):,})" for words, count in counts.items())
     if late := sum(each.is_late for each in replies):
-        outcome += f"; {late:,} only after the final healing"
+        outcome += f"; {late:,} only after all faults were cleared"
     if error := next((each.error for each in replies if each.error), ""):
         outcome += f'; the first error is "{brief(error, LONGEST_ERROR)}"'
     return Aside(first.at, place, text, outcome)

@@ -40,15 +40,15 @@ LONGEST_STORY = 380
 """Characters, which make five lines."""
 MOST_BLAMED = 8
 """Each fault costs `blame` another run."""
-NOT_MEASURED = "nobody asked before the final healing, so no outage was measured"
+NOT_MEASURED = "outages were not measured because there was no traffic while the faults were active"
 LONG_WAIT = SECOND
 """A report names a wait of this length even if other clients were served meanwhile."""
 
 _REQUEST = re.compile(r"(\S+): (.+) on (c\d+)")
 _OUTCOMES = {
-    "pass": "this check fails",
-    "fail": "this check fails, as the scenario expects",
-    "either": "this check fails, which the scenario allows",
+    "pass": "this check failed",
+    "fail": "this check failed, as the scenario expects",
+    "either": "this check failed, which the scenario allows",
 }
 """By what the scenario expects."""
 
@@ -63,7 +63,7 @@ def seconds(at: int) -> str:
 
 def verdict_line(result: RunResult, verbose: bool = False) -> str:
     """The `tally` as a sentence, with the simulated time."""
-    more = "" if verbose else f" ({seconds(result.virtual_time)} simulated; -v shows details)"
+    more = "" if verbose else f" ({seconds(result.virtual_time)} simulated; -v for details)"
     return f"{tally(result)}{more}."
 
 
@@ -72,14 +72,12 @@ def tally(result: RunResult) -> str:
     kinds = Counter(
         "expected" if check.verdict == "pass" and check.is_expected_failure else check.sign for check in result.checks
     )
-    kinds.update({"expected": -len(result.excused), "design": len(result.excused)})
     verbs = {
-        "fail": ("fails", "fail"),
+        "fail": ("failed", "failed"),
         "unknown": ("is undecided", "are undecided"),
-        "pass": ("passes", "pass"),
-        "nothing": ("saw nothing", "saw nothing"),
-        "expected": ("fails as expected", "fail as expected"),
-        "design": ("fails by design", "fail by design"),
+        "pass": ("passed", "passed"),
+        "nothing": ("had no data", "had no data"),
+        "expected": ("failed as expected", "failed as expected"),
     }
     parts: list[str] = []
     for kind, (one, many) in verbs.items():
@@ -92,13 +90,13 @@ def tally(result: RunResult) -> str:
 def unserved_line(result: RunResult) -> str:
     """The warning for a run in which no request was served, so that its checks have little to go on."""
     made = "the only request" if result.unserved == 1 else f"all {result.unserved:,} requests"
-    return f"No request succeeded before the final healing: {made} failed or waited in vain."
+    return f"No requests succeeded before all faults were cleared: {made} failed or got no response."
 
 
 def caveat(result: RunResult) -> str:
     """What follows the title if the run shows less than its verdict suggests."""
     if result.unserved:
-        return " (nothing was served)"
+        return " (no requests were served)"
     overview = result.overview
     if overview and not overview.is_sparse:
         is_untested = bool(overview.faults) and len(overview.idle) == len(overview.figures)
@@ -107,14 +105,14 @@ def caveat(result: RunResult) -> str:
     if not is_untested:
         return ""
     if overview and (overview.is_script or not overview.unloaded):  # `idle_lines` has the lines to add, if any.
-        return " (nothing was sent under the faults)"
-    return " (nothing was sent under the faults; add a [workload])"
+        return " (no traffic during the faults)"
+    return " (no traffic during the faults; add a [workload])"
 
 
 def idle_lines(overview: Overview) -> Iterator[str]:
     if not overview.is_sparse and (idle := overview.idle):
-        when = "under the faults" if overview.faults else "before the last step"
-        yield f"idle: no client was sending to {listed(idle)} {when}."
+        when = "during the faults" if overview.faults else "before the last step"
+        yield f"idle: no requests were sent to {listed(idle)} {when}."
         unloaded = {name: overview.unloaded[name] for name in idle if name in overview.unloaded}
         yield from _load_in_script(overview) if overview.is_script else _load_in_toml(unloaded)
 
@@ -122,12 +120,12 @@ def idle_lines(overview: Overview) -> Iterator[str]:
 def _load_in_script(overview: Overview) -> Iterator[str]:
     for name in overview.idle:
         for place, line in enumerate(overview.load_lines.get(name, ())):
-            yield f"  {'Also add' if place else 'For load, add'}: {line}"
+            yield f"  {'Also add' if place else 'To generate load, add'}: {line}"
 
 
 def _load_in_toml(prerequisites: dict[str, str]) -> Iterator[str]:
     if prerequisites:
-        yield f"  For load, add {listed([f'[workload.{name}]' for name in prerequisites])}."
+        yield f"  To generate load, add {listed([f'[workload.{name}]' for name in prerequisites])}."
     for name in filter(prerequisites.get, prerequisites):
         yield f"  Under [cluster.{name}], also add {prerequisites[name]}."
 
@@ -165,7 +163,7 @@ def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:
     more = len(found) - len(shown)
     lines = [visible(str(shortfall)) for shortfall in shown]
     if more:
-        lines.append(f"-v shows {counted(more, 'more such remark')}.")
+        lines.append(f"-v shows {counted(more, 'more warning')}.")
     return lines
 
 
@@ -177,7 +175,7 @@ def check_lines(check: CheckResult, verbose: bool = False, with_expectation: boo
     if check.holds is None:
         return [f"this check is undecided: {check.own_detail}"]
     if check.holds:
-        return ["this check passes, but the scenario expects it to fail"]
+        return ["this check passed, but the scenario expects it to fail"]
     purpose = f" It verifies that {guarantee}." if (guarantee := guarantee_words(check)) else ""
     outcome = _OUTCOMES[check.expected if with_expectation else "pass"]
     return [f"{outcome}.{purpose}", *violation_lines(check, verbose)]
@@ -317,7 +315,7 @@ def _fault_lines(result: RunResult) -> list[str]:
 
 def _faults(result: RunResult) -> str:
     nodes = result.stats.crashed_nodes
-    times = f", {result.stats.crashes:,} times in all" if result.stats.crashes > len(nodes) else ""
+    times = f", {result.stats.crashes:,} times in total" if result.stats.crashes > len(nodes) else ""
     crashed = f"; {few_listed(nodes)} crashed on {'its' if len(nodes) == 1 else 'their'} own{times}" if nodes else ""
     return f"faults: {_one_by_one(result.faults) or _by_kind(result.faults) or 'none'}{crashed}"
 
@@ -365,9 +363,9 @@ def _outage_details(service: str, figures: ServiceFigures) -> Iterator[str]:
     if figures.peak and figures.peak.shards:
         full = value_of(figures, "longest_full_outage")
         shards = few_listed(figures.peak.shards, MOST_SHARDS)
-        yield f"{service}: the longest outage hit {shards}; the longest time without any success: {full}"
+        yield f"{service}: the longest outage affected {shards} (longest full outage: {full})"
     if figures.error:
-        yield f"{service}: the most frequent error: {figures.error}"
+        yield f'{service}: the most frequent error was "{figures.error}"'
 
 
 def _operations(result: RunResult) -> Iterator[str]:
@@ -398,7 +396,7 @@ def _sometimes(condition: str, held: bool) -> str:
 
 def _not_done(result: RunResult, most: int) -> Iterator[str]:
     for command in result.not_done[:most]:
-        outcome = "It was refused" if command.outcome == "refused" else "Its outcome is unknown"
+        outcome = "It was rejected" if command.outcome == "refused" else "Its outcome is unknown"
         yield f"did not succeed: {_in_words(command.command)} at {seconds(command.at)}. {outcome}: {command.reason}"
     if len(result.not_done) > most:
         yield f"{counted(len(result.not_done) - most, 'more command')} did not succeed"

@@ -64,12 +64,12 @@ class Strips:
         for name, strip in zip(names_of_strips(self._overview), strips, strict=True):
             yield self._line(name, "") + _coloured(strip)
             if name in loads:
-                yield self._line(" busy", "") + self._load_strip(loads[name])
+                yield self._line(" load", "") + self._load_strip(loads[name])
         used = "".join(strips)
         legend = "  ".join(f"{sign} {meaning}" for sign, meaning in SIGNS.values() if sign in used)
         yield _coloured(legend.rjust(min(self.margin + len(legend), self.margin + self._cells)))
         if loads:
-            scale = f"busiest server: {LEVELS[0]} idle to {LEVELS[-1]} nearly full  "
+            scale = f"highest utilization: {LEVELS[0]} idle to {LEVELS[-1]} nearly 100%  "
             yield self._line("", scale) + Text.assemble((OVERLOADED, "red"), " overloaded")
 
     def _line(self, name: str, text: str, style: str = "") -> Text:

@@ -160,7 +160,7 @@ class _ReportPrinter:
             heading.append(f": {result.title}")
 
         if result.interrupted:
-            heading.append(" (interrupted; checked up to that moment)")
+            heading.append(" (interrupted; checked up to that point)")
         heading.append(caveat(result), "yellow")
         self._console.print(heading, soft_wrap=not self._console.is_terminal)
 
@@ -226,7 +226,7 @@ class _ReportPrinter:
         if not self._verbose:
             checks = [check for check in checks if check.name not in result.excused]
         if checks and result.because:
-            self._print_sentence(f"The reason: {visible(result.because)}")
+            self._print_sentence(f"Reason: {visible(result.because)}")
         for check in checks:
             # The headline of a run that passes has said already that a failure is expected.
             self._print_check(check, with_expectation=result.outcome != "pass")
@@ -385,7 +385,7 @@ class _ReportPrinter:
             self._print_wrapped(f"{mark} {closing_words(result, self._verbose)}", colour)
 
         if blame := blame_command(result):
-            self._print_unbroken(f"which fault did what: {blame}")
+            self._print_unbroken(f"impact per fault: {blame}")
         if not advice:
             advice = next_command(result)
         if advice:
@@ -461,7 +461,7 @@ def _make_table(rows: Iterable[Sequence[str]], headings: Sequence[str], gap: int
 
     table = Table(box=None, padding=(0, 0, 0, gap), header_style="dim")
     for index, heading in enumerate(headings):
-        table.add_column(heading, justify="left" if index == 0 else "right", overflow="fold")
+        table.add_column(Text(visible(heading)), justify="left" if index == 0 else "right", overflow="fold")
     for row in rows:
         cells = [Text(visible(cell)) for cell in row]
         table.add_row(*cells)

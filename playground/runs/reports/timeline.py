@@ -188,7 +188,7 @@ def _keep_worst(steps: Sequence[Step]) -> tuple[list[Step], str]:
     worst_first = sorted(steps, key=lambda step: step.harm, reverse=True)
     kept = sorted(worst_first[:WORST_STEPS], key=lambda step: step.time.start)
     other_faults = sum(len(step.faults) for step in worst_first[WORST_STEPS:])
-    return kept, f"These are the {len(kept)} worst times; -v adds the other {counted(other_faults, 'fault')}."
+    return kept, f"Showing the {len(kept)} worst periods; use -v to see the other {counted(other_faults, 'fault')}."
 
 
 def _step_entries(
@@ -325,7 +325,7 @@ class _StepWriter:
                 continue
             wait = lasting(reaction.back_at - reaction.time.start)
             waits.append(f"{wait} ({service})" if len(repair.reactions) > 1 else wait)
-        return f"service returns after {listed(waits, len(waits))}" if waits else ""
+        return f"service recovers after {listed(waits, len(waits))}" if waits else ""
 
     def _harm_sentences(self, service: str, reaction: Reaction, time: range) -> Iterator[str]:
         """Yield what went wrong in one service during one step: lost writes, outages, backlogs, and then counts."""
@@ -453,11 +453,11 @@ def _minor_periods(periods: Sequence[Period]) -> list[Period]:
 def _heading(step: Step, run_end: int) -> str:
     """Name what is done at the beginning of a step, in order."""
     if step.is_start:
-        return "the start"
+        return "start of the run"
 
     repaired_at = {repair.since for repair in step.repairs}
     timed_out = [fault for fault in step.ended if fault.until not in repaired_at]
-    actions = [(fault.until, f"the end of {visible(fault.command)}") for fault in timed_out]
+    actions = [(fault.until, f"end of {visible(fault.command)}") for fault in timed_out]
     actions += [(repair.since, visible(repair.command)) for repair in step.repairs]
     for fault in step.faults:
         text = _as_typed(fault)
@@ -490,9 +490,9 @@ def _still_in_force(earlier_faults: Sequence[FaultSpan]) -> str:
     if not earlier_faults:
         return ""
     if len(earlier_faults) > MOST_NAMED:
-        return f" ({len(earlier_faults):,} earlier faults are still in force)"
+        return f" ({len(earlier_faults):,} earlier faults are still active)"
     commands = "; ".join(visible(fault.command) for fault in earlier_faults)
-    return f" (still in force: {commands})"
+    return f" (still active: {commands})"
 
 
 def _harmless_outcome(step: Step, troubled: Collection[str]) -> str:
@@ -515,7 +515,7 @@ def _calm_words(reactions: Sequence[Reaction], duration: int) -> str:
         if any(reaction.has_older_waits for reaction in reactions):
             return "new requests are served promptly"
         return "requests are served promptly"
-    return "no client sends a request" if duration >= SILENCE else ""
+    return "no traffic" if duration >= SILENCE else ""
 
 
 # ---------------------------------------------------------------- the sentences below it
@@ -528,11 +528,11 @@ def _event_sentences(events: Sequence[FaultSpan], run_end: int) -> Iterator[str]
         if event.setting:
             sentence += f" ({event.setting})"
         if event.since < event.until < run_end:
-            sentence += f"; it is back at {instant(event.until)}"
+            sentence += f"; it returns at {instant(event.until)}"
         yield f"{sentence}."
 
     if further_events := events[MOST_PERIODS:]:
-        yield f"That happens {counted(len(further_events), 'more time')}."
+        yield f"This happens {counted(len(further_events), 'more time')}."
 
 
 def _lost_writes_sentence(acknowledged_at: Sequence[int], *, is_exact: bool) -> str:
@@ -544,7 +544,7 @@ def _lost_writes_sentence(acknowledged_at: Sequence[int], *, is_exact: bool) -> 
     if not is_exact:
         writes = f"At least {writes}"
     verb = "is" if len(acknowledged_at) == 1 else "are"
-    return f"{writes} {verb} acknowledged {when}, and lost later."
+    return f"{writes} {verb} acknowledged {when} but later lost."
 
 
 def _minor_periods_sentence(periods: Sequence[Period]) -> str:
@@ -555,7 +555,7 @@ def _minor_periods_sentence(periods: Sequence[Period]) -> str:
     # An outage of all clients has an empty `client`.
     clients = sorted({period.client for period in periods})
     whose = f" of {listed(clients)}" if all(clients) else ""
-    return f"{len(periods):,} more outages{whose}, of up to {longest}, lie between {since} and {until} (-v)."
+    return f"{len(periods):,} more outages{whose} (up to {longest} each) occur between {since} and {until}; see -v."
 
 
 def _election_sentences(reaction: Reaction) -> Iterator[str]:
@@ -571,7 +571,7 @@ def _election_sentences(reaction: Reaction) -> Iterator[str]:
 def _request_sentences(reaction: Reaction) -> Iterator[str]:
     """Yield how many requests failed in the step's outages, and how those fared that met no outage."""
     if not reaction.has_requests:
-        yield "Its requests are too old to be counted here."
+        yield "Request counts are no longer available for this period."
         return
 
     # An outage's sentence says already that requests had to wait. This names their error, since people search for that.

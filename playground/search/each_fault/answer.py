@@ -106,8 +106,12 @@ class Survey:
                     subject = "reads and writes"
                 yield from self._clauses(subject, "stop", stopping)
                 if spared := self.spared(work):
-                    holder = "zone holds most of it" if all(each.is_zone for each in spared) else "broker holds it"
-                    yield f"a partition stops with whichever {holder}"
+                    holder = (
+                        "zone with most of its replicas"
+                        if all(fault.is_zone for fault in spared)
+                        else "broker that hosts it"
+                    )
+                    yield f"a partition depends on any {holder}"
                 return
 
     def _clauses(self, subject: str, verb: str, effects: Sequence[Effect]) -> Iterator[str]:
@@ -125,7 +129,7 @@ class Survey:
         widest = max(with_same_targets(faults), key=lambda own: len({fault.place for fault in own}))
         kinds = list(dict.fromkeys(fault.kind for fault in widest))
         is_any = {SHUT_DOWN, KILL, PAUSE} <= {*kinds}
-        how = "away, even for maintenance" if is_any else either([PARTICIPLES[kind] for kind in kinds])
+        how = "offline, even for maintenance" if is_any else either([PARTICIPLES[kind] for kind in kinds])
         return f"if {targets_in_words(widest, self.tried)} is {how}"
 
 

@@ -103,7 +103,7 @@ class Effect(NamedTuple):
         for each in self.stoppages:
             yield f"{self.service}: {what_stopped(each, self.figures.shard_noun)} stay down: {visible(each.cause)}"
         if self.is_undecided:
-            yield f"{self.service}: not recovered yet, although no server is lacking"
+            yield f"{self.service}: not recovered yet, although all required servers are available"
 
 
 def effects_of(results: Results, spec: Spec) -> list[Effect]:

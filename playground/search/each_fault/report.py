@@ -57,11 +57,11 @@ class TriedCure(NamedTuple):
     def in_words(self, with_outages: bool = True) -> str:
         changes = listed([*self.settings, *(f'"{write_step(line.step)}" in line {line.number}' for line in self.lines)])
         if not self.survey.survives:
-            return f"No cure was found. With {changes} (tried), {self.survey.answer()}."
+            return f"No mitigation was found. In a rerun with {changes}, {self.survey.answer()}."
         outages = ", ".join(self._outages()) if with_outages else ""
-        survives = f"With {changes} it survives (tried){outages and ': '}{outages}."
+        survives = f"In a rerun with {changes}, the cluster survives{outages and ': '}{outages}."
         harm = self.survey.failure() if self.survey.failed else self.survey.reservations()
-        still = f"But {harm}." if harm else ""
+        still = f"However, {harm}." if harm else ""
         return " ".join(filter(None, (survives, still, self.remark)))
 
     def _outages(self) -> Iterator[str]:
@@ -99,7 +99,10 @@ class FaultReport:
         grave = rows_of([each for each in worst if not each.has_recovered], survey.tried, self._detail)
         harmless = [each for each in worst if each.has_recovered]
         if self._detail is Detail.BRIEF and len(grave) > MOST_ROWS + 1:
-            return [*grave[:MOST_ROWS], FaultRow("", "...", f"{len(grave) - MOST_ROWS} more rows do not pass", "")]
+            return [
+                *grave[:MOST_ROWS],
+                FaultRow("", "...", f"{len(grave) - MOST_ROWS} more rows that did not pass", ""),
+            ]
         if self._detail is Detail.BRIEF and grave and harmless:
             return [*grave, *failures, row_of(harmless, "any other fault")]
         return [*grave, *failures, *rows_of(harmless, survey.tried, self._detail)]
@@ -125,7 +128,7 @@ class FaultReport:
         """The other notes within this width, and then the command, which is never broken."""
         for sentence in self._remarks():
             yield from wrapped(sentence, width)
-        yield f"To watch one: {self.watch}"
+        yield f"To watch a run: {self.watch}"
 
     def assumptions(self) -> list[Shortfall]:
         """What any run has assumed. The notes explain an isolation themselves."""
@@ -145,7 +148,7 @@ class FaultReport:
             yield visible(f"{faults_in_words([fault], survey.tried)}: {run.details.run.complaints[0]}")
         if spared := survey.spared(Work.WRITES) or survey.spared(Work.READS):
             places = list(dict.fromkeys(fault.place for fault in spared))
-            yield f"Only the placement of replicas spares {listed(places)}."
+            yield f"Losing {either(places)} is tolerated only because of the replica placement."
 
     def _remarks(self) -> Iterator[str]:
         """The cure, and what the table does not cover."""
@@ -154,7 +157,7 @@ class FaultReport:
         if self._cure:
             yield visible(self._cure.in_words(with_outages=not is_brief))
         elif survey.harmful:
-            yield "No cure was tried."
+            yield "No mitigation was tested."
         if not is_brief:
             yield from self._caveats()
         yield from self._isolation()
@@ -162,9 +165,9 @@ class FaultReport:
         yield from (visible(str(each)) for each in shortfalls if not each.is_assumption)
         services = [service.name for service, _ in parts_of(survey.spec)]
         if idle := [name for name in services if survey.spec.work(name) is None]:
-            yield f"Without a workload for {listed(idle)}, this covers only the data that exists, and no outage."
+            yield f"Without a workload for {listed(idle)}, only existing data is checked and outages are not measured."
         if others := [service.name for service in survey.spec.services if service.name not in services]:
-            yield f"Left out of the table: {listed(others)}."
+            yield f"Not shown: {listed(others)}."
 
     def _caveats(self) -> Iterator[str]:
         """What a reader would wrongly conclude from the table alone."""
@@ -178,11 +181,11 @@ class FaultReport:
         isolations = [fault for fault in self._survey.tried if fault.kind == ISOLATE]
         if not any(fault.is_zone for fault in isolations):
             if isolations and self._detail is not Detail.BRIEF:
-                yield "An isolation cuts the links to other servers, and not those to clients."
+                yield "An isolated server cannot reach other servers, but clients can still reach it."
         elif self._survey.spec.client_zones:
-            yield "Isolating a zone cuts the links of clients too, if client_zones places them."
+            yield "Isolating a zone also isolates the clients that client_zones places in it."
         else:
-            yield "Clients reach both sides of an isolation; client_zones puts them in a zone."
+            yield "Clients can still reach an isolated zone; set client_zones to change this."
 
     def _causes(self) -> Iterator[str]:
         """One example of each cause. That of a kill is preferred, since it is the easiest to follow.

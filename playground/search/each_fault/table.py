@@ -100,7 +100,7 @@ def faults_in_words(faults: Collection[SingleFault], tried: Sequence[SingleFault
         return "no fault"
     kinds = [kind for kind in KINDS if any(fault.kind == kind for fault in faults)]
     is_any = {*kinds} == {fault.kind for fault in tried}
-    return f"{'any fault of' if is_any else either(kinds)} {targets_in_words(faults, tried)}"
+    return f"{'any fault on' if is_any else either(kinds)} {targets_in_words(faults, tried)}"
 
 
 def targets_in_words(faults: Collection[SingleFault], tried: Sequence[SingleFault]) -> str:
@@ -160,11 +160,11 @@ def lasting_troubles(effects: Sequence[Effect]) -> Iterator[str]:
         yield "some clients are not served"
     figures = [effect.figures for effect in effects if effect.fault.is_silent]
     if any(shares := [ceil(100 - each.availability) for each in figures if each.availability is not None]):
-        yield f"{_range(shares)}% of requests {'fail' if any(each.failed for each in figures) else 'get no answer'}"
+        yield f"{_range(shares)}% of requests {'fail' if any(each.failed for each in figures) else 'get no response'}"
     if any(effect.strands_consumers for effect in effects):
-        yield "a consumer group stays behind"
+        yield "a consumer group keeps lagging"
     if any(missed := [effect.figures.never_read or 0 for effect in effects]):
-        yield f"consumers never get {_range(missed)} {'record' if max(missed) == 1 else 'records'}"
+        yield f"consumers never receive {_range(missed)} {'record' if max(missed) == 1 else 'records'}"
 
 
 def outages_in_words(effects: Sequence[Effect]) -> str:

@@ -99,8 +99,8 @@ def chosen(names: Sequence[str]) -> tuple[str, ...]:
     """The strategies with these names, in the order of `STRATEGIES`; all of them if there are no names."""
     for name in names:
         if name not in STRATEGIES:
-            hint = nearest(name, STRATEGIES) or f"; there are {', '.join(STRATEGIES)}"
-            raise BadInput(f'there is no strategy "{name}"{hint}')
+            hint = nearest(name, STRATEGIES) or f"; valid strategies: {', '.join(STRATEGIES)}"
+            raise BadInput(f'unknown strategy "{name}"{hint}')
     return tuple(name for name in STRATEGIES if name in names or not names)
 
 

@@ -25,7 +25,7 @@ def moved(placement: str, before: str, after: str) -> float:
     """The percentage of keys whose owner changes between `before` and `after` nodes. Raises BadInput."""
     if placement not in PLACEMENTS:
         raise BadInput(
-            f'there is no placement "{placement}"{nearest(placement, PLACEMENTS)}; there are modulo, ring, '
+            f'unknown placement "{placement}"{nearest(placement, PLACEMENTS)}; valid placements: modulo, ring, '
             "rendezvous and jump"
         )
     return _moved(placement, _count(before), _count(after))

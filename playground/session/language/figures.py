@@ -78,7 +78,7 @@ def _question(form: str, meaning: str, example: str) -> Question:
 
 LATENCY = _question(
     "latency(SERVICE, PERCENTILE)",
-    "the time that requests have taken or waited so far: p50, p99, p100 or any other percentile",
+    "the request latency so far, including pending requests, at p50, p99, p100 or any other percentile",
     "latency(raft, p99) < 50ms",
 )
 RECOVERY = _question(
@@ -91,7 +91,7 @@ RECOVERY = _question(
 DECLARED = (
     Figure(
         "availability",
-        "served",
+        "availability",
         Unit.PERCENT,
         Topic.REQUESTS,
         _question("availability([SERVICE])", "the percentage of requests served so far", "availability(raft) >= 95%"),
@@ -116,7 +116,7 @@ DECLARED = (
         Topic.OUTAGES,
         _question(
             "outage([SERVICE [, CLIENT]])",
-            "the longest outage so far, of the worst shard or of one client; nothing if no client was asking",
+            "the longest outage so far, of the worst shard or of one client; no value if there was no traffic",
             "outage(raft) < 1s",
         ),
     ),
@@ -127,7 +127,7 @@ DECLARED = (
         Topic.OUTAGES,
         _question(
             "outages([SERVICE])",
-            "the number of outages so far; those of several shards at one time count as one",
+            "the number of outages so far; concurrent outages of several shards count as one",
             "outages(raft) <= 2",
         ),
     ),
@@ -138,7 +138,7 @@ DECLARED = (
         Topic.OUTAGES,
         _question(
             "total-outage([SERVICE])",
-            "the time so far in which the service, or a shard of it, was down",
+            "the total time so far during which the service or any of its shards was down",
             "total-outage(raft) < 5s",
         ),
     ),
@@ -149,7 +149,7 @@ DECLARED = (
         Topic.OUTAGES,
         _question(
             "full-outage([SERVICE])",
-            "the longest time so far in which no request at all was served",
+            "the longest period so far during which no requests were served",
             "full-outage(raft) < 1s",
         ),
         is_detail=True,
@@ -161,7 +161,7 @@ DECLARED = (
         Topic.STAYED_DOWN,
         _question(
             "stayed-down-for([SERVICE])",
-            "how long something has been down that still is, even if no client asks for it; 0 if nothing is",
+            "the duration of the ongoing outage, even if it affects no traffic; 0 if nothing is down",
             "stayed-down-for(raft) == 0",
         ),
         can_fall=True,
@@ -176,7 +176,7 @@ DECLARED = (
         Topic.LAG,
         _question(
             "unread-for([SERVICE | GROUP])",
-            "the longest time so far for which a consumer group has left a record unread",
+            "the highest consumer lag so far, measured as the time that a record waited to be consumed",
             "unread-for() < 2s",
         ),
     ),
@@ -187,7 +187,7 @@ DECLARED = (
         Topic.LAG,
         _question(
             "peak-lag([SERVICE | GROUP])",
-            "the most records that one consumer group has had to read at one moment",
+            "the highest lag of any consumer group so far, in records",
             "peak-lag() < 50",
         ),
     ),
@@ -198,7 +198,7 @@ DECLARED = (
         Topic.HELD_BACK,
         _question(
             "held-back-for([SERVICE | GROUP])",
-            "the longest time so far for which an acknowledged record was not readable; 0 below a second",
+            "the longest time so far that an acknowledged record was unreadable; 0 if less than a second",
             "held-back-for() < 5s",
         ),
     ),
@@ -207,7 +207,7 @@ DECLARED = (
         "lost writes",
         Unit.COUNT,
         Topic.CONSISTENCY,
-        _question("lost-writes([SERVICE])", "the number of acknowledged writes that are gone", "lost-writes() == 0"),
+        _question("lost-writes([SERVICE])", "the number of acknowledged writes that were lost", "lost-writes() == 0"),
     ),
     Figure(
         "stale_reads",
@@ -225,18 +225,18 @@ DECLARED = (
         Topic.DELIVERY,
         _question(
             "never-read([SERVICE | GROUP])",
-            "the number of acknowledged records that a consumer group will never get",
+            "the number of acknowledged records that a consumer group will never receive",
             "never-read() == 0",
         ),
     ),
     Figure(
         "read_twice",
-        "read twice",
+        "duplicates",
         Unit.COUNT,
         Topic.DELIVERY,
         _question(
             "read-twice([SERVICE | GROUP])",
-            "the number of records that a consumer group has got more than once",
+            "the number of records that a consumer group has received more than once",
             "read-twice() == 0",
         ),
     ),
@@ -247,7 +247,7 @@ DECLARED = (
         Topic.BALANCE,
         _question(
             "moved-share([SERVICE])",
-            "the copies or replicas that have got a new holder so far, in percent of all; moves add up",
+            "the percentage of replicas that have moved to another node so far, summed over all moves",
             "moved-share(ring) < 20%",
         ),
         can_fall=True,  # A move that is taken back has not happened.
@@ -255,12 +255,12 @@ DECLARED = (
     ),
     Figure(
         "imbalance",
-        "fullest node vs. average",
+        "imbalance (max/mean)",
         Unit.OF_MEAN,
         Topic.BALANCE,
         _question(
             "imbalance([SERVICE])",
-            "the copies or replicas on the fullest node, or the jobs of the busiest worker, in percent of the mean",
+            "the highest number of replicas per node, or of jobs per worker, as a percentage of the mean",
             "imbalance(ring) < 130%",
         ),
         can_fall=True,
@@ -273,7 +273,7 @@ DECLARED = (
         Topic.BALANCE,
         _question(
             "under-replicated-for([SERVICE])",
-            "the longest time so far in which some data lacked a running copy that had caught up",
+            "the longest period so far during which some data was missing a live, up-to-date replica",
             "under-replicated-for(ring) < 5s",
         ),
         is_detail=True,
@@ -285,7 +285,7 @@ DECLARED = (
         Topic.BALANCE,
         _question(
             "busiest-share([SERVICE])",
-            "the percentage of the clients' requests so far on which the busiest server has worked",
+            "the percentage of client requests so far that involved the busiest server",
             "busiest-share(ring) < 75%",
         ),
         can_fall=True,
@@ -293,12 +293,12 @@ DECLARED = (
     ),
     Figure(
         "ceiling",
-        "first server full at",
+        "saturates at",
         Unit.RATE,
         Topic.LOAD,
         _question(
             "ceiling([SERVICE])",
-            "the requests a second at which the first server would be full, in a cluster with a capacity",
+            "the request rate (req/s) at which the first server would saturate; requires the capacity setting",
             "ceiling(ring) > 120",
         ),
         can_fall=True,
@@ -310,7 +310,7 @@ DECLARED = (
         Unit.RATE,
         Topic.LOAD,
         _question(
-            "throughput([SERVICE])", "the requests served in a second, over the run so far", "throughput(raft) > 10"
+            "throughput([SERVICE])", "the average number of requests served per second so far", "throughput(raft) > 10"
         ),
         can_fall=True,
         is_detail=True,
@@ -322,7 +322,7 @@ DECLARED = (
         Topic.LOAD,
         _question(
             "overloaded-for([SERVICE])",
-            "the time so far in which some server was asked for more than its capacity, or worked that off",
+            "the total time so far during which a server was over capacity or draining the resulting backlog",
             "overloaded-for(ring) == 0",
         ),
         can_fall=True,  # Its end is certain only a little later.
@@ -330,12 +330,12 @@ DECLARED = (
     ),
     Figure(
         "utilization",
-        "busiest server at end",
+        "highest utilization",
         Unit.SHARE,
         Topic.LOAD,
         _question(
             "utilization([SERVICE])",
-            "the work asked of the busiest server in the last second, in percent of its capacity; it can pass 100%",
+            "the highest load on any server in the last second, as a percentage of its capacity; can exceed 100%",
             "utilization(ring) < 80%",
         ),
         can_fall=True,

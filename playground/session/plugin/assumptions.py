@@ -98,4 +98,5 @@ class Assumption(NamedTuple):
 
 def data_size(copies_data: Callable[[Circumstances], object]) -> Assumption:
     """The assumption of every system that its servers are nearly empty."""
-    return Assumption("data-size", "Assumes only the data of this run. A full server takes longer to copy", copies_data)
+    text = "Assumes that servers hold only this run's data. More data takes longer to copy"
+    return Assumption("data-size", text, copies_data)

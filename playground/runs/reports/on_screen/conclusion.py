@@ -34,7 +34,7 @@ from playground.runs.steps.line import Claim
 from playground.runs.steps.show import GAP, ReportBlock, WalkBlock
 from playground.session.plugin.followed import Tone
 
-LATE = "This includes the final checks: off screen, they end all faults and send more requests."
+LATE = "This includes the final checks, which clear all faults and send more requests off screen."
 STYLES: dict[Tone, str] = {"plain": "", "good": "green", "waiting": "yellow", "bad": "red"}
 
 
