@@ -22,7 +22,14 @@ LONGEST_NUMBER = 100
 """The maximum number of digits of a whole number, leading zeros included. Python refuses to convert thousands of
 them."""
 
-_TIME = r"\d[\d.]*[a-z]+"
+GROUPED_NUMBER = r"[1-9]\d{0,2}(?:,\d{3}){1,5}"
+"""A pattern that matches an integer with thousands separators."""
+PER_SECOND = r" ?(?:(?:req|requests|ops)? ?/ ?s(?:ec(?:ond)?)?|rps|qps)"
+"""A pattern that matches the unit of a request rate."""
+
+_RATE = re.compile(rf"({GROUPED_NUMBER}|\d{{1,18}})(?:{PER_SECOND})?", re.IGNORECASE)
+_ZERO = re.compile(r"[+-]?0(\.0+)?")
+_TIME = r"\d+(?:\.\d+)?[a-z]+|0"
 _LATENCY = re.compile(
     rf"(?P<constant>{_TIME})|(?P<shortest>{_TIME})\.\.(?P<longest>{_TIME})"
     rf"|exponential\s+(?P<mean>{_TIME})(?:\s+from\s+(?P<floor>{_TIME}))?"
@@ -33,7 +40,9 @@ _SHARE = re.compile(r"\d+(\.\d+)?%", re.ASCII)
 
 
 def read_duration(text: str) -> int:
-    """Microseconds of "1.5s", "200ms", "-5us" or "2min". Raises BadInput for fractions of a microsecond."""
+    """Parse "1.5s", "200ms", "-5us" or "0" as microseconds. Raises BadInput for fractions of a microsecond."""
+    if _ZERO.fullmatch(text.strip()):
+        return 0
     return _read(text, DURATION_UNITS, "a time", "200ms", OFFSET)
 
 
@@ -99,6 +108,13 @@ def read_whole(text: str, allowed: Range = WHOLE) -> int:
 def whole_in(text: str) -> int | None:
     """The value of a canonical whole number (no leading zeros, at most 18 digits); None for any other text."""
     return int(text) if _PLAIN_WHOLE.fullmatch(text) else None
+
+
+def plain_rate(value: object) -> object:
+    """Convert a rate such as "40/s" or "1,000 req/s" to an integer. Any other value is returned unchanged."""
+    if isinstance(value, str) and (found := _RATE.fullmatch(value.strip())):
+        return int(found[1].replace(",", ""))
+    return value
 
 
 def read_drift(text: str) -> int:

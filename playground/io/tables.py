@@ -10,13 +10,14 @@ import re
 import tomllib
 from base64 import b64decode
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from functools import cache, lru_cache
 from typing import Any, Literal, TypeVar, get_args, get_origin, get_type_hints
 
 import msgspec
 
 from algorithms.machine import Microseconds, Record
-from playground.io.amounts import read_duration, read_share, read_size, write_duration
+from playground.io.amounts import plain_rate, read_duration, read_share, read_size, write_duration
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible, written
 from playground.io.ranges import TIME_OR_NONE, WHOLE, Range, Ranges, range_of
@@ -151,6 +152,11 @@ class Table:
             self.within(key, found, allowed)
         return found
 
+    def rate(self, key: str, default: int | None = None, allowed: Range = WHOLE) -> int:
+        """Read a number per second, written as 40 or "40/s"."""
+        plain = {key: plain_rate(self.values[key])} if key in self.values else {}
+        return self.with_values(plain).whole(key, default, allowed)
+
     def flag(self, key: str, default: bool | None = None) -> bool:
         return bool(self._value(key, bool, "true or false", default))
 
@@ -176,7 +182,10 @@ class Table:
         return found
 
     def amount(self, key: str, read: Callable[[str], Any], what: str, default: Any = None) -> Any:
-        """An amount, written as a text with its unit."""
+        """An amount, written as a text with its unit. A duration of 0 needs neither a unit nor quotes."""
+        if self.has(key) and type(self.values[key]) in (int, float) and self.values[key] == 0:
+            with suppress(BadInput):
+                return read("0")
         found = self._value(key, str, what, default)
         if not isinstance(found, str):
             return found
@@ -230,9 +239,9 @@ class Table:
         if kind is float:
             return self._fraction(key)
         if kind == Microseconds:
-            return self._time(key)
+            return self.duration(key)
         if kind is int:
-            return self._number(key)
+            return self.rate(key) if key == "rate" else self._number(key)
         if kind is bytes:
             return self._bytes(key)
         return self.text(key)
@@ -253,10 +262,6 @@ class Table:
         if isinstance(self.values[key], str):
             return self.share(key)
         return float(self._value(key, (int, float), 'a number, or a share like "20%"', 0.0))
-
-    def _time(self, key: str) -> int:
-        """A time with its unit, or 0. Other numbers need a unit, because their meaning would be a guess."""
-        return 0 if self.values[key] in (0, 0.0) and not isinstance(self.values[key], bool) else self.duration(key)
 
     def _number(self, key: str) -> int:
         """A count, or a size with its unit."""

@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
+from playground.io.amounts import plain_rate
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import CLIENTS
@@ -59,8 +60,9 @@ def outline(spec: Spec, asked: Mapping[str, Any]) -> Spec:
     with suppress(BadInput):
         clients = read_names(Table(dict(asked), ""), "clients", "c", 0, CLIENTS) if "clients" in asked else clients
     load = spec.load
-    if type(asked.get("capacity")) is int:
-        load = replace(load, capacity=asked["capacity"])
+    capacity = plain_rate(asked.get("capacity"))
+    if type(capacity) is int:
+        load = replace(load, capacity=capacity)
     return replace(spec, services=tuple(services), clients=clients, load=load)
 
 

@@ -24,6 +24,7 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from playground.io.errors import BadInput, together
 from playground.io.escaping import brief
+from playground.io.full_width import ascii_setting, to_ascii
 from playground.io.ranges import NODES, STEPS, WHOLE
 from playground.io.tables import Table
 from playground.runs.commands.add_and_remove_nodes import adds_node
@@ -135,7 +136,7 @@ def is_script(source: str, path: str) -> bool:
         return True
 
     has_toml_suffix = path.lower().endswith(".toml")
-    body = _without_header(without_comments(source.split("\n")))
+    body = _without_header(_lines_of(source))
     if not body:
         return not has_toml_suffix
 
@@ -151,7 +152,8 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
 
     `where` names the file in error messages. Raises BadInput, with the line of the first mistake.
     """
-    texts = list(without_comments(source.split("\n")))
+    settings = list(map(ascii_setting, settings))
+    texts = list(_lines_of(source))
     if len(texts) not in STEPS:
         raise BadInput(f"{where}: a script has {STEPS.most} lines of steps at most, not {len(texts)}")
 
@@ -196,6 +198,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
         cluster=asked_by(all_settings).get(USE, header.cluster),
         remarks=(
             *bare_set_remarks,
+            *_full_width_remarks(step_texts),
             *remarks_on(spec, all_settings),
             *conflicts_in(spec, all_settings),
             *capacity_hint(spec, lines),
@@ -210,6 +213,25 @@ def without_comments(texts: Iterable[str], first: int = 1) -> Iterator[NumberedT
         before_comment = text.partition("#")[0]
         if before_comment.strip():
             yield number, text
+
+
+def _lines_of(source: str) -> Iterator[NumberedText]:
+    """Yield a script's lines, converting header lines that were typed with full-width punctuation."""
+    for number, text in without_comments(source.split("\n")):
+        if _is_full_width_header(text) and not _is_step(text):
+            text = to_ascii(text)
+        yield number, text
+
+
+def _is_full_width_header(text: str) -> bool:
+    return not _HEADER.fullmatch(text) and bool(_HEADER.fullmatch(to_ascii(text)))
+
+
+def _full_width_remarks(step_texts: Iterable[NumberedText]) -> Iterator[str]:
+    """Warn about each `set` that is a valid write because its full-width equals sign is part of the key or value."""
+    for number, text in step_texts:
+        if _is_full_width_header(text):
+            yield f'Line {number} writes a key. To change a setting, replace the full-width equals sign with "="'
 
 
 def _without_header(texts: Iterable[NumberedText]) -> list[NumberedText]:
@@ -336,7 +358,7 @@ def _check_bare_sets(texts: Sequence[NumberedText], where: str, *, is_strict: bo
         spec = varied(spec, tuple(header.settings.values()))
 
     for number, name, value in suspects[:MOST_EXAMINED]:
-        as_setting = f'"set {name}={brief(value)}"'
+        as_setting = f'"set {name}={brief(to_ascii(value).removeprefix("="))}"'
         as_request = f'"put {name} {brief(value)}"'
         is_other_name = is_other_name_of_setting(spec, name)
         is_own_name = name == SETTLE or is_setting(spec, name, value)

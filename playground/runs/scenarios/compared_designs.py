@@ -10,6 +10,7 @@ from math import prod
 from algorithms.machine import Record
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
+from playground.io.full_width import ascii_setting, to_ascii
 from playground.io.ranges import DESIGNS
 from playground.session.plugin.catalogue import IMITATIONS
 from playground.session.setting_names import plain, real_names_of
@@ -39,6 +40,9 @@ def read_alternatives(texts: Iterable[str], where: str) -> tuple[Alternatives, .
     for text in texts:
         if len(text) > LONGEST:
             raise BadInput(f"{where}: the values to compare have {LONGEST:,} characters at most, not {len(text):,}")
+        text = ascii_setting(text)
+        if _PIECE.fullmatch(text):  # A single value cannot be compared, so a full-width comma is a separator.
+            text = to_ascii(text)
         pieces = _PIECE.findall(re.sub(r"(?<=\w) ?= ?", "=", " ".join(text.split())))
         key = ""
         if not (pieces and _SETTING.fullmatch(pieces[0])):

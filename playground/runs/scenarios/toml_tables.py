@@ -13,6 +13,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from playground.io.amounts import plain_rate
 from playground.io.errors import BadInput
 from playground.io.ranges import CAPACITY, CLIENTS, NODES, PERIOD, STEPS
 from playground.io.tables import Table, merged
@@ -97,7 +98,7 @@ def _switches(cluster: Table, workload: Table) -> list[str]:
 
 def _valid_capacity(cluster: Table) -> int:
     """A wrong one is reported later, with its line."""
-    capacity = cluster.values.get("capacity")
+    capacity = plain_rate(cluster.values.get("capacity"))
     return capacity if type(capacity) is int and capacity in CAPACITY else 0
 
 

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
+from playground.io.full_width import ascii_setting
 from playground.io.problems import problem_of
 from playground.runs.chaos.fitting import for_production, keeping
 from playground.runs.scenarios.chaos_script import after_real_start, has_real_start, names_after
@@ -54,6 +55,7 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
     """Its steps and what it expects stay. Raises BadInput, also if a step is impossible in the new cluster."""
     if not settings:
         return scenario
+    settings = list(map(ascii_setting, settings))
     others = [each for each in settings if key_of(each) != PRODUCTION_EDITION]
     if scenario.spec.production and (naming := [each for each in settings if each not in others]):
         edition = varied(scenario.spec, naming, where).production_edition

@@ -14,7 +14,8 @@ from collections.abc import Callable, Iterator, Sequence
 from decimal import Decimal
 from typing import NamedTuple
 
-from playground.io.amounts import DURATION_UNITS, write_duration
+from playground.io.amounts import DURATION_UNITS, GROUPED_NUMBER, PER_SECOND, write_duration
+from playground.io.full_width import FULL_WIDTH, to_ascii
 from playground.session.language.keywords import NAME
 
 LONGEST_LINE = 1_000
@@ -168,6 +169,20 @@ def _without_commas(found: re.Match[str]) -> str:
     return " ".join(found[0].replace(",", " ").split())
 
 
+def _in_ascii(found: re.Match[str]) -> str:
+    return to_ascii(found[0])
+
+
+def _ungrouped(found: re.Match[str]) -> str | None:
+    """Remove thousands separators, unless the comma is as likely to be a decimal point, as in `1,500s` or `99,999%`."""
+    number = found["number"]
+    large_units = "|".join(UNITS[unit] for unit in ("s", "min", "h", "%", "MB", "GB"))
+    has_large_unit = re.match(rf"\s*(?i:{large_units})(?!\w)", found.string[found.end() :])
+    if has_large_unit and not number.endswith(",000"):
+        return None
+    return found[0].rstrip().removesuffix(number) + number.replace(",", "")
+
+
 def _in_digits(found: re.Match[str]) -> str:
     return str(_NUMBER_WORDS.index(found[0]) + 1)
 
@@ -218,7 +233,8 @@ _CONDITIONS = (
     Spelling(r"\|\|", " or "),
     Spelling(r"!(?!=)|\b(NOT|Not)\b", " not "),
     Spelling(r"(?<=\d) records?\b", ""),  # As reports print a lag.
-    Spelling(r"(?<=\d)/s\b", "", r"\b(throughput|ceiling|capacity)\b"),  # And a rate.
+    Spelling(rf"(?<=\d){PER_SECOND}\b", "", r"\b(throughput|ceiling|capacity)\b"),  # And a rate.
+    Spelling(r"\b(expect|until|sometimes|show|and|or|not)\s+[a-z-]+（[^（）]*）", _in_ascii),
 )
 
 _CLUSTER = r"(?:the )?(?:cluster|everything|all(?: systems| services)?)"
@@ -311,6 +327,19 @@ _AMONG_NODES = (
 )
 """The grammar takes these words for nodes, so they are mistakes only where it is known that no node has that name."""
 
+_GROUPED = rf"(?P<number>{GROUPED_NUMBER})(?!,?\d)(?: (?=(?:us|ms|s|k?B)\b))?"
+
+_NOTATIONS = (
+    Spelling(rf"{_BEGINS}[+-]?0(?:\.0+)?(?![^\s,;:])", "0s", is_the_mistake=True),
+    Spelling(rf"(?:--[a-z-]+\s+)?{_AMOUNT_BEGINS}{_GROUPED}", _ungrouped),
+    # The grammar reads this separator as the start of a third argument, and reports the error at the function.
+    Spelling(rf"\b(?:served-within|unread-each)\([\w-]+,\s*{_GROUPED}", _ungrouped),
+    Spelling(rf"\bload\s+(?:({_NUMBER}) ?(?:[xX×]|times)|[xX×] ?({_NUMBER}))(?![\w.])", r"load \1\2"),
+    Spelling(rf"(?<=\d){PER_SECOND}\b", "", r"\bcapacity\s"),
+    Spelling(rf"{FULL_WIDTH}+", _in_ascii, r"^(?!\s*(?i:set|put)\s)"),
+)
+"""Other notations for amounts and punctuation. They are tried after `_TEXTS`, so `put x 1,000` stores a string."""
+
 CERTAIN = (
     *_SIGNS,
     *_AMOUNTS,
@@ -318,6 +347,7 @@ CERTAIN = (
     *_WORDS,
     *_TEXTS,
     *(each._replace(is_the_mistake=True) for each in _AMONG_NODES),
+    *_NOTATIONS,
 )
 """The line can mean nothing else, so it is accepted. Of several that fit, the earlier one counts."""
 

@@ -177,4 +177,4 @@ def test_without_such_a_line_the_advice_is_the_commands_of_the_topic(line, topic
 
 
 def test_a_comma_in_an_amount_is_named():
-    assert "has a comma; write it without one, as in 1500ms" in refusal("wait 1,500ms")
+    assert "has a comma; write it without one, as in 1500s" in refusal("wait 1,500s")

@@ -54,9 +54,9 @@ def test_a_stored_text_that_looks_like_a_large_share_is_still_found():
     assert parse_condition("value(x) == 150%").right.value == parse("put x 150%").request.value
 
 
-def test_a_count_with_a_comma_is_refused_with_its_two_readings():
-    with pytest.raises(BadInput, match=r"as in 1000 or 1\.000"):
-        parse_condition("peak-lag() < 1,000")
+def test_an_ambiguous_comma_is_refused_with_its_two_readings():
+    with pytest.raises(BadInput, match=r"as in 1500s or 1\.500s"):
+        parse_condition("outage() < 1,500s")
 
 
 @pytest.mark.parametrize(
