@@ -42,7 +42,12 @@ def ingest(path: str, sha256: str, spool: Spool, seed: int | str) -> tuple[str, 
 
     Without a path the file is generated from the seed; without `sha256` any content will do.
     """
-    manifest = spool.take(expanduser(path)) if path else spool.take_bytes(made_file(seed))
+    if sha256 in spool:  # A replay shares the original run's spool, and the file may have changed since.
+        manifest = spool.manifest(sha256)
+    elif path:
+        manifest = spool.take(expanduser(path))
+    else:
+        manifest = spool.take_bytes(made_file(seed))
     if sha256 not in ("", manifest.sha256):
         raise BadInput(_another(path, sha256, manifest))
     return visible(PurePath(path).name) or MADE, manifest.sha256

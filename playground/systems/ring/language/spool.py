@@ -50,6 +50,9 @@ class Spool:
         self.verified: dict[tuple[str, Record], tuple[bool, str]] = {}
         """By name and outcome of a read: whether the file was intact, and the sentence about it."""
 
+    def __contains__(self, sha256: str) -> bool:
+        return sha256 in self._manifests
+
     def manifest(self, sha256: str) -> Manifest:
         """The chunks of a stored file."""
         return self._manifests[sha256]
